@@ -255,6 +255,19 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
     LOG.info("full sync done: the state is now at {}", position);
   }
 
+  @Override
+  public synchronized void discardStaged(long index) {
+    LOG.info("the full sync is given up: the leader's log has what this node lacks");
+    try {
+      Optional<Staged> staged = fetcher.staged();
+      if (staged.isPresent() && staged.get().manifest().position().index() == index) {
+        CheckpointInstaller.delete(staged.get());
+      }
+    } catch (IOException e) {
+      LOG.warn("the checkpoint of that full sync stays on the disk until the next start", e);
+    }
+  }
+
   private boolean isObsolete(TermIndex staged) throws IOException {
     TermIndex before;
     try (Engine current = Engine.open(folder.state(), options)) {

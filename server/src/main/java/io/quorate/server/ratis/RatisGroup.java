@@ -22,6 +22,7 @@ import io.quorate.server.ratis.mend.DurableAppends;
 import io.quorate.server.ratis.mend.ElectionTimeouts;
 import io.quorate.server.ratis.mend.FollowerLog;
 import io.quorate.server.ratis.mend.PeerChannels;
+import io.quorate.server.ratis.mend.PendingCheckpoint;
 import io.quorate.server.state.ApplyTurns;
 import io.quorate.server.state.LocalCopy;
 import io.quorate.server.threads.Ticker;
@@ -65,6 +66,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   private final LocalCopy local;
   private final ReplicationTracker tracker;
   private final DurableAppends appends;
+  private final PendingCheckpoint checkpoint;
   private final Fence fence = new Fence();
   private final EpochGate gate;
   private final RaftServer server;
@@ -118,6 +120,8 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     this.appends =
         new DurableAppends(
             FollowerLog.of(this::ratisDivision), LoggerFactory.getLogger(DurableAppends.class));
+    this.checkpoint =
+        new PendingCheckpoint(this::ratisDivision, local.checkpoints()::discardStaged);
     this.requests = new RaftRequests(self, group);
     RaftFailures failures = new RaftFailures(this::leaderAddress);
     this.pending = new PendingEntries(failures);
@@ -158,7 +162,12 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
             tracker,
             fence,
             () -> leadership().follows() && appends.keepsUp(),
-            List.of(appends, new PromotedLearner(this::ratisDivision), elections.votes(), gate)));
+            List.of(
+                appends,
+                checkpoint,
+                new PromotedLearner(this::ratisDivision),
+                elections.votes(),
+                gate)));
     this.watch = ticker.each(this::look);
   }
 

@@ -18,4 +18,7 @@ public interface Checkpoints {
    * engine is open; safe to repeat.
    */
   void installStaged() throws IOException;
+
+  /** Deletes the staged checkpoint that ends at this index, since nobody will install it. */
+  void discardStaged(long index);
 }

@@ -15,4 +15,7 @@ final class NoCheckpoints implements Checkpoints {
 
   @Override
   public void installStaged() {}
+
+  @Override
+  public void discardStaged(long index) {}
 }

@@ -5,11 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.NotificationProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
@@ -22,21 +27,36 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
-/** The leader of {@link #TERM}, named leader, on a connection of its own to one member. */
+/** A leader on a connection of its own to one member. */
 final class PlayedLeader implements StreamObserver<AppendEntriesReplyProto>, AutoCloseable {
   static final UUID GROUP = new UUID(3, 4);
   static final long TERM = 1;
 
   private final BlockingQueue<AppendEntriesReplyProto> replies = new LinkedBlockingQueue<>();
+  private final String name;
+  private final long term;
   private final String member;
   private final ManagedChannel channel;
   private final StreamObserver<AppendEntriesRequestProto> stream;
   private long lastCall;
+  private long commit = -1;
 
+  /** Of {@link #TERM}, named leader. */
   PlayedLeader(String member, int port) {
+    this("leader", TERM, member, port);
+  }
+
+  PlayedLeader(String name, long term, String member, int port) {
+    this.name = name;
+    this.term = term;
     this.member = member;
     channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
     stream = RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(this);
+  }
+
+  /** What the next appends say is committed. */
+  void commit(long index) {
+    commit = index;
   }
 
   /** Sends entries that say nothing. */
@@ -46,7 +66,7 @@ final class PlayedLeader implements StreamObserver<AppendEntriesReplyProto>, Aut
             .mapToObj(
                 index ->
                     LogEntryProto.newBuilder()
-                        .setTerm(TERM)
+                        .setTerm(term)
                         .setIndex(index)
                         .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(-1))
                         .build())
@@ -57,21 +77,56 @@ final class PlayedLeader implements StreamObserver<AppendEntriesReplyProto>, Aut
   void append(List<LogEntryProto> entries) {
     var request =
         AppendEntriesRequestProto.newBuilder()
-            .setServerRequest(
-                RaftRpcRequestProto.newBuilder()
-                    .setRequestorId(ByteString.copyFromUtf8("leader"))
-                    .setReplyId(ByteString.copyFromUtf8(member))
-                    .setRaftGroupId(
-                        RaftGroupIdProto.newBuilder()
-                            .setId(RaftGroupId.valueOf(GROUP).toByteString()))
-                    .setCallId(++lastCall))
-            .setLeaderTerm(TERM)
-            .setLeaderCommit(-1)
+            .setServerRequest(header())
+            .setLeaderTerm(term)
+            .setLeaderCommit(commit)
             .addAllEntries(entries);
     if (!entries.isEmpty() && entries.getFirst().getIndex() > 0) {
-      request.setPreviousLog(TermIndex.valueOf(TERM, entries.getFirst().getIndex() - 1).toProto());
+      request.setPreviousLog(TermIndex.valueOf(term, entries.getFirst().getIndex() - 1).toProto());
     }
     stream.onNext(request.build());
+  }
+
+  /** Says that the member needs a checkpoint, since the log begins with this index. */
+  InstallSnapshotResult notice(long first) throws Exception {
+    var reply = new CompletableFuture<InstallSnapshotReplyProto>();
+    var notices =
+        RaftServerProtocolServiceGrpc.newStub(channel)
+            .installSnapshot(
+                new StreamObserver<>() {
+                  @Override
+                  public void onNext(InstallSnapshotReplyProto value) {
+                    reply.complete(value);
+                  }
+
+                  @Override
+                  public void onError(Throwable failure) {
+                    reply.completeExceptionally(failure);
+                  }
+
+                  @Override
+                  public void onCompleted() {}
+                });
+    notices.onNext(
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(header())
+            .setLeaderTerm(term)
+            .setNotification(
+                NotificationProto.newBuilder()
+                    .setFirstAvailableTermIndex(TermIndex.valueOf(term, first).toProto()))
+            .build());
+    notices.onCompleted();
+    return reply.get(20, TimeUnit.SECONDS).getResult();
+  }
+
+  private RaftRpcRequestProto header() {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(ByteString.copyFromUtf8(name))
+        .setReplyId(ByteString.copyFromUtf8(member))
+        .setRaftGroupId(
+            RaftGroupIdProto.newBuilder().setId(RaftGroupId.valueOf(GROUP).toByteString()))
+        .setCallId(++lastCall)
+        .build();
   }
 
   AppendEntriesReplyProto reply() throws InterruptedException {

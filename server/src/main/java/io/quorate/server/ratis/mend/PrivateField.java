@@ -1,6 +1,7 @@
 package io.quorate.server.ratis.mend;
 
 import java.lang.reflect.Field;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,11 @@ public final class PrivateField {
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("this version of Ratis is not the one that is mended", e);
     }
+  }
+
+  /** As {@link #read}, of a field that the owner's own class declares and that is never null. */
+  static Object of(Object owner, String name) {
+    return Objects.requireNonNull(read(owner, owner.getClass(), name));
   }
 
   /**

@@ -1,11 +1,9 @@
 package io.quorate.server.ratis.mend;
 
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 
 /**
  * Ends the thread that writes a group's log when the group closes: Ratis 3.3.0 waits until the
@@ -24,9 +22,7 @@ public final class PromptLogEnd {
   }
 
   private static boolean isRunning(RaftLog log) {
-    Object worker =
-        Objects.requireNonNull(PrivateField.read(log, SegmentedRaftLog.class, "fileLogWorker"));
-    return Boolean.TRUE.equals(PrivateField.read(worker, worker.getClass(), "running"));
+    return (Boolean) PrivateField.of(PrivateField.of(log, "fileLogWorker"), "running");
   }
 
   private static void end(RaftServer.Division division) {

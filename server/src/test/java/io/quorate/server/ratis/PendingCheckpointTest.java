@@ -1,0 +1,163 @@
+package io.quorate.server.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import io.quorate.command.TermIndex;
+import io.quorate.engine.Engine;
+import io.quorate.server.consensus.GroupSpec;
+import io.quorate.server.consensus.PeerAddress;
+import io.quorate.server.consensus.ReplicationTracker;
+import io.quorate.server.state.Checkpoints;
+import io.quorate.server.state.LocalCopy;
+import io.quorate.server.state.LocalState;
+import io.quorate.server.threads.Ticker;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A member fetches a checkpoint, and things change before it has installed that. */
+class PendingCheckpointTest implements Checkpoints {
+  private static final long FIRST = 100;
+  private static final TermIndex FETCHED = new TermIndex(1, 120);
+
+  private final Ticker ticker = new Ticker();
+  private final BlockingQueue<CompletableFuture<TermIndex>> fetches = new LinkedBlockingQueue<>();
+  private final List<Long> discarded = new CopyOnWriteArrayList<>();
+  private final LocalState state = new LocalState(Runnable::run);
+  private final AtomicInteger openings = new AtomicInteger();
+  private final GroupSpec group;
+  private final RatisHost host;
+  private final RatisGroup member;
+  private final PlayedLeader first;
+  private final PlayedLeader second;
+
+  PendingCheckpointTest(@TempDir Path directory) throws IOException {
+    int port = TestRatis.freePort();
+    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
+    group =
+        GroupSpec.founded(
+                PlayedLeader.GROUP.toString(),
+                List.of(TestRatis.peer("first", 1), TestRatis.peer("second", 2)))
+            .withLearner(TestRatis.peer("member", port));
+    host = TestRatis.host("member", settings);
+    member =
+        new RatisGroup(
+            host,
+            settings,
+            group,
+            new LocalCopy(state, () -> open(directory.resolve("state")), this),
+            new ReplicationTracker(Runnable::run),
+            Map::of,
+            ticker);
+    member.start();
+    first = new PlayedLeader("first", 1, "member", port);
+    second = new PlayedLeader("second", 2, "member", port);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    first.close();
+    second.close();
+    member.close();
+    host.close();
+    ticker.close();
+  }
+
+  /** Empty at first, and then as the checkpoint. */
+  private Engine open(Path directory) {
+    Engine engine = Engine.open(directory, StoreOptions.SMALL);
+    if (openings.incrementAndGet() > 1) {
+      engine.advance(FETCHED.term(), FETCHED.index());
+      engine.flush();
+    }
+    return engine;
+  }
+
+  private void assertInstalls(long firstIndex) throws Exception {
+    assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, second.notice(firstIndex));
+    Awaitility.await().until(() -> state.applied().equals(FETCHED));
+  }
+
+  @Override
+  public CompletableFuture<TermIndex> fetch(PeerAddress source, long minimumIndex) {
+    var fetch = new CompletableFuture<TermIndex>();
+    fetches.add(fetch);
+    return fetch;
+  }
+
+  @Override
+  public void installStaged() {}
+
+  @Override
+  public void discardStaged(long index) {
+    discarded.add(index);
+  }
+
+  private CompletableFuture<TermIndex> beginFetch() throws Exception {
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, first.notice(FIRST));
+    var fetch = fetches.poll(10, TimeUnit.SECONDS);
+    assertNotNull(fetch, "no checkpoint is fetched");
+    return fetch;
+  }
+
+  private static AppendResult append(PlayedLeader leader, long to) throws InterruptedException {
+    leader.append(0, to);
+    return leader.reply().getResult();
+  }
+
+  @Test
+  void itTakesTheEntriesOfALaterLeaderThatSendsNoNotice() throws Exception {
+    var fetch = beginFetch();
+    assertEquals(AppendResult.INCONSISTENCY, append(second, 3));
+    fetch.complete(FETCHED);
+
+    assertEquals(AppendResult.SUCCESS, append(second, 3));
+    assertEquals(List.of(FETCHED.index()), discarded);
+  }
+
+  @Test
+  void itInstallsForALaterLeaderWhoseLogBeginsEarlier() throws Exception {
+    var fetch = beginFetch();
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notice(FIRST - 10));
+    fetch.complete(FETCHED);
+
+    assertInstalls(FIRST - 10);
+  }
+
+  @Test
+  void itsUncommittedTailDoesNotEndTheNotices() throws Exception {
+    assertEquals(AppendResult.SUCCESS, append(first, FIRST + 1));
+    var _ = beginFetch();
+
+    first.append(List.of());
+
+    assertEquals(0, first.reply().getNextIndex());
+  }
+
+  @Test
+  void neitherAHeartbeatNorAFormerLeaderMakesItDiscardTheCheckpoint() throws Exception {
+    beginFetch().complete(FETCHED);
+    second.append(List.of());
+    assertEquals(AppendResult.INCONSISTENCY, second.reply().getResult());
+    assertEquals(AppendResult.NOT_LEADER, append(first, 3));
+
+    assertInstalls(FIRST);
+    assertEquals(List.of(), discarded);
+  }
+}
