@@ -273,11 +273,15 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   /**
    * Whether a later epoch can be entered without closing the group: this node has nothing that the
-   * epoch lacks, or founds it.
+   * epoch lacks, or founds it. A checkpoint on its way in may hold what the epoch lacks.
    */
   public boolean canGoOn(GroupSpec next) {
     Lineage lineage = next.lineage();
-    if (lineage == null || next.isElected() || !isRunning() || !gate.isClosed()) {
+    if (lineage == null
+        || next.isElected()
+        || !isRunning()
+        || !gate.isClosed()
+        || checkpoint.exists()) {
       return false;
     }
     if (lineage.founding().primary().equals(self)) {

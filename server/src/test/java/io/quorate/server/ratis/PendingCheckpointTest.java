@@ -2,10 +2,13 @@ package io.quorate.server.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.consensus.GroupSpec;
+import io.quorate.server.consensus.Lineage;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.consensus.ReplicationTracker;
 import io.quorate.server.state.Checkpoints;
@@ -18,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,6 +34,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member fetches a checkpoint, and things change before it has installed that. */
 class PendingCheckpointTest implements Checkpoints {
@@ -159,5 +165,31 @@ class PendingCheckpointTest implements Checkpoints {
 
     assertInstalls(FIRST);
     assertEquals(List.of(), discarded);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void itsGroupIsClosedForANextEpochIfItFetches(boolean fetching) throws Exception {
+    first.commit(3);
+    assertEquals(AppendResult.SUCCESS, append(first, 3));
+    Awaitility.await().until(() -> state.applied().index() == 3);
+    if (fetching) {
+      var _ = beginFetch();
+    }
+    assertTrue(member.seal());
+
+    // That epoch has given up the last entry of the checkpoint.
+    assertEquals(!fetching, member.canGoOn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+  }
+
+  private GroupSpec nextEpoch(TermIndex end) {
+    var founding =
+        new ReplicaSet("second", Set.of("second", "member"), 1, "async", 1, false, 2, false);
+    var before = new Lineage.Ancestor(group.epochId(), 1, end.term(), end.index(), false);
+    return new GroupSpec(
+        group.groupId(),
+        2,
+        group.peers(),
+        new Lineage("next", List.of(before), founding, List.of()));
   }
 }
