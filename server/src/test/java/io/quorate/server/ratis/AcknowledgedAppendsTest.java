@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,14 +15,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,9 +50,13 @@ class AcknowledgedAppendsTest {
   private DurableAppends appends;
   private PlayedLeader first;
   private PlayedLeader second;
+  private int port;
+
+  /** While it is open, replies get lost before our filter has seen them: as on a broken stream. */
+  private volatile CountDownLatch lost = new CountDownLatch(0);
 
   private void start(boolean voter) throws IOException {
-    int port = TestRatis.freePort();
+    port = TestRatis.freePort();
     PeerAddress self = TestRatis.peer("follower", port);
     GroupSpec others =
         GroupSpec.founded(
@@ -64,7 +76,7 @@ class AcknowledgedAppendsTest {
                 new ReplicationTracker(Runnable::run),
                 new Fence(),
                 () -> true,
-                List.of(appends)));
+                List.of(new LostReplies(), appends)));
     first = new PlayedLeader("follower", port);
     second = new PlayedLeader("follower", port);
   }
@@ -98,6 +110,45 @@ class AcknowledgedAppendsTest {
                 check(reply);
                 return log().getNextIndex() == start + 6;
               });
+    }
+  }
+
+  @Test
+  void entriesThatReplacedOthersAreAcknowledgedAlthoughTheFirstReplyWasLost() throws Exception {
+    start(true);
+    append(first, 0, 3);
+    assertEquals(AppendResult.SUCCESS, first.reply().getResult());
+
+    try (var later = new PlayedLeader("third", 2, "follower", port)) {
+      lost = new CountDownLatch(1);
+      append(later, 0, 1);
+      assertTrue(lost.await(20, TimeUnit.SECONDS));
+
+      Awaitility.await()
+          .until(
+              () -> {
+                later.append(0, 1); // a leader that is not ready has nothing more to send
+                return later.reply().getResult() == AppendResult.SUCCESS;
+              });
+    }
+  }
+
+  private final class LostReplies implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      return next.startCall(
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendMessage(R message) {
+              if (lost.getCount() == 0) {
+                super.sendMessage(message);
+              } else {
+                lost.countDown();
+              }
+            }
+          },
+          headers);
     }
   }
 

@@ -59,7 +59,7 @@ public final class DurableAppends implements ServerInterceptor {
   /** The last append that replaces entries of an older term. */
   private volatile long truncatedBy;
 
-  /** All that was let in up to this one is on the disk. */
+  /** What was let in up to this one has cut off on the disk what it replaces. */
   private volatile long settled;
 
   /** The last entry of the last append that was let in. */
@@ -93,8 +93,12 @@ public final class DurableAppends implements ServerInterceptor {
         startsElection = message instanceof StartLeaderElectionRequestProto;
         if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
           synchronized (appending) {
-            answers.asked(append.getServerRequest().getCallId(), letIn(append));
+            Asked asked = letIn(append);
+            answers.asked(append.getServerRequest().getCallId(), asked);
             super.onMessage(message);
+            if (truncatedBy > settled) { // its reply would tell, but is lost with a broken stream
+              log.afterQueuedWrites(() -> settle(asked.number()));
+            }
           }
         } else {
           super.onMessage(message);

@@ -4,6 +4,8 @@ import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.VoteFile;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.segmented.LogBarrier;
+import org.apache.ratis.util.DataQueue;
 import org.jspecify.annotations.Nullable;
 
 /** What {@link DurableAppends} asks of this node's log. */
@@ -16,6 +18,11 @@ public interface FollowerLog {
 
   /** The last index that was fsynced; while a truncation is queued it may still say what was. */
   long flushedIndex();
+
+  /**
+   * Runs the task on the log's writer, after what is queued; never, if the log fails or is busy.
+   */
+  void afterQueuedWrites(Runnable task);
 
   /**
    * Whether the node is in that term. What the log contained before a yes was there when a later
@@ -42,6 +49,15 @@ public interface FollowerLog {
       public long flushedIndex() {
         RaftServer.Division current = division.get();
         return current == null ? -1 : current.getRaftLog().getFlushIndex();
+      }
+
+      @Override
+      public void afterQueuedWrites(Runnable task) {
+        RaftServer.Division current = division.get();
+        if (current != null) {
+          Object writer = PrivateField.of(current.getRaftLog(), "fileLogWorker");
+          LogBarrier.offer((DataQueue<?>) PrivateField.of(writer, "queue"), task);
+        }
       }
 
       @Override

@@ -7,6 +7,7 @@
  * org.apache.ratis.server.impl.CaughtUp}, {@link org.apache.ratis.server.impl.PromotedLearner},
  * {@link org.apache.ratis.server.impl.VoteFile}, {@link
  * org.apache.ratis.server.leader.CheckpointNotice}, {@link
+ * org.apache.ratis.server.raftlog.segmented.LogBarrier}, {@link
  * org.apache.ratis.grpc.server.PeerConnections}, {@link org.apache.ratis.util.AwaitForSignal}.
  */
 @NullMarked

@@ -258,6 +258,9 @@ class DurableAppendsTest {
     }
 
     @Override
+    public void afterQueuedWrites(Runnable task) {}
+
+    @Override
     public boolean isInTerm(long asked) {
       return term == asked;
     }
