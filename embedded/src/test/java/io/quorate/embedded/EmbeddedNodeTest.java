@@ -13,7 +13,9 @@ import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Op;
 import io.quorate.client.Outcome;
+import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.RefusedException;
 import io.quorate.client.ReplicationSettings;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
@@ -27,10 +29,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 class EmbeddedNodeTest {
@@ -129,8 +134,10 @@ class EmbeddedNodeTest {
     }
   }
 
-  @Test
-  void aReplicaIsReplacedWhileAnotherOneIsDown(@TempDir Path folder) {
+  /** The primary cannot tell two replicas that are down from two that have taken over. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aReplicaIsReplacedOnceTheOtherOneIsBackOrRemoved(boolean comesBack, @TempDir Path folder) {
     var replaceable = Quorate.embedded().primary().set("membership.replace_after", "1s");
     try (var primary = replaceable.name("p").start()) {
       var down = Quorate.embedded().replicaOf(primary.address()).name("down").dataDir(folder);
@@ -139,9 +146,27 @@ class EmbeddedNodeTest {
           var _ = wiped.start()) {
         awaitSpareReplica(primary);
       }
-      try (var _ = wiped.start()) {
-        primary.client().kv().withTimeout(Duration.ofMinutes(1)).put(KEY, VALUE);
-        awaitVotes(primary, Map.of("p", true, "down", false, "wiped", false));
+      var admin = primary.client().admin();
+      var kv = primary.client().kv().withTimeout(Duration.ofMinutes(1));
+      await()
+          .until(() -> primary.clusterStatus().reason().contains("down, wiped cannot be reached"));
+      assertThrows(RefusedException.class, () -> admin.removeNode("wiped"));
+      admin.removeNode("wiped", true);
+      var starting =
+          CompletableFuture.supplyAsync(wiped::start, Thread.ofPlatform().daemon()::start);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> primary.clusterStatus().nodes().size() == 3);
+      assertThrows(
+          QuorateException.class, () -> kv.withTimeout(Duration.ofSeconds(3)).put(KEY, VALUE));
+      var reason = primary.clusterStatus().reason();
+      assertTrue(reason.contains("and down cannot be reached"), reason);
+      if (!comesBack) {
+        admin.removeNode("down", true);
+      }
+      try (var _ = comesBack ? down.start() : null;
+          var _ = starting.join()) {
+        kv.withConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
       }
     }
   }

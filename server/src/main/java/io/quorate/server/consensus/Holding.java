@@ -40,7 +40,8 @@ public final class Holding {
   /**
    * Whether an entry that says who belongs to the group counts from now on: nobody can take over
    * without knowing of it. One that gave up members which could not be asked ({@link
-   * ReplicaSet#forced}) counts when it is held by those that are left.
+   * ReplicaSet#forced}) must be held by those that are left. It also counts when all members that
+   * stay have it: whoever gives members up makes sure that these cannot take over by themselves.
    *
    * @param now what counts until then; null = there was nothing before
    * @param holders who has the entry on disk
@@ -50,7 +51,11 @@ public final class Holding {
       return holders.contains(next.primary());
     }
     if (next.forced()) {
-      return isHeld(next, holders);
+      boolean allThatStay =
+          now.members().stream().filter(next.members()::contains).allMatch(holders::contains);
+      Set<String> unaware = new HashSet<>(now.members());
+      unaware.removeAll(holders);
+      return isHeld(next, holders) && (allThatStay || !mayFound(List.of(now), unaware));
     }
     Numbers numbers = new Numbers(List.of(now, next));
     return Rules.inForce(numbers.of(next), List.of(numbers.of(now)), numbers.of(holders));

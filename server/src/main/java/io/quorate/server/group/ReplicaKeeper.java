@@ -19,6 +19,7 @@ import io.quorate.server.threads.Periodic;
 import io.quorate.server.write.Proposer;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -238,11 +239,15 @@ final class ReplicaKeeper implements AutoCloseable {
       return Optional.empty(); // it has not spoken with them yet, and writes wait for that
     }
     Set<String> silent = now.members().stream().filter(this::isSilent).collect(Collectors.toSet());
+    // Of one that was removed only the id is known, and nobody can start it again.
+    List<String> listed =
+        silent.stream().filter(id -> replicator.membership().peer(id).isPresent()).toList();
     return now.members().size() - silent.size() >= now.rule()
         ? Optional.empty()
         : Optional.of(
             "mode %s wants every write on %d members, and %s cannot be reached: start it again; if it is gone for good, start another replica and then quorate node remove --force"
-                .formatted(now.mode(), now.rule(), names(silent.stream())));
+                .formatted(
+                    now.mode(), now.rule(), names((listed.isEmpty() ? silent : listed).stream())));
   }
 
   /** Empty where there is no primary. Any node. */

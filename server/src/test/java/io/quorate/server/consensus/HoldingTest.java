@@ -82,6 +82,20 @@ class HoldingTest {
     assertTrue(Holding.isInForce(next, set(1, 2), Set.of("p", "new")));
   }
 
+  /** The network may be cut after the primary has decided to give r0 up. */
+  @Test
+  void noMemberIsGivenUpWhileOneThatStaysCouldTakeOverWithIt() {
+    ReplicaSet next = new ReplicaSet("p", Set.of("p", "r1", "new"), 2, "semi-sync", 1, true);
+    assertFalse(Holding.isInForce(next, set(2, 2), Set.of("p", "new")));
+    assertTrue(Holding.isInForce(next, set(2, 2), Set.of("p", "r1")));
+  }
+
+  @Test
+  void aMemberIsGivenUpWhileTooFewAreSilentToTakeOver() {
+    ReplicaSet next = new ReplicaSet("p", Set.of("p", "r1", "r2"), 2, "semi-sync", 1, true);
+    assertTrue(Holding.isInForce(next, set(3, 2), Set.of("p", "r1")));
+  }
+
   /** As the table of quorums has it; the primary itself is not counted. */
   @ParameterizedTest
   @CsvSource({

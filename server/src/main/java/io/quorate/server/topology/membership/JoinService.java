@@ -119,7 +119,7 @@ public final class JoinService {
       }
       registration.checkVotes(peer);
       checkIdentity(peer);
-      checkName(membership, peer, health);
+      checkPlace(replicator, peer, health);
       steward.expect(address);
       Waiting.result(
           registration.put(peer),
@@ -155,8 +155,9 @@ public final class JoinService {
     }
   }
 
-  static void checkName(Membership membership, Identity peer, PeerHealth health) {
-    for (PeerAddress other : membership.peers()) {
+  /** Throws RequestException unless the members whose place the peer would take may go. */
+  static void checkPlace(Replicator replicator, Identity peer, PeerHealth health) {
+    for (PeerAddress other : replicator.membership().peers()) {
       if (other.name().equals(peer.getName())) {
         health
             .keepsPlace(other)
@@ -166,6 +167,7 @@ public final class JoinService {
                 });
       }
     }
+    var _ = Removal.replacedBy(replicator, health, address(peer));
   }
 
   private GroupSpec prospective(Membership membership, PeerAddress peer) {

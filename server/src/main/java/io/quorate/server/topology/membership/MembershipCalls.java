@@ -8,7 +8,6 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.GroupSpec;
-import io.quorate.server.consensus.Holding;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.consensus.Replicator;
@@ -17,8 +16,6 @@ import io.quorate.server.topology.Proposals;
 import io.quorate.server.topology.membership.Reconfiguration.Target;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -91,7 +88,7 @@ public final class MembershipCalls {
       if (registration.isRemoved(id)) {
         throw RequestException.refused(JoinService.removed(peer.getName()));
       }
-      JoinService.checkName(replicator.membership(), peer, health);
+      JoinService.checkPlace(replicator, peer, health);
       steward.expect(
           new PeerAddress(id, peer.getName(), peer.getGrpc(), peer.getRaft(), peer.getHttp()));
       Waiting.result(
@@ -172,6 +169,9 @@ public final class MembershipCalls {
           }
           Target target = Target.without(membership, Set.of(peer.id()));
           check(membership, target, force);
+          if (!force) {
+            Removal.check(replicator, health, peer.id());
+          }
           return Optional.of(target);
         });
     Waiting.result(
@@ -213,23 +213,6 @@ public final class MembershipCalls {
     }
   }
 
-  /** Who does not know of the change could take over, and both sides would take writes. */
-  private void requireUnopposed() {
-    replicator
-        .replicas()
-        .ifPresent(
-            now -> {
-              Set<String> silent = new HashSet<>(now.members());
-              silent.removeAll(health.inTouch(now.members()));
-              if (!silent.isEmpty() && Holding.mayFound(List.of(now), silent)) {
-                throw RequestException.refused(
-                    "members that do not answer could make one of them the primary, and what is"
-                        + " written here would be lost: stop them for good; then it is done with"
-                        + " force");
-              }
-            });
-  }
-
   private void check(Membership membership, Target target, boolean force) {
     if (target.voters().isEmpty()) {
       throw RequestException.refused("it is the last voter: without it there is no cluster");
@@ -240,7 +223,6 @@ public final class MembershipCalls {
     }
     if (!force) {
       requireEnough(target);
-      requireUnopposed();
       Promotion.silentMajority(membership, target, health, Set.of())
           .ifPresent(
               silent -> {

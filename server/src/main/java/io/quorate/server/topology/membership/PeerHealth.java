@@ -145,6 +145,19 @@ public final class PeerHealth {
                     peer.id()));
   }
 
+  /**
+   * Whether another identity answers under the peer's name at its address. A node of another name
+   * proves nothing: the peer may have moved. Blocks up to a second.
+   */
+  boolean isWiped(PeerAddress peer) {
+    boolean nameUnknown = peer.name().equals(peer.id());
+    return hello(peer.grpc())
+        .map(HelloReply::getSelf)
+        .filter(other -> !other.getNodeId().equals(peer.id()))
+        .filter(other -> nameUnknown || other.getName().equals(peer.name()))
+        .isPresent();
+  }
+
   /** As far as this leader can know: it does not count what was before it. */
   private Duration absence(String id) {
     long now = System.nanoTime();

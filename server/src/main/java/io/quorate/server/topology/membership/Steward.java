@@ -16,7 +16,6 @@ import io.quorate.server.topology.membership.Promotion.Verdict;
 import io.quorate.server.topology.membership.Reconfiguration.Target;
 import io.quorate.store.StorageException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -258,15 +257,7 @@ public final class Steward implements AutoCloseable {
     if (membership.peer(peer.id()).isPresent()) {
       return Optional.empty();
     }
-    Set<String> gone = new HashSet<>();
-    for (PeerAddress other : membership.peers()) {
-      if (membership.learners().contains(other.id())
-          // A primary that lacks replicas may not know the name of one yet.
-          && (other.name().equals(peer.name()) || other.grpc().equals(peer.grpc()))
-          && health.keepsPlace(other).isEmpty()) {
-        gone.add(other.id());
-      }
-    }
+    Set<String> gone = Removal.replacedBy(replicator, health, peer);
     return Optional.of(Target.without(membership, gone).plusLearner(peer));
   }
 

@@ -10,7 +10,8 @@
  *
  * <p><b>Removal.</b> The ids of members that were removed or replaced are remembered in the
  * replicated registry and never admitted again: the node itself cannot tell whether it was removed
- * or never added.
+ * or never added. A replica of a primary is neither removed nor replaced while members could take
+ * over that would not know of it ({@code Removal}).
  *
  * <p><b>Promotion and replacement.</b> The leader's {@link
  * io.quorate.server.topology.membership.Steward} promotes a learner that is meant to vote and has

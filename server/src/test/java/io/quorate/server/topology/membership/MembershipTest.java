@@ -29,6 +29,7 @@ import io.quorate.server.topology.FakeReplicator;
 import io.quorate.server.topology.NodeProfile;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +46,9 @@ class MembershipTest {
 
   /** The node b after its directory was wiped: same name, same addresses, another identity. */
   private static final PeerAddress B2 = peer("b2", "b");
+
+  private static final PeerAddress B_ELSEWHERE =
+      new PeerAddress("twin", "b", "elsewhere:0", "elsewhere:1", "");
 
   private static final PeerAddress D = peer("d");
 
@@ -522,6 +526,135 @@ class MembershipTest {
     raft.current("c");
     calls.remove(B, false, soon());
     assertEquals(List.of("a | c d"), raft.changes);
+  }
+
+  /** a is the primary in mode semi-sync. Its replicas answer. */
+  private void primaryOf(PeerAddress... replicas) {
+    hasPrimary = true;
+    raft.members(List.of(A), List.of(replicas)).lead(2);
+    Set<String> members = new HashSet<>(raft.membership().learners());
+    members.add("a");
+    raft.replicas = new ReplicaSet("a", members, 2, "semi-sync", 1, false);
+  }
+
+  private void cutOff(PeerAddress... peers) {
+    for (PeerAddress peer : peers) {
+      raft.silent(peer.id());
+      network.stops(peer);
+    }
+  }
+
+  private void assertNotAdmitted(PeerAddress peer) {
+    String why = refusal(join(peer));
+    assertTrue(why.contains("could make one of them the primary"), why);
+    assertTrue(why.contains("quorate node remove --force"), why);
+    steward.tick();
+    assertEquals(List.of(), raft.changes);
+  }
+
+  private void assertAdmitted(PeerAddress peer, String change) {
+    assertFalse(join(peer).hasError());
+    steward.tick();
+    assertEquals(change, raft.changes.getLast());
+  }
+
+  /** It is told nothing once it is out of the configuration. */
+  @Test
+  void aReplicaThatAnswersIsNotRemovedWhileItCouldTakeOverWithASilentOne() {
+    primaryOf(B, C);
+    cutOff(C);
+    assertThrows(RequestException.class, () -> calls.remove(B, false, soon()));
+    assertEquals(List.of(), raft.changes);
+  }
+
+  @Test
+  void noReplicaIsReplacedWhileSilentOnesCouldTakeOver() {
+    primaryOf(B, C);
+    cutOff(B, C);
+    network.runs(B_ELSEWHERE, "group");
+    assertNotAdmitted(B_ELSEWHERE);
+    RequestException added =
+        assertThrows(RequestException.class, () -> calls.add("elsewhere:0", "learner", soon()));
+    assertEquals(ErrorCode.REFUSED, added.error().getCode());
+    raft.current("c");
+    assertAdmitted(B_ELSEWHERE, "a | b/twin c");
+  }
+
+  @Test
+  void aReplacementWaitsWhenAnotherReplicaFallsSilentAfterTheAdmission() {
+    primaryOf(B, C);
+    cutOff(B);
+    network.runs(B_ELSEWHERE, "group");
+    assertFalse(join(B_ELSEWHERE).hasError());
+    cutOff(C);
+    steward.tick();
+    assertEquals(List.of(), raft.changes);
+    assertTrue(steward.setback("twin").orElseThrow().contains("quorate node remove --force"));
+  }
+
+  @Test
+  void theOnlyReplicaIsReplacedAtAnotherAddressAfterItWasRemovedByForce() {
+    primaryOf(B);
+    cutOff(B);
+    network.runs(B_ELSEWHERE, "group");
+    assertNotAdmitted(B_ELSEWHERE);
+    calls.remove(B, true, soon());
+    assertAdmitted(B_ELSEWHERE, "a | b/twin");
+  }
+
+  @Test
+  void theOnlyReplicaIsReplacedAtOnceWhenItWasWiped() {
+    primaryOf(B);
+    cutOff(B);
+    network.runs(B2, "group");
+    assertAdmitted(B2, "a | b/b2");
+  }
+
+  @Test
+  void aWipedReplicaIsReplacedThoughThePrimaryDoesNotKnowItsNameYet() {
+    primaryOf(new PeerAddress("old", "old", "b:0", "b:1", ""));
+    network.runs(B2, "group");
+    assertAdmitted(B2, "a | b/b2");
+  }
+
+  /** The replica may have moved, with its data. */
+  @Test
+  void aNodeOfAnotherNameAtTheAddressOfAReplicaProvesNothing() {
+    primaryOf(B2);
+    cutOff(B2);
+    PeerAddress other = new PeerAddress("e", "e", "b:0", "b:1", "b:2");
+    network.runs(other, "group");
+    assertNotAdmitted(other);
+  }
+
+  /** The two may have taken over before the disk was lost: then c has the newest writes. */
+  @Test
+  void aWipedReplicaWaitsForASilentOneWithWhichItMayHaveTakenOver() {
+    primaryOf(B, C);
+    cutOff(B, C);
+    network.runs(B2, "group");
+    assertNotAdmitted(B2);
+    raft.current("c");
+    assertAdmitted(B2, "a | b/b2 c");
+  }
+
+  @Test
+  void aWipedReplicaIsReplacedWhileTooFewAreSilentToTakeOver() {
+    primaryOf(B, C, D);
+    raft.current("d");
+    cutOff(B, C);
+    network.runs(B2, "group");
+    assertAdmitted(B2, "a | b/b2 c d");
+  }
+
+  @Test
+  void replicasThatWereAllWipedAreReplaced() {
+    primaryOf(B, C);
+    cutOff(B, C);
+    PeerAddress c2 = peer("c2", "c");
+    network.runs(B2, "group").runs(c2, "group");
+    assertAdmitted(B2, "a | b/b2");
+    assertAdmitted(c2, "a | b/b2 c/c2");
   }
 
   @Test
