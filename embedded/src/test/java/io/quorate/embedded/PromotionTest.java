@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Document;
@@ -15,6 +17,9 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.RefusedException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
+import io.quorate.server.consensus.GroupSpec;
+import io.quorate.server.consensus.PeerAddress;
+import io.quorate.server.topology.identity.DataDirectory;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -261,6 +266,53 @@ class PromotionTest {
     System.out.println(off.message());
     n2.client().kv().withConcern(WriteConcern.parse("all:applied")).put("key/5", "v5");
     assertHas(n2.client().kv(), 6);
+  }
+
+  @Test
+  void aNodeThatJoinsWhileThePrimaryIsReplacedJoinsAgain() throws IOException {
+    var n1 = primary("semi-sync");
+    var n2 = replica("n2", n1);
+    awaitReplicas(1);
+    admit("late", n2);
+    await().until(() -> n1.clusterStatus().replication().orElseThrow().members() == 2);
+    n1.client().kv().put("key/0", "v0"); // so n2 knows that it counts
+    n1.close();
+    nodes.remove(n1);
+    var port = freeRange();
+    var late = Quorate.embedded().replicaOf(n2.address()).listen("127.0.0.1", port);
+    var starting = // needs a primary
+        CompletableFuture.supplyAsync(
+            () -> start("late", late), Thread.ofPlatform().daemon()::start);
+    try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .ignoreExceptions()
+          .until(() -> !client.admin().localStatus("127.0.0.1:" + port).role().equals("none"));
+    }
+    assertTrue(n2.promoteToPrimary().done());
+    starting.join();
+    awaitCopy("late", n2);
+  }
+
+  /** Leaves the data folder of a node that was admitted, and that no primary has added yet. */
+  private void admit(String name, EmbeddedNode member) throws IOException {
+    var json = new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
+    var known = json.readTree(folder.resolve(member.name()).resolve("node.json").toFile());
+    var group = json.treeToValue(known.get("formed"), GroupSpec.class);
+    try (var data = DataDirectory.open(folder.resolve(name), known.get("cluster").asText(), name)) {
+      data.enter(group.withLearner(new PeerAddress(data.nodeId(), name, "", "", "")));
+    }
+  }
+
+  private static void awaitCopy(String name, EmbeddedNode primary) {
+    primary.client().kv().put("after", "1");
+    var written = primary.clusterStatus().commitIndex();
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(
+            () ->
+                primary.clusterStatus().nodes().stream()
+                    .anyMatch(node -> node.id().equals(name) && node.appliedIndex() >= written));
   }
 
   /** Three ports in a row that nobody has. */

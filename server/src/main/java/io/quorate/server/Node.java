@@ -326,7 +326,11 @@ public final class Node implements AutoCloseable {
   private void open(Stage mine, Resources lookout) throws IOException, InterruptedException {
     Seat own = new Seat(profile.name(), directory, mine);
     TakeOver promotions =
-        new TakeOver(own, profile.address(directory.nodeId()), new TakeOverCalls(channels::to));
+        new TakeOver(
+            own,
+            profile.address(directory.nodeId()),
+            new TakeOverCalls(channels::to),
+            bootstrap::rejoin);
     seat = own;
     takeOver = promotions;
     try {
@@ -335,7 +339,10 @@ public final class Node implements AutoCloseable {
       }
     } catch (RequestException trouble) {
       if (trouble.error().getCode() == ErrorCode.REFUSED) {
-        throw new StartupException(trouble.error().getMessage(), trouble);
+        throw directory
+            .removed()
+            .map(StartupException::removed)
+            .orElseGet(() -> new StartupException(trouble.error().getMessage(), trouble));
       }
       LOG.warn("the latest epoch cannot be entered yet: {}", trouble.error().getMessage());
     } catch (IOException trouble) {

@@ -194,9 +194,8 @@ public final class Seat {
   private void enter(GroupSpec described) throws IOException {
     GroupSpec next = described.withFirstVoters();
     if (next.peer(directory.nodeId()).isEmpty()) {
-      throw RequestException.refused(
-          "%s is no member of epoch %d; to add it again, empty its data folder"
-              .formatted(name, next.epoch()));
+      throw RequestException.unavailable( // only the leader knows whether it was removed
+          "epoch %d does not list %s".formatted(next.epoch(), name));
     }
     GroupSpec mine = directory.formed().orElseThrow();
     checkAccepted(Ballot.of(next));

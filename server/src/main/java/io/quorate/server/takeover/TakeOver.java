@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,15 +52,21 @@ public final class TakeOver {
   private static final int ATTEMPTS = 4;
 
   private final Seat seat;
+  private final String self;
+  private final UnaryOperator<GroupSpec> rejoin;
   private final Steps steps;
   private final RestoreInPlace restore;
   private final ReentrantLock busy = new ReentrantLock();
 
   /**
    * @param self this node, which is asked without the network
+   * @param rejoin an epoch that does not list this node → the group to which its leader admits the
+   *     node; throws RequestException
    */
-  public TakeOver(Seat seat, PeerAddress self, Members members) {
+  public TakeOver(Seat seat, PeerAddress self, Members members, UnaryOperator<GroupSpec> rejoin) {
     this.seat = seat;
+    this.self = self.id();
+    this.rejoin = rejoin;
     this.steps = new Steps(seat, self, members);
     this.restore = new RestoreInPlace(steps, this::attempt);
   }
@@ -243,7 +250,8 @@ public final class TakeOver {
    * Goes on in the cluster's latest epoch, if this node is in an earlier one.
    *
    * @return whether it was
-   * @throws RequestException when that epoch does not go on from this node's
+   * @throws RequestException when that epoch does not go on from this node's, or its leader does
+   *     not admit this node
    */
   public boolean followLatest() throws IOException {
     GroupSpec mine = seat.remembered();
@@ -259,7 +267,8 @@ public final class TakeOver {
     Optional<GroupSpec> latest =
         others.stream()
             .filter(group -> group.epoch() > mine.epoch() && seat.accepts(group))
-            .max(Comparator.comparingLong(GroupSpec::epoch));
+            .max(Comparator.comparingLong(GroupSpec::epoch))
+            .map(group -> group.peer(self).isPresent() ? group : rejoin.apply(group));
     if (latest.isPresent()) {
       TakeOverReply reply = seat.answer(steps.request(latest.get()));
       if (reply.hasError()) {

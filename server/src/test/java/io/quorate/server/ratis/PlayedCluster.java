@@ -404,7 +404,11 @@ final class PlayedCluster implements AutoCloseable {
       Seat mine = new Seat(name, directory, this);
       seat = mine;
       takeOver =
-          new TakeOver(mine, address(), (address, request, _) -> ask(this, address, request));
+          new TakeOver(
+              mine,
+              address(),
+              (address, request, _) -> ask(this, address, request),
+              epoch -> epoch);
       up = true;
       lookAround();
     }

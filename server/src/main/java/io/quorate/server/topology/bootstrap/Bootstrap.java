@@ -6,6 +6,7 @@ import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinReply;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.topology.NodeProfile;
@@ -225,6 +226,38 @@ public final class Bootstrap {
       }
     }
     return false;
+  }
+
+  /**
+   * Asks the leader of a later epoch, which does not list this node, to admit it. The epoch may
+   * have begun while this node was joining.
+   *
+   * @return the group with this node in it
+   * @throws RequestException REFUSED when the node was removed, which is written down; else
+   *     UNAVAILABLE
+   */
+  public GroupSpec rejoin(GroupSpec later) {
+    String why = "no leader answers";
+    for (GroupSpec.Member member : later.peers()) {
+      JoinReply reply =
+          outcome(client.join(member.grpc(), joinRequest(), JOIN_TIMEOUT)).orElse(null);
+      if (reply == null || reply.getError().getCode() == ErrorCode.NOT_LEADER) {
+        continue;
+      }
+      if (reply.getRemoved()) {
+        reason = reply.getError().getMessage();
+        identity.markRemoved(reason);
+        throw RequestException.refused(reason);
+      }
+      GroupSpec group = GroupSpec.of(reply.getGroup());
+      if (reply.hasError()) {
+        why = reply.getError().getMessage();
+      } else if (group.groupId().equals(later.groupId()) && group.epoch() >= later.epoch()) {
+        return group;
+      }
+    }
+    throw RequestException.unavailable(
+        "waiting to be admitted to epoch %d: %s".formatted(later.epoch(), why));
   }
 
   private String role(GroupSpec group) {

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinReply;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.consensus.GroupSpec;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -220,6 +222,31 @@ class BootstrapTest {
       assertEquals("n1 was removed", late.bootstrap.reason());
       network.stops(FakeReplicator.peer("n2")); // the second time it knows by itself
     }
+  }
+
+  @Test
+  void theLeaderDecidesWhetherANodeThatALaterEpochLacksJoinsAgain() {
+    Node late = new Node(DecisionTest.profile("n4", "n1"), "n4");
+    GroupSpec first = group("group").withLearner(FakeReplicator.peer("n4"));
+    GroupSpec later = new GroupSpec("group", 2, group("group").peers());
+    GroupSpec admitted = later.withLearner(FakeReplicator.peer("n4"));
+    Supplier<ErrorCode> failure =
+        () ->
+            assertThrows(RequestException.class, () -> late.bootstrap.rejoin(later))
+                .error()
+                .getCode();
+    network.admits("n1:0", _ -> JoinReply.newBuilder().setGroup(first.toProto()).build());
+    assertEquals(ErrorCode.UNAVAILABLE, failure.get(), "a former primary does not count");
+    JoinReply refusal =
+        JoinReply.newBuilder().setError(RequestException.refused("no").error()).build();
+    network.admits("n2:0", _ -> refusal);
+    assertEquals(ErrorCode.UNAVAILABLE, failure.get(), "it asks again");
+    network.admits("n2:0", _ -> JoinReply.newBuilder().setGroup(admitted.toProto()).build());
+    assertEquals(admitted, late.bootstrap.rejoin(later));
+    assertEquals(Optional.empty(), late.identity.removed());
+    network.admits("n2:0", _ -> refusal.toBuilder().setRemoved(true).build());
+    assertEquals(ErrorCode.REFUSED, failure.get());
+    assertEquals(Optional.of("no"), late.identity.removed());
   }
 
   /** It asks the leader first, and then the others: one may have taken over. */
