@@ -272,9 +272,13 @@ public final class QuorateStateMachine extends BaseStateMachine {
     String leader = role.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();
     return host.fetchCheckpoint(leader, new TermIndex(first.getTerm(), first.getIndex()))
         .thenApply(
-            installed ->
-                org.apache.ratis.server.protocol.TermIndex.valueOf(
-                    installed.term(), installed.index()));
+            staged ->
+                staged
+                    .map(
+                        end ->
+                            org.apache.ratis.server.protocol.TermIndex.valueOf(
+                                end.term(), end.index()))
+                    .orElse(null));
   }
 
   private record Durable(TermIndex position) implements SnapshotInfo {

@@ -4,6 +4,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
@@ -70,9 +71,9 @@ public interface StateMachineHost {
 
   /**
    * The leader has no log for us any more. Completes when a checkpoint is staged, ready for {@link
-   * #open}; null = not needed.
+   * #open}; empty = none can be fetched yet, and the leader asks again.
    */
-  CompletableFuture<TermIndex> fetchCheckpoint(String leader, TermIndex firstAvailable);
+  CompletableFuture<Optional<TermIndex>> fetchCheckpoint(String leader, TermIndex firstAvailable);
 
   /** This term's leader, as Ratis sees it. */
   void leaderChanged(String leader);

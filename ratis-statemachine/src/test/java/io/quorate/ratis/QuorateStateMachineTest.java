@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -108,7 +109,8 @@ class QuorateStateMachineTest {
     }
 
     @Override
-    public CompletableFuture<TermIndex> fetchCheckpoint(String leader, TermIndex firstAvailable) {
+    public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
+        String leader, TermIndex firstAvailable) {
       throw new AssertionError("one was just fetched");
     }
 

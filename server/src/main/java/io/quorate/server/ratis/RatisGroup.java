@@ -626,17 +626,20 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   }
 
   @Override
-  public CompletableFuture<TermIndex> fetchCheckpoint(String leader, TermIndex firstAvailable) {
+  public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
+      String leader, TermIndex firstAvailable) {
     Optional<PeerAddress> source = membership().peer(leader);
-    if (source.isEmpty()) {
-      return CompletableFuture.failedFuture(
-          new IOException("leader " + leader + " is not in the membership"));
+    if (source.isEmpty()) { // it has joined meanwhile; Ratis learns of that unless this call fails
+      return CompletableFuture.completedFuture(Optional.empty());
     }
     LOG.info(
         "full sync from {}: its log has not what follows {}",
         source.get().name(),
         local.state().applied().index());
-    return local.checkpoints().fetch(source.get(), firstAvailable.index() - 1);
+    return local
+        .checkpoints()
+        .fetch(source.get(), firstAvailable.index() - 1)
+        .thenApply(Optional::of);
   }
 
   @Override

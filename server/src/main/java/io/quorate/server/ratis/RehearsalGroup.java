@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -111,7 +112,8 @@ public final class RehearsalGroup implements AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<TermIndex> fetchCheckpoint(String leader, TermIndex firstAvailable) {
+    public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
+        String leader, TermIndex firstAvailable) {
       return CompletableFuture.failedFuture(new IOException("there is none"));
     }
 

@@ -47,6 +47,7 @@ class PendingCheckpointTest implements Checkpoints {
   private final List<Long> discarded = new CopyOnWriteArrayList<>();
   private final LocalState state = new LocalState(Runnable::run);
   private final AtomicInteger openings = new AtomicInteger();
+  private final int port = TestRatis.freePort();
   private final GroupSpec group;
   private final RatisHost host;
   private final RatisGroup member;
@@ -54,7 +55,6 @@ class PendingCheckpointTest implements Checkpoints {
   private final PlayedLeader second;
 
   PendingCheckpointTest(@TempDir Path directory) throws IOException {
-    int port = TestRatis.freePort();
     var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
     group =
         GroupSpec.founded(
@@ -165,6 +165,17 @@ class PendingCheckpointTest implements Checkpoints {
 
     assertInstalls(FIRST);
     assertEquals(List.of(), discarded);
+  }
+
+  @Test
+  void itFetchesFromALeaderThatJoinedWhileItWasAway() throws Exception {
+    var members =
+        RaftPeers.of(
+            List.of(TestRatis.peer("joined", 3), TestRatis.peer("member", port)), List.of());
+    try (var joined = new PlayedLeader("joined", 2, "member", port)) {
+      assertEquals(InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, joined.notice(FIRST, members));
+      assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notice(FIRST, members));
+    }
   }
 
   @ParameterizedTest

@@ -21,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -89,6 +90,23 @@ final class PlayedLeader implements StreamObserver<AppendEntriesReplyProto>, Aut
 
   /** Says that the member needs a checkpoint, since the log begins with this index. */
   InstallSnapshotResult notice(long first) throws Exception {
+    return notice(first, InstallSnapshotRequestProto.newBuilder());
+  }
+
+  /** And who the members are since the entry before. */
+  InstallSnapshotResult notice(long first, List<RaftPeer> members) throws Exception {
+    var notice = InstallSnapshotRequestProto.newBuilder();
+    notice
+        .getLastRaftConfigurationLogEntryProtoBuilder()
+        .setTerm(term)
+        .setIndex(first - 1)
+        .getConfigurationEntryBuilder()
+        .addAllPeers(members.stream().map(RaftPeer::getRaftPeerProto).toList());
+    return notice(first, notice);
+  }
+
+  private InstallSnapshotResult notice(long first, InstallSnapshotRequestProto.Builder notice)
+      throws Exception {
     var reply = new CompletableFuture<InstallSnapshotReplyProto>();
     var notices =
         RaftServerProtocolServiceGrpc.newStub(channel)
@@ -108,7 +126,7 @@ final class PlayedLeader implements StreamObserver<AppendEntriesReplyProto>, Aut
                   public void onCompleted() {}
                 });
     notices.onNext(
-        InstallSnapshotRequestProto.newBuilder()
+        notice
             .setServerRequest(header())
             .setLeaderTerm(term)
             .setNotification(
