@@ -277,11 +277,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
    */
   public boolean canGoOn(GroupSpec next) {
     Lineage lineage = next.lineage();
-    if (lineage == null
-        || next.isElected()
-        || !isRunning()
-        || !gate.isClosed()
-        || checkpoint.exists()) {
+    if (lineage == null || next.isElected() || !isRunning() || !gate.isClosed() || isInFullSync()) {
       return false;
     }
     if (lineage.founding().primary().equals(self)) {
@@ -292,6 +288,14 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     return entries.isIdle()
         && local.state().applied().index() >= (isLearner() ? 0 : reached.index())
         && lineage.split(origin).filter(split -> reached.compareTo(split) <= 0).isPresent();
+  }
+
+  /** Until the checkpoint is the state: Ratis is done with it before. */
+  private boolean isInFullSync() {
+    RaftServer.Division current = division.current();
+    return checkpoint.exists()
+        || (current != null
+            && current.getRaftLog().getSnapshotIndex() > local.state().applied().index());
   }
 
   private boolean isLearner() {

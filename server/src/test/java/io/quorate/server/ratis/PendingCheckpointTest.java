@@ -1,6 +1,7 @@
 package io.quorate.server.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -53,6 +54,7 @@ class PendingCheckpointTest implements Checkpoints {
   private final RatisGroup member;
   private final PlayedLeader first;
   private final PlayedLeader second;
+  private volatile CompletableFuture<Boolean> mayInstall = CompletableFuture.completedFuture(true);
 
   PendingCheckpointTest(@TempDir Path directory) throws IOException {
     var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
@@ -89,6 +91,7 @@ class PendingCheckpointTest implements Checkpoints {
   private Engine open(Path directory) {
     Engine engine = Engine.open(directory, StoreOptions.SMALL);
     if (openings.incrementAndGet() > 1) {
+      mayInstall.join();
       engine.advance(FETCHED.term(), FETCHED.index());
       engine.flush();
     }
@@ -191,6 +194,23 @@ class PendingCheckpointTest implements Checkpoints {
 
     // That epoch has given up the last entry of the checkpoint.
     assertEquals(!fetching, member.canGoOn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+  }
+
+  @Test
+  void andIfItInstallsWhatItHasFetched() throws Exception {
+    first.commit(3);
+    assertEquals(AppendResult.SUCCESS, append(first, 3));
+    Awaitility.await().until(() -> state.applied().index() == 3);
+    beginFetch().complete(FETCHED);
+    mayInstall = new CompletableFuture<>();
+    try {
+      assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notice(FIRST));
+
+      assertFalse(
+          member.seal() && member.canGoOn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+    } finally {
+      mayInstall.complete(true);
+    }
   }
 
   private GroupSpec nextEpoch(TermIndex end) {
