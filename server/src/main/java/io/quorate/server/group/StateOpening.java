@@ -232,9 +232,9 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
   }
 
   @Override
-  public CompletableFuture<TermIndex> fetch(PeerAddress source, long minimumIndex) {
+  public CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex) {
     return fetcher
-        .fetch(List.of(source.grpc()), groupId, minimumIndex)
+        .fetch(() -> leader.get().grpc(), groupId, minimumIndex)
         .thenApply(staged -> staged.manifest().position());
   }
 

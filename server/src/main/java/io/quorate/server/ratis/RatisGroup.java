@@ -642,7 +642,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
         local.state().applied().index());
     return local
         .checkpoints()
-        .fetch(source.get(), firstAvailable.index() - 1)
+        .fetch(
+            () -> membership().peer(leadership().leader()).orElse(source.get()),
+            firstAvailable.index() - 1)
         .thenApply(Optional::of);
   }
 

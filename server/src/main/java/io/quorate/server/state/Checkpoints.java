@@ -4,14 +4,17 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.PeerAddress;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** The port to checkpoint transfer, as the state machine's host needs it. */
 public interface Checkpoints {
   /**
-   * Downloads the peer's checkpoint into the staging area; completes with its position once it is
+   * Downloads the leader's checkpoint into the staging area; completes with its position once it is
    * verified and fsynced.
+   *
+   * @param leader asked for each attempt, on any thread
    */
-  CompletableFuture<TermIndex> fetch(PeerAddress source, long minimumIndex);
+  CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex);
 
   /**
    * Makes a completely staged checkpoint, if there is one, the current state. Called while no

@@ -18,7 +18,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -116,30 +118,48 @@ public final class CheckpointFetcher implements AutoCloseable {
    */
   public CompletableFuture<Staged> fetch(
       List<String> addresses, String groupId, long minimumIndex) {
-    return fetch(
-        addresses,
-        groupId,
-        new Wanted(position -> position.index() >= minimumIndex, "one at " + minimumIndex));
+    return fetch(addresses, groupId, atLeast(minimumIndex));
+  }
+
+  /**
+   * As {@link #fetch(List, String, long)}, from the node that is named at each attempt.
+   *
+   * @param address called on the fetch's thread
+   */
+  public CompletableFuture<Staged> fetch(
+      Supplier<String> address, String groupId, long minimumIndex) {
+    return begin(_ -> address.get(), groupId, atLeast(minimumIndex));
+  }
+
+  private static Wanted atLeast(long index) {
+    return new Wanted(position -> position.index() >= index, "one at " + index);
   }
 
   /**
    * As {@link #fetch(List, String, long)}, where the index does not tell whether a checkpoint is of
    * use.
    */
-  public synchronized CompletableFuture<Staged> fetch(
-      List<String> addresses, String groupId, Wanted wanted) {
-    if (closed) {
-      return CompletableFuture.failedFuture(RequestException.unavailable("shutting down"));
-    }
+  public CompletableFuture<Staged> fetch(List<String> addresses, String groupId, Wanted wanted) {
     if (addresses.isEmpty()) {
       return CompletableFuture.failedFuture(
           RequestException.unavailable("no node to fetch a checkpoint from"));
+    }
+    List<String> nodes = List.copyOf(addresses);
+    return begin(turn -> nodes.get(turn % nodes.size()), groupId, wanted);
+  }
+
+  /**
+   * @param nodes the address to try, by the number of attempts that brought nothing
+   */
+  private synchronized CompletableFuture<Staged> begin(
+      IntFunction<String> nodes, String groupId, Wanted wanted) {
+    if (closed) {
+      return CompletableFuture.failedFuture(RequestException.unavailable("shutting down"));
     }
     if (current != null && isFetching()) {
       return current.copy();
     }
     CompletableFuture<Staged> result = new CompletableFuture<>();
-    List<String> nodes = List.copyOf(addresses);
     current = result;
     thread =
         Thread.ofPlatform()
@@ -150,7 +170,7 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   private void complete(
-      CompletableFuture<Staged> result, List<String> nodes, String groupId, Wanted wanted) {
+      CompletableFuture<Staged> result, IntFunction<String> nodes, String groupId, Wanted wanted) {
     try {
       result.complete(fetchWithRetries(nodes, groupId, wanted));
     } catch (InterruptedException e) {
@@ -161,7 +181,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     }
   }
 
-  private Staged fetchWithRetries(List<String> nodes, String groupId, Wanted wanted)
+  private Staged fetchWithRetries(IntFunction<String> nodes, String groupId, Wanted wanted)
       throws IOException, InterruptedException {
     Optional<Staged> here =
         staged()
@@ -173,7 +193,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     int node = 0;
     int failures = 0;
     while (true) {
-      String address = nodes.get(node % nodes.size());
+      String address = nodes.apply(node);
       long before = bytesFromNetwork;
       try {
         Staged staged = fetchFrom(address, groupId, wanted);

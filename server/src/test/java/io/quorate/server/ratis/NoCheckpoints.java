@@ -5,11 +5,12 @@ import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.state.Checkpoints;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Of a node that has nobody to fetch one from. */
 final class NoCheckpoints implements Checkpoints {
   @Override
-  public CompletableFuture<TermIndex> fetch(PeerAddress source, long minimumIndex) {
+  public CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex) {
     return CompletableFuture.failedFuture(new IOException("there is none"));
   }
 

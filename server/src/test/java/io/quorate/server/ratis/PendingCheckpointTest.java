@@ -29,6 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.awaitility.Awaitility;
@@ -54,6 +55,7 @@ class PendingCheckpointTest implements Checkpoints {
   private final RatisGroup member;
   private final PlayedLeader first;
   private final PlayedLeader second;
+  private volatile Supplier<String> source = () -> "nobody";
   private volatile CompletableFuture<Boolean> mayInstall = CompletableFuture.completedFuture(true);
 
   PendingCheckpointTest(@TempDir Path directory) throws IOException {
@@ -104,7 +106,8 @@ class PendingCheckpointTest implements Checkpoints {
   }
 
   @Override
-  public CompletableFuture<TermIndex> fetch(PeerAddress source, long minimumIndex) {
+  public CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex) {
+    source = () -> leader.get().name();
     var fetch = new CompletableFuture<TermIndex>();
     fetches.add(fetch);
     return fetch;
@@ -138,6 +141,16 @@ class PendingCheckpointTest implements Checkpoints {
 
     assertEquals(AppendResult.SUCCESS, append(second, 3));
     assertEquals(List.of(FETCHED.index()), discarded);
+  }
+
+  @Test
+  void itsNextAttemptIsAtTheLaterLeader() throws Exception {
+    var _ = beginFetch();
+    assertEquals("first", source.get());
+
+    assertEquals(AppendResult.INCONSISTENCY, append(second, 3));
+
+    assertEquals("second", source.get());
   }
 
   @Test

@@ -309,6 +309,12 @@ class CheckpointTransferTest {
   }
 
   @Test
+  void eachAttemptAsksWhoSendsNow() throws Exception {
+    var leaders = List.of("127.0.0.1:1", sender.address()).iterator();
+    assertWhole(fetcher().fetch(leaders::next, SendingNode.GROUP, 0).get(30, TimeUnit.SECONDS));
+  }
+
+  @Test
   void aRefusalReachesTheCallerAfterTheLastAttempt() throws Exception {
     RequestException e = failure(fetcher().fetch(List.of(sender.address()), "another-group", 0));
     assertEquals(ErrorCode.REFUSED, e.error().getCode());
