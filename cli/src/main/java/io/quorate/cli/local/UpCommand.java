@@ -163,10 +163,7 @@ public final class UpCommand extends Verb {
   private ClusterFile anew() {
     requireKnown(Set.of());
     var asked = nodes == null ? DEFAULT_NODES : nodes;
-    if (witness) {
-      settings.put("replication.auto_failover", "true");
-      requireQuorum(asked);
-    }
+    if (witness) settings.put("replication.auto_failover", "true");
     var others = learners == null ? 0 : learners;
     var voters = asked;
     if (ClusterFile.PRIMARY_REPLICA.equals(mode)
@@ -188,19 +185,25 @@ public final class UpCommand extends Verb {
               + others
               + " learners");
     }
+    requireQuorum(asked, voters + others - 1);
     var file = ClusterFile.of(data.path(), voters, others, port, settings);
     return requireRoom(witness ? file.plus(Intended.WITNESS) : file);
   }
 
   /** A witness has no data, so no write waits for it. */
-  private void requireQuorum(int withData) {
+  private void requireQuorum(int asked, int replicas) {
     var quorum = settings.getOrDefault("replication.sync_quorum", "1");
     if ("sync".equals(settings.get(ClusterFile.MODE))
         && quorum.matches("[0-9]{1,2}") // else the configuration says what is wrong
-        && Integer.parseInt(quorum) >= withData) {
+        && Integer.parseInt(quorum) > replicas) {
       throw usage(
-          "replication.sync_quorum %s wants each write on %s replicas with data besides the leader, and there would be %d: a witness is none"
-              .formatted(quorum, quorum, withData - 1));
+          "replication.sync_quorum %s wants each write on %s replicas with data besides the leader, and there would be %d%s: lower it, or ask for --nodes %d"
+              .formatted(
+                  quorum,
+                  quorum,
+                  replicas,
+                  witness ? " (a witness is none)" : "",
+                  asked + Integer.parseInt(quorum) - replicas));
     }
   }
 

@@ -168,6 +168,20 @@ class LocalFilesTest {
   }
 
   @Test
+  void aQuorumAboveTheNumberOfReplicasStartsNothing() {
+    var data = folder.resolve("new");
+    var ran =
+        Ran.of(
+            "up",
+            "--data=" + data,
+            "--set=replication.mode=sync",
+            "--set=replication.sync_quorum=3");
+    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
+    assertTrue(ran.err().contains("lower it, or ask for --nodes 4"), ran::toString);
+    assertTrue(Files.notExists(data));
+  }
+
+  @Test
   void aSettingIsTakenBack() throws Exception {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       // The cluster does not start, which is not what is looked at here.
