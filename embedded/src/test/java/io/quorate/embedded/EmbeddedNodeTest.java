@@ -134,6 +134,18 @@ class EmbeddedNodeTest {
     }
   }
 
+  @Test
+  void aPrimaryWhoseOnlyReplicaWasRemovedAsksForAnother() {
+    try (var primary = Quorate.embedded().primary().name("p").start()) {
+      try (var _ = Quorate.embedded().replicaOf(primary.address()).name("gone").start()) {
+        await().until(() -> primary.clusterStatus().replication().orElseThrow().members() == 2);
+      }
+      primary.client().admin().removeNode("gone", true);
+
+      await().until(() -> primary.clusterStatus().reason().endsWith("start another one"));
+    }
+  }
+
   /** The primary cannot tell two replicas that are down from two that have taken over. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

@@ -238,16 +238,21 @@ final class ReplicaKeeper implements AutoCloseable {
     if (replicator.isTakingOver()) {
       return Optional.empty(); // it has not spoken with them yet, and writes wait for that
     }
-    Set<String> silent = now.members().stream().filter(this::isSilent).collect(Collectors.toSet());
-    // Of one that was removed only the id is known, and nobody can start it again.
+    Membership membership = replicator.membership();
     List<String> listed =
-        silent.stream().filter(id -> replicator.membership().peer(id).isPresent()).toList();
-    return now.members().size() - silent.size() >= now.rule()
-        ? Optional.empty()
-        : Optional.of(
-            "mode %s wants every write on %d members, and %s cannot be reached: start it again; if it is gone for good, start another replica and then quorate node remove --force"
-                .formatted(
-                    now.mode(), now.rule(), names((listed.isEmpty() ? silent : listed).stream())));
+        now.members().stream().filter(id -> membership.peer(id).isPresent()).toList();
+    List<String> silent = listed.stream().filter(this::isSilent).toList();
+    if (listed.size() - silent.size() >= now.rule()) {
+      return Optional.empty();
+    }
+    String why =
+        silent.isEmpty()
+            ? "too few are left since a replica was removed: start another one"
+            : names(silent.stream())
+                + " cannot be reached: start it again; if it is gone for good, start another"
+                + " replica and then quorate node remove --force";
+    return Optional.of(
+        "mode %s wants every write on %d members, and %s".formatted(now.mode(), now.rule(), why));
   }
 
   /** Empty where there is no primary. Any node. */
