@@ -52,8 +52,9 @@ public record ClusterStatus(
    * @param members the rule in force: so many members, the primary included
    * @param wanted what the mode demands; more than {@code members} until enough replicas have
    *     caught up
+   * @param primary its name, also while it does not answer; empty where several members vote
    */
-  public record Replication(String mode, int syncQuorum, int members, int wanted) {}
+  public record Replication(String mode, int syncQuorum, int members, int wanted, String primary) {}
 
   public ClusterStatus {
     successors = List.copyOf(successors);

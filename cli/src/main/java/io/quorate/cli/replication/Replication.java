@@ -13,8 +13,11 @@ record Replication(ClusterStatus cluster) {
     return cluster.nodes().stream().filter(this::isPrimary).findFirst();
   }
 
+  /** A primary that does not answer is none of them. */
   List<NodeStatus> replicas() {
+    var appointed = cluster.replication().map(ClusterStatus.Replication::primary).orElse("");
     return cluster.nodes().stream()
+        .filter(node -> !node.id().equals(appointed))
         .filter(node -> !isPrimary(node) && !node.role().equals("witness")) // which has no data
         .toList();
   }

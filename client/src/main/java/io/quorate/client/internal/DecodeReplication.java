@@ -54,10 +54,12 @@ record DecodeReplication(ClusterStatus cluster) {
   private Stream<NodeStatus> others() {
     return cluster.getNodesList().stream()
         .filter(node -> !node.getId().equals(cluster.getLeader()))
+        .filter(node -> !node.getId().equals(cluster.getReplication().getPrimary()))
         .filter(node -> !node.getRole().equals("witness")); // which has no data
   }
 
   private int connected() {
+    if (cluster.getLeader().isEmpty()) return 0;
     return (int)
         others()
             .map(DecodeReplication::state)

@@ -84,7 +84,11 @@ final class DecodeStatus {
 
   private static ClusterStatus.Replication replication(io.quorate.proto.v1.ReplicationRule rule) {
     return new ClusterStatus.Replication(
-        rule.getMode(), rule.getSyncQuorum(), rule.getMembers(), rule.getWanted());
+        rule.getMode(),
+        rule.getSyncQuorum(),
+        rule.getMembers(),
+        rule.getWanted(),
+        rule.getPrimary());
   }
 
   static Resync resync(io.quorate.proto.v1.ResyncReply reply) {

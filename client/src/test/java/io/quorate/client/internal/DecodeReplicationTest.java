@@ -65,6 +65,16 @@ class DecodeReplicationTest {
   }
 
   @Test
+  void aSilentPrimaryIsNoReplicaAndNobodyIsConnectedToIt() {
+    var cluster = CLUSTER.toBuilder().clearLeader();
+    cluster.getReplicationBuilder().setPrimary("n1");
+    var replication = new DecodeReplication(cluster.build());
+
+    assertEquals(List.of("n2", "n3"), replication.replicas().stream().map(Replica::name).toList());
+    assertEquals(0, replication.status().connectedReplicas());
+  }
+
+  @Test
   void whatWasMoved() {
     assertEquals(
         new ReplicationStats(

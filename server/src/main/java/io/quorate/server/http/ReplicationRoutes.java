@@ -211,6 +211,7 @@ final class ReplicationRoutes {
               .orElse(NodeStatus.getDefaultInstance()),
           cluster.getNodesList().stream()
               .filter(node -> !node.getId().equals(cluster.getLeader()))
+              .filter(node -> !node.getId().equals(cluster.getReplication().getPrimary()))
               .filter(node -> !node.getRole().equals("witness")) // which has no data
               .toList());
     }
@@ -224,7 +225,9 @@ final class ReplicationRoutes {
     }
 
     int connected() {
-      return (int) others.stream().filter(NodeStatus::getReachable).count();
+      return cluster.getLeader().isEmpty()
+          ? 0
+          : (int) others.stream().filter(NodeStatus::getReachable).count();
     }
 
     /** The largest of all replicas; on a replica, its own. Null = not known. */

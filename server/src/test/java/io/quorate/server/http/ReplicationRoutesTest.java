@@ -72,8 +72,12 @@ class ReplicationRoutesTest {
   }
 
   private HttpEdge start(NodeStatus self) {
+    return start(self, CLUSTER);
+  }
+
+  private HttpEdge start(NodeStatus self, ClusterStatus cluster) {
     HttpEdge started = FakeNode.edge(FakeNode.EVERYBODY, self);
-    started.serve(new KvPorts(keys, keys), FakeCluster.of(CLUSTER));
+    started.serve(new KvPorts(keys, keys), FakeCluster.of(cluster));
     return started;
   }
 
@@ -121,6 +125,17 @@ class ReplicationRoutesTest {
              "replication_log_size":1000000}
             """),
         get("/replication/stats"));
+  }
+
+  @Test
+  void aSilentMasterIsNoReplicaAndNobodyIsConnectedToIt() throws Exception {
+    var cluster = CLUSTER.toBuilder().clearLeader();
+    cluster.getReplicationBuilder().setPrimary("n1");
+    edge.close();
+    edge = start(NEAR, cluster.build());
+
+    assertEquals(0, get("/replication/status").get("connected_replicas").asInt());
+    assertEquals(3, get("/replication/replicas").get("count").asInt());
   }
 
   @Test

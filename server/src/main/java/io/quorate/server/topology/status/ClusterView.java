@@ -211,13 +211,19 @@ record ClusterView(
         .max()
         .ifPresent(status::setCommitIndex);
     leader().ifPresent(leader -> status.setLeader(leader.getId()).setTerm(leader.getTerm()));
-    replication().ifPresent(status::setReplication);
+    replication().ifPresent(rule -> status.setReplication(rule.toBuilder().setPrimary(primary())));
     leader().filter(NodeStatus::hasAtRisk).ifPresent(it -> status.setAtRisk(it.getAtRisk()));
     return status
         .addAllSuccessors(successors())
         .addAllWarnings(nobodyElse().stream().toList())
         .addAllWarnings(Distances.warnings(answers.values()))
         .addAllNodes(nodes());
+  }
+
+  /** The name of the only voter; empty where there are several. */
+  private String primary() {
+    List<String> voters = membership.allVoters().distinct().toList();
+    return voters.size() == 1 ? membership.nameOf(voters.getFirst()) : "";
   }
 
   /** Where members are to take over by themselves, and too few vote for it; else empty. */
@@ -298,7 +304,7 @@ record ClusterView(
     if (answer.getRole().equals("witness")) {
       status.clearLagOperations(); // it counts none
     }
-    if (entries == 0) {
+    if (entries == 0 && leader().isPresent()) { // else the member says how old its state may be
       status.setLagMs(0).setLagBytes(0).setCatchUpMs(0);
     }
     if (leader().isPresent() && answer.hasClockOffsetMs() && front.hasClockOffsetMs()) {

@@ -246,6 +246,19 @@ class StatusTest {
   }
 
   @Test
+  void aSilentPrimaryIsStillNamedAndItsReplicasSayHowOldTheirStateIs() {
+    raft.members(List.of(FakeReplicator.peer("b")), List.of(FakeReplicator.peer("a")));
+    nodes.remove("b");
+    node("a", "learner", 100);
+    var replica = get("a").toBuilder().setLagMs(4000);
+    replica.getReplicationBuilder().setMode("async");
+    nodes.put("a", replica.build());
+
+    assertEquals("b", status().getReplication().getPrimary());
+    assertEquals(4000, of("a").getLagMs());
+  }
+
+  @Test
   void ofTwoThatClaimToLeadTheHigherTermIsBelieved() {
     node("b", "leader", 100);
     nodes.put("b", get("b").toBuilder().setTerm(6).build());
