@@ -15,10 +15,12 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.topology.identity.DataDirectory;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -134,6 +136,8 @@ class BackupsTest {
       bad[random.nextInt(bad.length)] ^= (byte) (1 + random.nextInt(255));
       Files.write(object, bad);
       requireNamed(backup, file, "seed " + seed);
+      Files.write(object, Arrays.copyOf(good, good.length - 1));
+      requireNamed(backup, file, "its last byte is missing");
       Files.delete(object);
       requireNamed(backup, file, "seed " + seed);
       assertEquals(file.object() + " is missing", backups.list().getFirst().problem());
@@ -178,6 +182,72 @@ class BackupsTest {
       assertTrue(listed.problem().contains("not a plain file name"), listed.problem());
       Files.delete(place.resolve(listed.name()));
     }
+  }
+
+  @Test
+  void aManifestFromElsewhereNamesNoObjectOutside() throws Exception {
+    Backup backup = backup().backup();
+    for (String object : List.of("../../../etc/passwd", "http://169.254.169.254/")) {
+      String sha256 = backup.files().getFirst().sha256();
+      var refused = assertThrows(IOException.class, () -> changed(backup, sha256, object));
+      assertTrue(refused.toString().contains("has no SHA-256"), refused::toString);
+    }
+  }
+
+  /** All its files are sound. */
+  @Test
+  void aStateThatIsNotTheOneOfTheManifestIsNotRestored() throws Exception {
+    Backup backup = backup().backup();
+    for (Backup other :
+        List.of(
+            changed(backup, backup.digest(), "0".repeat(32)),
+            changed(backup, "\"index\" : 100", "\"index\" : 101"))) {
+      RequestException failure =
+          failure(() -> new Restore(backups, other).into(List.of(config("n1"), config("n2"))));
+      assertTrue(failure.error().getMessage().contains("its manifest says"), failure::toString);
+      for (String name : List.of("n1", "n2")) {
+        try (var left = Files.list(temp.resolve("restored").resolve(name))) {
+          assertEquals(List.of(), left.toList());
+        }
+      }
+    }
+  }
+
+  private static Backup changed(Backup backup, String text, String instead) throws IOException {
+    String json = new String(backup.toJson(), StandardCharsets.UTF_8);
+    return Backup.parse(json.replace(text, instead).getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void aPlaceThatRunsFullKeepsItsBackupsAndGetsNoNewOne() throws Exception {
+    Backup first = backup().backup();
+    node.put("key", "later");
+    for (String refused : List.of(Backup.OBJECTS, "backups/")) {
+      var full =
+          (BackupPlace)
+              Proxy.newProxyInstance(
+                  BackupPlace.class.getClassLoader(),
+                  new Class<?>[] {BackupPlace.class},
+                  (_, method, arguments) -> {
+                    if (method.getName().equals("put")
+                        && arguments[0].toString().startsWith(refused)) {
+                      throw new IOException("No space left on device");
+                    }
+                    return method.invoke(backups.place(), arguments);
+                  });
+      var run = new BackupRun(new Backups(full, Progress.NONE), node);
+      assertThrows(IOException.class, () -> run.run(node.asSource()));
+      assertEquals(List.of(first.id()), backups.list().stream().map(Backups.Listed::id).toList());
+      backups.verify(first);
+    }
+    backups.verify(backup().backup());
+  }
+
+  @Test
+  void aPlaceThatCannotBeWrittenIsNamed() throws Exception {
+    Files.createFile(place);
+    var failure = assertThrows(IOException.class, this::backup);
+    assertTrue(failure.toString().contains(place + " cannot be made a folder"), failure::toString);
   }
 
   @Test

@@ -42,6 +42,12 @@ class S3PlaceTest {
   /** Of the next answers, so many are bad. */
   private final AtomicInteger bad = new AtomicInteger();
 
+  /** Of the next requests, so many are never answered. */
+  private final AtomicInteger unanswered = new AtomicInteger();
+
+  /** Requests that match it, as in {@code PUT my cluster/objects/1}, are refused. */
+  private volatile String denied = "";
+
   @TempDir Path temp;
   private HttpServer server;
   private S3Place place;
@@ -51,12 +57,15 @@ class S3PlaceTest {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/bucket/", this::answer);
     server.start();
-    place =
-        new S3Place(
-            URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/bucket/"),
-            "my cluster/",
-            SIGNATURE,
-            Duration.ofSeconds(5));
+    place = place(Duration.ofSeconds(5));
+  }
+
+  private S3Place place(Duration patience) {
+    return new S3Place(
+        URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/bucket/"),
+        "my cluster/",
+        SIGNATURE,
+        patience);
   }
 
   @AfterEach
@@ -65,6 +74,9 @@ class S3PlaceTest {
   }
 
   private void answer(HttpExchange call) throws IOException {
+    if (unanswered.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      return;
+    }
     try (call) {
       byte[] body = call.getRequestBody().readAllBytes();
       String name = call.getRequestURI().getPath().substring("/bucket/".length());
@@ -74,6 +86,8 @@ class S3PlaceTest {
       } else if (trouble > 0) {
         call.sendResponseHeaders(200, 1000);
         call.getResponseBody().write(new byte[500]); // and no more
+      } else if ((call.getRequestMethod() + " " + name).matches(denied)) {
+        call.sendResponseHeaders(403, -1);
       } else if (call.getRequestMethod().equals("PUT")) {
         objects.put(name, body);
         call.sendResponseHeaders(200, -1);
@@ -147,6 +161,30 @@ class S3PlaceTest {
     assertArrayEquals(content, Files.readAllBytes(temp.resolve("copy")));
     place.delete("objects/7");
     assertEquals(7, place.list("objects/").size());
+  }
+
+  @Test
+  void whatIsNotAnsweredInTimeIsAskedAgain() throws IOException {
+    place.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
+    unanswered.set(1);
+    assertArrayEquals(new byte[7], place(Duration.ofSeconds(1)).read("objects/1"));
+  }
+
+  /** So no number of failures fills a node's disk. */
+  @Test
+  void aBackupThatTheBucketDoesNotTakeLeavesNothingOnTheNode() throws Exception {
+    var backups = new Backups(place, Progress.NONE);
+    denied = "PUT .*/objects/.*";
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      Path scratch = place.scratch();
+      assertThrows(IOException.class, () -> new BackupRun(backups, node).run(node.asSource()));
+      assertFalse(Files.exists(scratch));
+      try (var checkpoints = Files.list(temp.resolve("n2/checkpoints"))) {
+        assertEquals(List.of(), checkpoints.toList());
+      }
+      assertEquals(List.of(), backups.list());
+    }
   }
 
   @Test
