@@ -11,6 +11,12 @@ import java.util.SortedMap;
  * to delete. Its text is what people call it.
  */
 public interface BackupPlace {
+  /** What a place is locked for. */
+  enum Work {
+    BACKUP,
+    PRUNE
+  }
+
   /**
    * Stores the file under the name, as a whole or not at all, in place of what is there. The place
    * may take the file away.
@@ -49,8 +55,8 @@ public interface BackupPlace {
   /** A folder for what is on its way into the place. Only used under the lock. */
   Path scratch() throws IOException;
 
-  /** Whether {@link #lock} keeps others away. */
-  default boolean canLock() {
+  /** Whether {@link #lock} keeps away work of the same kind, too, and never runs out. */
+  default boolean locksAllOut() {
     return true;
   }
 
@@ -60,9 +66,9 @@ public interface BackupPlace {
   }
 
   /**
-   * Keeps others from adding and deleting until it is closed, where the place can.
+   * Keeps prunes away from a backup, and backups from a prune, until it is closed.
    *
-   * @throws PlaceInUseException somebody else does so now
+   * @throws PlaceInUseException somebody else is at work there
    */
-  Closeable lock() throws IOException;
+  Closeable lock(Work work) throws IOException;
 }

@@ -72,7 +72,7 @@ public final class BackupRun {
    */
   public Made run(Source from) throws IOException, InterruptedException {
     BackupPlace place = backups.place();
-    try (Closeable _ = place.lock()) {
+    try (Closeable _ = place.lock(BackupPlace.Work.BACKUP)) {
       for (Backups.Listed each : backups.list()) {
         if (each.backup() != null && each.isWhole()) {
           each.backup().files().forEach(file -> known.put(file.file(), file));
@@ -211,7 +211,7 @@ public final class BackupRun {
     backups.requireWhole(backup);
     String name = Backups.manifestName(backup.id(), json);
     backups.place().put(name, file);
-    try { // where nothing can be locked, somebody may have pruned until then
+    try { // no lock keeps a bucket's own rules or a person from deleting
       backups.requireWhole(backup);
     } catch (RequestException gone) {
       try {

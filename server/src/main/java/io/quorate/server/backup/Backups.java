@@ -342,7 +342,7 @@ public final class Backups {
    *     are older than all that are to stay. They may be another cluster's
    */
   public Pruned prune(int keep, boolean unreadable) throws IOException {
-    try (Closeable _ = place.lock()) {
+    try (Closeable _ = place.lock(BackupPlace.Work.PRUNE)) {
       List<Listed> all = list();
       Map<String, Integer> kept = new HashMap<>();
       Set<Listed> staying = new HashSet<>();
@@ -373,7 +373,7 @@ public final class Backups {
     for (Listed backup : going) {
       place.delete(backup.name);
     }
-    List<Listed> staying = list(); // without a lock there may be new ones
+    List<Listed> staying = list();
     List<String> ids = going.stream().map(Listed::id).toList();
     List<String> unreadable =
         staying.stream().filter(each -> each.backup == null).map(Listed::id).toList();
@@ -388,9 +388,9 @@ public final class Backups {
     int files = 0;
     long bytes = 0;
     for (Map.Entry<String, Long> object : all.list(Backup.OBJECTS).entrySet()) {
-      // Without a lock, what nobody has named yet may belong to a backup that is being made.
+      // Where a lock can run out, what nobody has named yet may be of a backup that is being made.
       boolean isOver =
-          place.canLock()
+          place.locksAllOut()
               || known.contains(object.getKey())
               || (isLastOfAnother && !isOfThisKey(object.getKey()));
       if (isOver && !used.contains(object.getKey())) {

@@ -79,7 +79,7 @@ final class FolderPlace implements BackupPlace {
   }
 
   @Override
-  public Closeable lock() throws IOException {
+  public Closeable lock(Work work) throws IOException {
     try {
       DurableFiles.createDirectories(root);
     } catch (IOException e) {

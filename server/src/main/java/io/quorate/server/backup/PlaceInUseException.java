@@ -1,6 +1,7 @@
 package io.quorate.server.backup;
 
 import java.io.IOException;
+import java.time.Instant;
 
 /** Somebody else adds to the place or deletes from it now. */
 final class PlaceInUseException extends IOException {
@@ -8,5 +9,12 @@ final class PlaceInUseException extends IOException {
 
   PlaceInUseException(BackupPlace place) {
     super("another backup or prune is at work in " + place + "; try again later");
+  }
+
+  /** In a bucket, where the marker of a killed process stays until its end. */
+  PlaceInUseException(BackupPlace place, String marker, Instant end) {
+    super(
+        "another backup or prune is at work in %s; try again later. If it was killed, its marker %s runs out at %s"
+            .formatted(place, marker, end));
   }
 }

@@ -20,6 +20,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -68,6 +71,24 @@ final class S3Place implements BackupPlace {
   private final Duration patience;
 
   private final LocalScratch scratch = new LocalScratch();
+
+  /** While it is locked. */
+  private volatile @Nullable Marker marker;
+
+  /**
+   * An object in a list.
+   *
+   * @param modified ISO 8601, by the clock of the bucket
+   */
+  record Stored(String name, long sizeBytes, String modified) {
+    Instant written() throws IOException {
+      try {
+        return Instant.parse(modified);
+      } catch (DateTimeParseException e) {
+        throw new IOException("the store does not say when " + name + " was written", e);
+      }
+    }
+  }
 
   /**
    * The part of a bucket whose names begin with the prefix.
@@ -120,6 +141,11 @@ final class S3Place implements BackupPlace {
     Files.delete(file); // it will be read back, and the disk need not have it twice
   }
 
+  /** Stores a small content. */
+  void write(String name, byte[] content) throws IOException {
+    send("PUT", address(name), BodyPublishers.ofByteArray(content), Sha256.of(content), null);
+  }
+
   @Override
   public byte[] read(String name) throws IOException {
     return get(address(name), null);
@@ -138,6 +164,13 @@ final class S3Place implements BackupPlace {
   @Override
   public SortedMap<String, Long> list(String start) throws IOException {
     SortedMap<String, Long> sizes = new TreeMap<>();
+    stored(start).forEach(object -> sizes.put(object.name(), object.sizeBytes()));
+    return sizes;
+  }
+
+  /** Everything whose name starts so. */
+  List<Stored> stored(String start) throws IOException {
+    List<Stored> all = new ArrayList<>();
     String page = "";
     do {
       String query = "list-type=2&prefix=" + encoded(prefix + start);
@@ -151,12 +184,15 @@ final class S3Place implements BackupPlace {
       NodeList objects = answer.getElementsByTagName("Contents");
       for (int i = 0; i < objects.getLength(); i++) {
         Element object = (Element) objects.item(i);
-        sizes.put(
-            text(object, "Key").substring(prefix.length()), Long.parseLong(text(object, "Size")));
+        all.add(
+            new Stored(
+                text(object, "Key").substring(prefix.length()),
+                Long.parseLong(text(object, "Size")),
+                text(object, "LastModified")));
       }
       page = text(answer, "NextContinuationToken");
     } while (!page.isEmpty());
-    return sizes;
+    return all;
   }
 
   private static String text(Element parent, String name) {
@@ -190,14 +226,21 @@ final class S3Place implements BackupPlace {
     return scratch.folder();
   }
 
-  /** Of nobody: S3 knows no locks that a crash would end. It only cleans up. */
+  /** By a {@link Marker}: S3 knows no locks that a crash would end. */
   @Override
-  public Closeable lock() {
-    return scratch;
+  public Closeable lock(Work work) throws IOException {
+    Marker set = Marker.set(this, work, System::nanoTime);
+    marker = set;
+    return () -> {
+      marker = null;
+      try (set) {
+        scratch.close();
+      }
+    };
   }
 
   @Override
-  public boolean canLock() {
+  public boolean locksAllOut() {
     return false;
   }
 
@@ -230,6 +273,10 @@ final class S3Place implements BackupPlace {
       throws IOException {
     String failure = "";
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+      Marker held = marker;
+      if (held != null) {
+        held.requireAlive();
+      }
       HttpRequest.Builder request =
           HttpRequest.newBuilder(address).method(method, body).timeout(patience);
       signature.headers(method, address, sha256, Instant.now()).forEach(request::header);
@@ -249,7 +296,7 @@ final class S3Place implements BackupPlace {
         int status = response.statusCode();
         if (isDone(status)) {
           return response;
-        } else if (status == NOT_FOUND && address.getQuery() == null) {
+        } else if (status == NOT_FOUND && address.getQuery() == null && !method.equals("PUT")) {
           throw new NoSuchFileException(address.toString());
         }
         failure = reason(status, response.body());

@@ -110,8 +110,8 @@ final class SealedPlace implements BackupPlace {
   }
 
   @Override
-  public Closeable lock() throws IOException {
-    Closeable lock = place.lock();
+  public Closeable lock(Work work) throws IOException {
+    Closeable lock = place.lock(work);
     return () -> {
       try (lock) {
         scratch.close();
@@ -120,8 +120,8 @@ final class SealedPlace implements BackupPlace {
   }
 
   @Override
-  public boolean canLock() {
-    return place.canLock();
+  public boolean locksAllOut() {
+    return place.locksAllOut();
   }
 
   @Override

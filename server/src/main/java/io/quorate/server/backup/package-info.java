@@ -7,9 +7,10 @@
  * <pre>
  * objects/SHA-256             the files of all backups, each content once
  * backups/ID.HASH.json        one {@link io.quorate.server.backup.Backup}: which files, and what they add up to
+ * running/KIND-UUID           in a bucket: the {@link io.quorate.server.backup.Marker} of a backup or prune at work
  * </pre>
  *
- * <p>The second is written last, after the state was opened from the place and its records counted
+ * <p>A manifest is written last, after the state was opened from the place and its records counted
  * together: what has no manifest is no backup. HASH is that of the manifest's own content, so every
  * byte in the place is covered by some checksum.
  *

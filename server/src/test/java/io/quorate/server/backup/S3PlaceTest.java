@@ -26,9 +26,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Against a server that has bad moments. docs/backups.md says how to try a real one. */
@@ -38,6 +40,10 @@ class S3PlaceTest {
           "AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "", "us-east-1");
 
   private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  private final Map<String, Instant> written = new ConcurrentSkipListMap<>();
+
+  /** The server's clock, which is not ours. */
+  private volatile Instant now = Instant.parse("2013-05-24T00:00:00Z");
 
   /** Of the next answers, so many are bad. */
   private final AtomicInteger bad = new AtomicInteger();
@@ -89,6 +95,7 @@ class S3PlaceTest {
       } else if ((call.getRequestMethod() + " " + name).matches(denied)) {
         call.sendResponseHeaders(403, -1);
       } else if (call.getRequestMethod().equals("PUT")) {
+        written.put(name, now);
         objects.put(name, body);
         call.sendResponseHeaders(200, -1);
       } else if (call.getRequestMethod().equals("DELETE")) {
@@ -116,7 +123,8 @@ class S3PlaceTest {
       if (object.getKey().startsWith(query.get("prefix"))
           && object.getKey().compareTo(query.getOrDefault("continuation-token", "")) > 0) {
         xml.append("<Contents><Key>").append(object.getKey()).append("</Key><Size>");
-        xml.append(object.getValue().length).append("</Size></Contents>");
+        xml.append(object.getValue().length).append("</Size><LastModified>");
+        xml.append(written.get(object.getKey())).append("</LastModified></Contents>");
         if (++count == 3) {
           xml.append("<NextContinuationToken>").append(object.getKey());
           xml.append("</NextContinuationToken>");
@@ -234,26 +242,120 @@ class S3PlaceTest {
     }
   }
 
-  /** A bucket has no lock. */
   @Test
-  void aBackupWhoseFilesArePrunedWhileItIsMadeIsNone() throws Exception {
-    BackupPlace pruned =
+  void aBackupWhoseFilesAreDeletedWhileItIsMadeIsNone() throws Exception {
+    Backups robbed =
+        before("put", ".*json", () -> place.delete(place.list(Backup.OBJECTS).firstKey()));
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      assertThrows(RequestException.class, () -> backup(robbed, node));
+      assertEquals(List.of(), another().list());
+    }
+  }
+
+  /** The backup of n2 shares files with its last one, which the prune would delete. */
+  @Test
+  void aPruneTakesNoFileOfABackupThatIsBeingMade() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      backUpBoth(n2, n3);
+      Backups disturbed =
+          before(
+              "put",
+              ".*json",
+              () -> assertThrows(PlaceInUseException.class, () -> another().prune(1, false)));
+      another().verify(backup(disturbed, n2));
+      assertEquals(2, another().prune(1, false).backups().size());
+      another().verify(another().newest());
+    }
+  }
+
+  /** It would store files anew that the prune has already chosen. */
+  @Test
+  void noBackupBeginsWhileAPruneDeletes() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      backUpBoth(n2, n3);
+      Backups disturbed =
+          before(
+              "withoutKey",
+              "",
+              () -> assertThrows(PlaceInUseException.class, () -> backup(another(), n2)));
+      assertTrue(disturbed.prune(1, false).files() > 0);
+      another().verify(backup(another(), n2));
+    }
+  }
+
+  @Test
+  void whoMayNotDeleteMakesBackupsAndHindersNoPrune() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      denied = "DELETE .*";
+      backUpBoth(n2, n3);
+      denied = "";
+      assertEquals(1, another().prune(1, false).backups().size());
+      assertEquals(Map.of(), place.list(Marker.FOLDER));
+    }
+  }
+
+  @Test
+  void aMarkerThatNobodyRenewsRunsOut() throws Exception {
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      place.put(Marker.FOLDER + "backup-killed", Files.write(temp.resolve("file"), new byte[1]));
+      backup(another(), node);
+      assertThrows(PlaceInUseException.class, () -> another().prune(1, false));
+      now = now.plus(Marker.LIFE);
+      another().prune(1, false);
+      assertEquals(Map.of(), place.list(Marker.FOLDER));
+    }
+  }
+
+  @Test
+  void whoseMarkerMayHaveRunOutDoesNoMore() throws Exception {
+    var nanos = new AtomicLong();
+    try (var marker = Marker.set(place, BackupPlace.Work.PRUNE, nanos::get)) {
+      marker.requireAlive();
+      nanos.set(Marker.LIFE.toNanos() / 2);
+      assertThrows(IOException.class, marker::requireAlive);
+    }
+  }
+
+  /** That of n3 is the newer one. */
+  private void backUpBoth(SourceNode n2, SourceNode n3) throws Exception {
+    n2.put("key", "value");
+    backup(another(), n2);
+    n3.put("key", "value");
+    n3.put("key", "later");
+    backup(another(), n3);
+    n2.put("key", "later");
+    n2.put("key", "last");
+  }
+
+  private static Backup backup(Backups backups, SourceNode node) throws Exception {
+    return new BackupRun(backups, node).run(node.asSource()).backup();
+  }
+
+  /** The same bucket, as another process has it. */
+  private Backups another() {
+    return new Backups(place(Duration.ofSeconds(5)), Progress.NONE);
+  }
+
+  /** Where something happens before each call of a method whose first argument matches. */
+  private Backups before(String called, String name, Executable meanwhile) {
+    return new Backups(
         (BackupPlace)
             Proxy.newProxyInstance(
                 BackupPlace.class.getClassLoader(),
                 new Class<?>[] {BackupPlace.class},
                 (_, method, arguments) -> {
-                  if (method.getName().equals("put") && arguments[0].toString().endsWith(".json")) {
-                    place.delete(place.list(Backup.OBJECTS).firstKey());
+                  if (method.getName().equals(called)
+                      && (arguments == null || arguments[0].toString().matches(name))) {
+                    meanwhile.execute();
                   }
                   return method.invoke(place, arguments);
-                });
-    try (var node = new SourceNode(temp.resolve("n2"))) {
-      node.put("key", "value");
-      var run = new BackupRun(new Backups(pruned, Progress.NONE), node);
-      assertThrows(RequestException.class, () -> run.run(node.asSource()));
-      assertEquals(List.of(), new Backups(place, Progress.NONE).list());
-    }
+                }),
+        Progress.NONE);
   }
 
   private Backups sealed(String digit) throws IOException {
