@@ -28,11 +28,19 @@ public final class RocksLibrary {
 
   private RocksLibrary() {}
 
-  /** From the temporary folder, unless it is loaded already. */
+  /** From beside the jar or else from the temporary folder, unless it is loaded already. */
   static synchronized void load() {
-    if (!loaded) {
+    if (!loaded && !loadsFromBesideJar()) {
       RocksDB.loadLibrary();
-      loaded = true;
+    }
+    loaded = true;
+  }
+
+  private static boolean loadsFromBesideJar() {
+    try {
+      return Packed.find().loadsFromBesideJar();
+    } catch (IOException | RuntimeException e) {
+      return false; // its jar is no plain file, say
     }
   }
 
