@@ -53,13 +53,13 @@ public record StateProof(
 
   /** Counts what passes by. */
   private static final class Counted implements Reader {
-    private final Reader state;
+    private final RocksStore state;
     private final LongConsumer progress;
     private long records;
     private long keys;
     private long documents;
 
-    Counted(Reader state, LongConsumer progress) {
+    Counted(RocksStore state, LongConsumer progress) {
       this.state = state;
       this.progress = progress;
     }
@@ -71,7 +71,7 @@ public record StateProof(
 
     @Override
     public void scan(Space space, Bytes start, Bytes end, Visitor visitor) {
-      state.scan(
+      state.scanOnce(
           space,
           start,
           end,

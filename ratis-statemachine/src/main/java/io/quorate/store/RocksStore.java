@@ -48,6 +48,9 @@ import org.rocksdb.WriteOptions;
  * StateReplacedException}.
  */
 public final class RocksStore implements Reader, AutoCloseable {
+  /** Of a long scan, which would otherwise ask the kernel for each block of 4 KiB. */
+  private static final long READ_AHEAD_BYTES = 256 << 10;
+
   private final Path directory;
   private final RocksOptions options;
   private final RocksDB db;
@@ -303,6 +306,12 @@ public final class RocksStore implements Reader, AutoCloseable {
     scan(space, start, end, null, true, visitor);
   }
 
+  /** The same for a long scan, which leaves in the cache what others need. */
+  public void scanOnce(Space space, Bytes start, Bytes end, Visitor visitor) {
+    use("scanning", this::writeBacklog);
+    scan(space, start, end, null, false, visitor);
+  }
+
   @Nullable Bytes get(Space space, Bytes key, ReadOptions options) {
     return use(
         "reading",
@@ -345,6 +354,9 @@ public final class RocksStore implements Reader, AutoCloseable {
         open -> {
           try (var options = new ReadOptions().setFillCache(cached);
               var upper = end.isEmpty() ? null : new Slice(end.array())) {
+            if (!cached) {
+              options.setReadaheadSize(READ_AHEAD_BYTES);
+            }
             if (snapshot != null) {
               options.setSnapshot(snapshot);
             }
