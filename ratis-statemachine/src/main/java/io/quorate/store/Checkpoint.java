@@ -40,6 +40,13 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
             "a checkpoint names a file \"" + name + "\", which is not a plain name");
       }
     }
+
+    void requireSame(Path path, int foundCrc32c) {
+      if (foundCrc32c != crc32c) {
+        throw new CorruptStateException(
+            "%s has CRC32C %x; expected %x".formatted(path, foundCrc32c, crc32c));
+      }
+    }
   }
 
   public Checkpoint {
@@ -166,15 +173,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
           throw new CorruptStateException(
               path + " has " + Files.size(path) + " bytes; expected " + file.sizeBytes());
         }
-        int found = crc32c(path);
-        if (found != file.crc32c()) {
-          throw new CorruptStateException(
-              path
-                  + " has CRC32C "
-                  + Integer.toHexString(found)
-                  + "; expected "
-                  + Integer.toHexString(file.crc32c()));
-        }
+        file.requireSame(path, crc32c(path));
       } catch (IOException e) {
         throw Failures.of("reading " + path, e);
       }

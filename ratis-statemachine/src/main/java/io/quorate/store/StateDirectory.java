@@ -95,6 +95,25 @@ public final class StateDirectory {
    */
   public void install(Checkpoint checkpoint) {
     checkpoint.verify();
+    install(checkpoint, (file, to) -> link(checkpoint.directory().resolve(file.name()), to));
+  }
+
+  /** The same with files of its own, which it shares with no other node. */
+  public void installCopy(Checkpoint checkpoint) {
+    install(
+        checkpoint,
+        (file, to) -> {
+          Path from = checkpoint.directory().resolve(file.name());
+          file.requireSame(from, UncachedCopy.copy(from, to));
+        });
+  }
+
+  /** How a file gets into a generation. */
+  private interface Placing {
+    void place(Checkpoint.CheckpointFile file, Path to) throws IOException;
+  }
+
+  private void install(Checkpoint checkpoint, Placing placing) {
     try {
       Files.createDirectories(directory);
       String next =
@@ -103,7 +122,7 @@ public final class StateDirectory {
       DurableFiles.deleteTree(unfinished);
       Files.createDirectory(unfinished);
       for (Checkpoint.CheckpointFile file : checkpoint.files()) {
-        link(checkpoint.directory().resolve(file.name()), unfinished.resolve(file.name()));
+        placing.place(file, unfinished.resolve(file.name()));
       }
       DurableFiles.syncAll(unfinished);
       // Opened once before it counts: files that cannot be opened must not replace those that can.

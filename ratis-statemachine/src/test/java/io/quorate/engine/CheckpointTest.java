@@ -108,6 +108,8 @@ class CheckpointTest {
       var state = new StateDirectory(folder.resolve("target"));
       var refused = assertThrows(CorruptStateException.class, () -> state.install(checkpoint));
       assertEquals(sst, refused.file().orElseThrow());
+      refused = assertThrows(CorruptStateException.class, () -> state.installCopy(checkpoint));
+      assertEquals(sst, refused.file().orElseThrow());
       Files.delete(file);
       assertThrows(CorruptStateException.class, () -> state.install(checkpoint));
       try (Engine engine = Engine.open(folder.resolve("target"), StoreOptions.SMALL)) {

@@ -127,25 +127,32 @@ public final class Restore {
     DurableFiles.deleteTree(read);
     try (ExecutorService threads = Executors.newFixedThreadPool(folders.size())) {
       List<Future<?>> filled = new ArrayList<>();
-      for (GroupFolder folder : folders.subList(1, folders.size())) {
-        filled.add(
-            threads.submit(
-                () -> {
-                  Path copy = Files.createDirectories(folder.root().resolve("first"));
-                  for (Checkpoint.CheckpointFile file : first.files()) {
-                    Files.copy(first.directory().resolve(file.name()), copy.resolve(file.name()));
-                  }
-                  Files.copy(
-                      first.directory().resolve(Checkpoint.MANIFEST),
-                      copy.resolve(Checkpoint.MANIFEST));
-                  install(copy, folder);
-                  return null;
-                }));
+      for (GroupFolder folder : folders) {
+        filled.add(threads.submit(() -> install(first, folder, folder.equals(folders.getFirst()))));
       }
       Backups.requireSame(backup, backups.prove(first.directory()));
       for (Future<?> each : filled) {
-        each.get();
+        await(each);
       }
+    }
+    DurableFiles.deleteTree(first.directory());
+    for (GroupFolder folder : folders) {
+      folder.markInstalled(first.applied().index());
+    }
+  }
+
+  private static void install(Checkpoint first, GroupFolder folder, boolean isItsOwn) {
+    var state = new StateDirectory(folder.state());
+    if (isItsOwn) {
+      state.install(first);
+    } else {
+      state.installCopy(first);
+    }
+  }
+
+  private static void await(Future<?> work) throws IOException {
+    try {
+      work.get();
     } catch (ExecutionException e) {
       switch (e.getCause()) {
         case IOException failed -> throw failed;
@@ -156,7 +163,6 @@ public final class Restore {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while restoring", e);
     }
-    install(first.directory(), folders.getFirst());
   }
 
   private static Checkpoint begin(Path copy, Path first) {
@@ -165,12 +171,5 @@ public final class Restore {
     } catch (CorruptStateException e) {
       throw RequestException.corrupt(String.valueOf(e.getMessage()));
     }
-  }
-
-  private static void install(Path copy, GroupFolder folder) throws IOException {
-    Checkpoint checkpoint = Checkpoint.read(copy);
-    new StateDirectory(folder.state()).install(checkpoint);
-    DurableFiles.deleteTree(copy);
-    folder.markInstalled(checkpoint.applied().index());
   }
 }
