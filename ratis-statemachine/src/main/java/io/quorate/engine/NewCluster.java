@@ -18,6 +18,11 @@ import java.nio.file.Path;
 public final class NewCluster {
   private NewCluster() {}
 
+  /** Whether {@link #begin} drops this file of a state, and needs no more than to read it. */
+  public static boolean drops(Path file) {
+    return RocksStore.isTableOf(Space.CHANGE, file);
+  }
+
   /**
    * Drops what the state knows of the former cluster's nodes, terms and elections, and its change
    * log, which nobody can follow any more. Data, index, time and digest stay.

@@ -659,6 +659,18 @@ public final class RocksStore implements Reader, AutoCloseable {
     }
   }
 
+  /** Whether the file holds records of the space; false also when it cannot be read. */
+  public static boolean isTableOf(Space space, Path file) {
+    RocksLibrary.load();
+    try (var options = new Options();
+        var reader = new SstFileReader(options)) {
+      reader.open(file.toString());
+      return Arrays.equals(reader.getTableProperties().getColumnFamilyName(), space.familyName());
+    } catch (RocksDBException e) {
+      return false;
+    }
+  }
+
   /** An integer property of RocksDB, summed over column families. */
   public long property(String name) {
     return use("reading a property", open -> open.getAggregatedLongProperty(name));

@@ -164,9 +164,9 @@ public final class StateDirectory {
   }
 
   // Database files other than *.sst are written to after they are opened, so they must not be
-  // shared.
+  // shared. What a symbolic link leads to belongs to somebody else.
   private static void link(Path from, Path to) throws IOException {
-    if (from.toString().endsWith(".sst")) {
+    if (from.toString().endsWith(".sst") && !Files.isSymbolicLink(from)) {
       try {
         Files.createLink(to, from);
         return;

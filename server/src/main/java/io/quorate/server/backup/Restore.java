@@ -31,6 +31,8 @@ import java.util.concurrent.Future;
  * tokens.
  */
 public final class Restore {
+  private static final int READERS = 4;
+
   private final Backups backups;
   private final Backup backup;
 
@@ -122,7 +124,7 @@ public final class Restore {
   private void fill(List<GroupFolder> folders) throws IOException {
     Path read = folders.getFirst().root().resolve("restored");
     Files.createDirectories(read);
-    backups.assemble(backup.files(), read, true);
+    readAll(read);
     Checkpoint first = begin(read, read.resolveSibling("first"));
     DurableFiles.deleteTree(read);
     try (ExecutorService threads = Executors.newFixedThreadPool(folders.size())) {
@@ -138,6 +140,40 @@ public final class Restore {
     DurableFiles.deleteTree(first.directory());
     for (GroupFolder folder : folders) {
       folder.markInstalled(first.applied().index());
+    }
+  }
+
+  /** A few files at a time: one waits for the place or the disk while another one is compared. */
+  private void readAll(Path directory) throws IOException {
+    try (ExecutorService threads = Executors.newFixedThreadPool(READERS)) {
+      List<Future<?>> reads = new ArrayList<>();
+      for (Backup.Content file : backup.files()) {
+        reads.add(
+            threads.submit(
+                () -> {
+                  read(file, directory);
+                  return null;
+                }));
+      }
+      try {
+        long done = 0;
+        for (int i = 0; i < reads.size(); i++) {
+          backups.progress().at("reading", done, backup.sizeBytes());
+          await(reads.get(i));
+          done += backup.files().get(i).sizeBytes();
+        }
+      } finally {
+        threads.shutdownNow();
+      }
+    }
+  }
+
+  /** What the new cluster drops is compared with its checksum where it lies, if it can be. */
+  private void read(Backup.Content file, Path directory) throws IOException {
+    boolean stays = backups.place().file(file.object()).filter(NewCluster::drops).isEmpty();
+    backups.read(file, directory, stays);
+    if (stays) {
+      DurableFiles.sync(directory.resolve(file.name()));
     }
   }
 

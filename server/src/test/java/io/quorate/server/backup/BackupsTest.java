@@ -13,6 +13,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.topology.identity.DataDirectory;
+import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -107,6 +108,8 @@ class BackupsTest {
   void aRestoredNodeBeginsAnotherClusterWithTheSameData() throws Exception {
     Backup backup = backup().backup();
     String group = new Restore(backups, backup).into(List.of(config("n1"), config("n2")));
+    backups.verify(backup);
+    DurableFiles.deleteTree(place); // the nodes need nothing of it
     for (String name : List.of("n1", "n2")) {
       try (var directory =
           DataDirectory.open(temp.resolve("restored").resolve(name), "quorate", name)) {
