@@ -51,7 +51,9 @@ final class BackupRestore extends Verb {
       description = "Overrides a key of the file; may be repeated.")
   private Map<String, String> settings = new TreeMap<>();
 
-  @Option(names = "--plan", description = "Says what would be restored, and changes nothing.")
+  @Option(
+      names = "--plan",
+      description = "Proves the backup, says what would be restored, and changes nothing.")
   private boolean plan;
 
   @Option(
@@ -88,7 +90,8 @@ final class BackupRestore extends Verb {
     try (var progress = new BackupProgress(terminal())) {
       var backups = place.open(progress);
       var backup = choice.from(backups);
-      if (!plan) new Restore(backups, backup).into(List.of(node));
+      if (plan) backups.verify(backup);
+      else new Restore(backups, backup).into(List.of(node));
       progress.clear();
       var took = Duration.ofNanos(System.nanoTime() - startedAt);
       var folder = node.node().dataDir();
@@ -116,7 +119,8 @@ final class BackupRestore extends Verb {
       output()
           .line(
               plan
-                  ? "It would go to " + folder + "."
+                  ? "It would go to %s. It is whole; to read and prove it took %s, and a restore takes about as long."
+                      .formatted(folder, Durations.text(took))
                   : "It is in %s, after %s. Start this node with `%s server`, then the others with empty folders."
                       .formatted(folder, Durations.text(took), Tool.NAME));
       return ExitCode.DONE;
