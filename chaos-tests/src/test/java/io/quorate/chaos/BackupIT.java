@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.cluster.CommandLine.Ended;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.WrongClusterException;
 import io.quorate.store.DurableFiles;
@@ -33,8 +32,12 @@ class BackupIT {
 
   @Test
   void aClusterOfWhichOnlyABackupIsLeftHasAllAgain() throws Exception {
-    // Slow enough that a source can be killed while it is copied.
-    Cluster.named("backup").set("transfer.rate_bytes_per_second", "4MiB").run(this::loseAll);
+    Cluster.named("backup")
+        // Slow enough that a source can be killed while it is copied; many rounds make more data.
+        .set("transfer.rate_bytes_per_second", Scale.of(4, 128) + "MiB")
+        // It is trimmed meanwhile, and does not double each backup.
+        .set("change_log.bytes", "16MiB")
+        .run(this::loseAll);
   }
 
   private void loseAll(Cluster cluster) throws Exception {
@@ -48,19 +51,19 @@ class BackupIT {
           if (node == cluster.node(1 + round % 3)) {
             killWhileCopied(quorate, cluster, place, node);
           }
-          create(quorate, cluster, place, node).expect(0);
+          CommandLine.runHere(create(cluster, place, node)).expect(0);
         }
       }
       load.stop();
-      var last = create(quorate, cluster, place, cluster.leader()).expect(0).json();
+      var last = quorate.run(create(cluster, place, cluster.leader())).expect(0).json();
       var all = quorate.run("backup", "list", place.toString(), "-o", "json").expect(0).json();
       for (var backup : all) {
-        requireRestores(quorate, cluster, place, backup);
+        requireRestores(cluster, place, backup);
       }
       cluster.nodes().forEach(ClusterNode::kill);
       cluster.nodes().forEach(ClusterNode::wipe);
       var first = cluster.node(1);
-      var restored = restore(quorate, place, first).expect(0).json();
+      var restored = quorate.run(restore(place, first)).expect(0).json();
       assertEquals(last.get("digest"), restored.get("digest"));
       cluster.nodes().forEach(ClusterNode::start);
       cluster.metAnew().awaitAllServing(START);
@@ -93,34 +96,29 @@ class BackupIT {
   }
 
   /** Into a folder of its own, with the digest that the node had at that index. */
-  private static void requireRestores(
-      CommandLine quorate, Cluster cluster, Path place, JsonNode backup) throws IOException {
+  private static void requireRestores(Cluster cluster, Path place, JsonNode backup)
+      throws IOException {
     var folder = cluster.folder().resolve("restored");
     var restored =
-        restore(
-                quorate,
-                place,
-                cluster.node(1),
-                "--id",
-                backup.get("id").asText(),
-                "--set",
-                "node.data_dir=" + folder)
+        CommandLine.runHere(
+                restore(
+                    place,
+                    cluster.node(1),
+                    "--id",
+                    backup.get("id").asText(),
+                    "--set",
+                    "node.data_dir=" + folder))
             .expect(0)
             .json();
     assertEquals(backup.get("digest"), restored.get("digest"));
     DurableFiles.deleteTree(folder);
   }
 
-  private static Ended restore(
-      CommandLine quorate, Path place, ClusterNode node, String... options) {
+  private static String[] restore(Path place, ClusterNode node, String... options) {
     var config = node.data().resolveSibling("node.yaml").toString();
     var command =
         Stream.of("backup", "restore", place.toString(), "--config", config, "-o", "json");
-    return quorate.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
-  }
-
-  private static Ended create(CommandLine quorate, Cluster cluster, Path place, ClusterNode from) {
-    return quorate.run(create(cluster, place, from));
+    return Stream.concat(command, Stream.of(options)).toArray(String[]::new);
   }
 
   private static String[] create(Cluster cluster, Path place, ClusterNode from) {
