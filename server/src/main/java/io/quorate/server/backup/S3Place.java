@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -50,9 +51,6 @@ import org.xml.sax.helpers.DefaultHandler;
 final class S3Place implements BackupPlace {
   private static final int ATTEMPTS = 6;
   private static final long FIRST_PAUSE_MS = 200;
-
-  /** For a whole object, on however slow a line. */
-  private static final Duration LONGEST = Duration.ofHours(1);
 
   private static final int NOT_FOUND = 404;
   private static final int TOO_MANY = 429;
@@ -95,7 +93,7 @@ final class S3Place implements BackupPlace {
    *
    * @param bucket its address, which ends in a slash
    * @param prefix empty, or ends in a slash
-   * @param patience for one answer
+   * @param patience for one answer, and for each further part of an object
    */
   S3Place(URI bucket, String prefix, S3Signature signature, Duration patience) {
     this.bucket = bucket;
@@ -277,18 +275,17 @@ final class S3Place implements BackupPlace {
       if (held != null) {
         held.requireAlive();
       }
-      HttpRequest.Builder request =
-          HttpRequest.newBuilder(address).method(method, body).timeout(patience);
+      HttpRequest.Builder request = HttpRequest.newBuilder(address).method(method, body);
       signature.headers(method, address, sha256, Instant.now()).forEach(request::header);
       HttpResponse<byte[]> response = null;
       try {
-        // The client's own limit ends when an answer begins.
         response =
-            client
-                .sendAsync(request.build(), answer -> receiver(answer.statusCode(), target))
-                .get(LONGEST.toMillis(), TimeUnit.MILLISECONDS);
+            await(
+                client.sendAsync(request.build(), answer -> receiver(answer.statusCode(), target)),
+                target);
       } catch (ExecutionException | TimeoutException e) {
-        failure = String.valueOf(e.getCause() == null ? "no end of the answer" : e.getCause());
+        failure =
+            String.valueOf(e.getCause() == null ? "no answer, or no end of it" : e.getCause());
       } catch (InterruptedException e) {
         throw interrupted();
       }
@@ -308,6 +305,26 @@ final class S3Place implements BackupPlace {
     }
     throw new IOException(
         "%s %s failed %d times, at last with: %s".formatted(method, address, ATTEMPTS, failure));
+  }
+
+  /** For as long as the target grows: the client's own limit ends when an answer begins. */
+  private HttpResponse<byte[]> await(Future<HttpResponse<byte[]>> answer, @Nullable Path target)
+      throws ExecutionException, TimeoutException, InterruptedException {
+    try {
+      for (long had = 0; ; ) {
+        try {
+          return answer.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+          long has = target == null ? 0 : target.toFile().length();
+          if (has <= had) {
+            throw e;
+          }
+          had = has;
+        }
+      }
+    } finally {
+      answer.cancel(true); // or it might write into the file of the next attempt
+    }
   }
 
   /** Of an answer that says in XML what is wrong, if it does. */

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,9 @@ class S3PlaceTest {
 
   /** Of the next requests, so many are never answered. */
   private final AtomicInteger unanswered = new AtomicInteger();
+
+  /** Of the next answers, so many stop in the middle, and their connection stays open. */
+  private final AtomicInteger stalled = new AtomicInteger();
 
   /** Requests that match it, as in {@code PUT my cluster/objects/1}, are refused. */
   private volatile String denied = "";
@@ -81,6 +85,12 @@ class S3PlaceTest {
 
   private void answer(HttpExchange call) throws IOException {
     if (unanswered.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      return;
+    }
+    if (stalled.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      call.sendResponseHeaders(200, 7);
+      call.getResponseBody().write(new byte[3]);
+      call.getResponseBody().flush();
       return;
     }
     try (call) {
@@ -176,6 +186,15 @@ class S3PlaceTest {
     place.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
     unanswered.set(1);
     assertArrayEquals(new byte[7], place(Duration.ofSeconds(1)).read("objects/1"));
+  }
+
+  @Test
+  @Timeout(30)
+  void anAnswerThatStallsIsAskedForAgain() throws IOException {
+    place.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
+    stalled.set(1);
+    place(Duration.ofSeconds(1)).get("objects/1", temp.resolve("copy"));
+    assertArrayEquals(new byte[7], Files.readAllBytes(temp.resolve("copy")));
   }
 
   /** So no number of failures fills a node's disk. */
