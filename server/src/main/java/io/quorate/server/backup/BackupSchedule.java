@@ -106,8 +106,9 @@ public final class BackupSchedule implements AutoCloseable {
     if (Instant.now().isBefore(due(backups, turn))) {
       return;
     }
+    BackupRun.Made made;
     try (var source = new BackupSource()) {
-      BackupRun.Made made = new BackupRun(backups, source).run(turn.source());
+      made = new BackupRun(backups, source).run(turn.source());
       LOG.info(
           "made backup {} in {}: {} bytes, of which {} are new there",
           made.backup().id(),
@@ -117,7 +118,7 @@ public final class BackupSchedule implements AutoCloseable {
     }
     report();
     if (config.keep() > 0) {
-      List<String> unreadable = backups.prune(config.keep(), false).unreadable();
+      List<String> unreadable = backups.prune(config.keep(), false, made.backup()).unreadable();
       if (!unreadable.isEmpty()) {
         LOG.warn(
             "{} has backups that cannot be read with this node's key: {}. While they are there, no"

@@ -340,8 +340,17 @@ public final class Backups {
    *
    * @param unreadable whether those go, too, that cannot be read, with another key for example, and
    *     are older than all that are to stay. They may be another cluster's
+   * @throws RequestException DATA_CORRUPT: the newest one that would stay of a cluster is damaged,
+   *     and nothing was deleted
    */
   public Pruned prune(int keep, boolean unreadable) throws IOException {
+    return prune(keep, unreadable, null);
+  }
+
+  /**
+   * @param proved a moment ago, so it is not read again
+   */
+  Pruned prune(int keep, boolean unreadable, @Nullable Backup proved) throws IOException {
     try (Closeable _ = place.lock(BackupPlace.Work.PRUNE)) {
       List<Listed> all = list();
       Map<String, Integer> kept = new HashMap<>();
@@ -362,9 +371,26 @@ public final class Backups {
           break;
         }
       }
-      return all.isEmpty()
-          ? new Pruned(List.of(), 0, 0, List.of())
-          : delete(all.stream().filter(each -> !staying.contains(each)).toList());
+      List<Listed> going = all.stream().filter(each -> !staying.contains(each)).toList();
+      Set<String> groups = new HashSet<>();
+      going.forEach(each -> each.group().ifPresent(groups::add));
+      for (Listed each : all.reversed()) {
+        Backup newest = each.isWhole() ? each.backup : null;
+        if (newest != null && groups.remove(newest.groupId()) && !newest.equals(proved)) {
+          requireHeir(newest);
+        }
+      }
+      return all.isEmpty() ? new Pruned(List.of(), 0, 0, List.of()) : delete(going);
+    }
+  }
+
+  private void requireHeir(Backup newest) throws IOException {
+    try {
+      verify(newest);
+    } catch (RequestException damaged) {
+      throw RequestException.corrupt(
+          "nothing was deleted, since the newest backup cannot be restored: %s. Make a new one first"
+              .formatted(damaged.error().getMessage()));
     }
   }
 

@@ -422,6 +422,26 @@ class BackupsTest {
   }
 
   @Test
+  void noGoodOneIsPrunedForOneThatIsDamaged() throws Exception {
+    node.put("round", "first");
+    Backup good = backup().backup();
+    node.put("round", "second");
+    Backup.Content own =
+        backup().backup().files().stream()
+            .filter(file -> file.name().endsWith(".sst") && !good.files().contains(file))
+            .findFirst()
+            .orElseThrow();
+    Files.write(place.resolve(own.object()), new byte[Math.toIntExact(own.sizeBytes())]);
+
+    RequestException failure = failure(() -> backups.prune(1, false));
+
+    assertTrue(failure.error().getMessage().contains(own.object()), failure::toString);
+    backups.verify(good);
+    backups.verify(backup().backup());
+    assertEquals(2, backups.prune(1, false).backups().size());
+  }
+
+  @Test
   void pruningLeavesWhatTheOthersNeed() throws Exception {
     for (int i = 0; i < 4; i++) {
       node.put("round", "number " + i);
