@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -394,25 +395,33 @@ public final class Backups {
     }
   }
 
-  /** A file goes only when every manifest that stays is known not to need it. */
+  /**
+   * A file goes only when every manifest that stays is known not to need it. Manifests go last:
+   * they tell the next prune what an interrupted one has left.
+   */
   private Pruned delete(List<Listed> going) throws IOException {
-    for (Listed backup : going) {
-      place.delete(backup.name);
-    }
-    List<Listed> staying = list();
-    List<String> ids = going.stream().map(Listed::id).toList();
+    Set<String> names = going.stream().map(each -> each.name).collect(Collectors.toSet());
+    List<Listed> staying = list().stream().filter(each -> !names.contains(each.name)).toList();
     List<String> unreadable =
         staying.stream().filter(each -> each.backup == null).map(Listed::id).toList();
-    if (!unreadable.isEmpty()) {
-      return new Pruned(ids, 0, 0, unreadable);
+    LongSummaryStatistics files =
+        unreadable.isEmpty() ? deleteFiles(going, staying) : new LongSummaryStatistics();
+    for (String name : names) {
+      place.delete(name);
     }
+    List<String> ids = going.stream().map(Listed::id).toList();
+    return new Pruned(ids, Math.toIntExact(files.getCount()), files.getSum(), unreadable);
+  }
+
+  /** Returns their sizes. */
+  private LongSummaryStatistics deleteFiles(List<Listed> going, List<Listed> staying)
+      throws IOException {
     Set<String> used = objects(staying);
     Set<String> known = objects(going);
     // Those of another key, too: every backup that is left can be read with this one.
     boolean isLastOfAnother = going.stream().anyMatch(each -> each.backup == null);
     BackupPlace all = place.withoutKey();
-    int files = 0;
-    long bytes = 0;
+    var deleted = new LongSummaryStatistics();
     for (Map.Entry<String, Long> object : all.list(Backup.OBJECTS).entrySet()) {
       // Where a lock can run out, what nobody has named yet may be of a backup that is being made.
       boolean isOver =
@@ -421,11 +430,10 @@ public final class Backups {
               || (isLastOfAnother && !isOfThisKey(object.getKey()));
       if (isOver && !used.contains(object.getKey())) {
         all.delete(object.getKey());
-        files++;
-        bytes += object.getValue();
+        deleted.accept(object.getValue());
       }
     }
-    return new Pruned(ids, files, bytes, List.of());
+    return deleted;
   }
 
   private boolean isOfThisKey(String object) {

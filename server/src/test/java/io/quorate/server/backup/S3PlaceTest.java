@@ -1,5 +1,6 @@
 package io.quorate.server.backup;
 
+import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -314,6 +315,21 @@ class S3PlaceTest {
       denied = "";
       assertEquals(1, another().prune(1, false).backups().size());
       assertEquals(Map.of(), place.list(Marker.FOLDER));
+    }
+  }
+
+  @Test
+  void theNextPruneDeletesWhatAFailedOneHasLeft() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      backUpBoth(n2, n3);
+      denied = "DELETE .*/objects/.*";
+      assertThrows(IOException.class, () -> another().prune(1, false));
+      denied = "";
+      another().prune(1, false);
+      assertEquals(
+          another().newest().files().stream().map(Backup.Content::object).collect(toSet()),
+          place.list(Backup.OBJECTS).keySet());
     }
   }
 
