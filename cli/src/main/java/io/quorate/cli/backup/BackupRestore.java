@@ -90,7 +90,7 @@ final class BackupRestore extends Verb {
     try (var progress = new BackupProgress(terminal())) {
       var backups = place.open(progress);
       var backup = choice.from(backups);
-      if (plan) backups.verify(backup);
+      if (plan) new Restore(backups, backup).plan(node);
       else new Restore(backups, backup).into(List.of(node));
       progress.clear();
       var took = Duration.ofNanos(System.nanoTime() - startedAt);

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -64,6 +65,24 @@ public final class Restore {
         directory.close();
       }
     }
+  }
+
+  /**
+   * Proves the backup, and changes nothing.
+   *
+   * @throws RequestException as {@link #into} would for this node
+   */
+  public void plan(NodeConfig voter) throws IOException {
+    requireKnown();
+    Path there = voter.node().dataDir().toAbsolutePath();
+    if (Files.exists(there)) {
+      NewDirectory.requireEmpty(there);
+    }
+    while (Files.notExists(there)) {
+      there = Objects.requireNonNull(there.getParent());
+    }
+    Backups.requireSpace(there, backup.sizeBytes());
+    backups.verify(backup);
   }
 
   private void requireKnown() {

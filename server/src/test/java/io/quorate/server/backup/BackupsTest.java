@@ -271,6 +271,8 @@ class BackupsTest {
                 .getBytes(StandardCharsets.UTF_8));
     failure = failure(() -> new Restore(backups, entries).into(List.of(config("n1"))));
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
+    assertEquals(
+        failure.error(), failure(() -> new Restore(backups, entries).plan(config("n1"))).error());
   }
 
   @Test
@@ -331,6 +333,17 @@ class BackupsTest {
     Files.createDirectory(place.resolve(file.object()));
     RequestException failure = failure(() -> backups.verify(backup));
     assertTrue(failure.error().getMessage().contains(file.object()), failure::toString);
+  }
+
+  @Test
+  void aPlanChangesNothingAndNamesWhatAnInterruptedRestoreHasLeft() throws Exception {
+    var restore = new Restore(backups, backup().backup());
+    restore.plan(config("n1"));
+    assertFalse(Files.exists(temp.resolve("restored")));
+
+    Files.createDirectories(temp.resolve("restored/n1/groups"));
+    RequestException failure = failure(() -> restore.plan(config("n1")));
+    assertTrue(failure.error().getMessage().contains("an interrupted restore"), failure::toString);
   }
 
   @Test

@@ -47,7 +47,8 @@ public final class NewDirectory implements AutoCloseable {
     }
   }
 
-  private static void requireEmpty(Path root) throws IOException {
+  /** Throws RequestException REFUSED when there is something in the folder. */
+  public static void requireEmpty(Path root) throws IOException {
     try (var entries = Files.list(root)) {
       List<String> found =
           entries
@@ -57,8 +58,14 @@ public final class NewDirectory implements AutoCloseable {
               .toList();
       if (!found.isEmpty()) {
         throw RequestException.refused(
-            "%s is not empty: it has %s. A backup is restored into an empty folder only: keep this one until you know that nobody needs it, and name another"
-                .formatted(root, String.join(", ", found)));
+            "%s is not empty: it has %s. A backup is restored into an empty folder only: %s"
+                .formatted(
+                    root,
+                    String.join(", ", found),
+                    found.equals(List.of("groups"))
+                        ? "this looks like what an interrupted restore leaves. If it is, delete it"
+                            + " and restore again"
+                        : "keep this one until you know that nobody needs it, and name another"));
       }
     }
   }
