@@ -14,9 +14,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * The worst day, as docs/runbooks.md has it: all machines are gone, and backups are left, which
@@ -31,6 +33,7 @@ class BackupIT {
   private static final Duration START = Duration.ofMinutes(3);
 
   @Test
+  @Timeout(value = 60, unit = TimeUnit.MINUTES) // 100 backups on a busy machine
   void aClusterOfWhichOnlyABackupIsLeftHasAllAgain() throws Exception {
     Cluster.named("backup")
         // Slow enough that a source can be killed while it is copied; many rounds make more data.
