@@ -2,8 +2,11 @@ package io.quorate.client;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +35,31 @@ class AddressesTest {
         var client = cluster.client().build()) {
       cluster.greetingMs = 1_500;
       client.awaitReady(LONG);
+    }
+  }
+
+  @Test
+  void aPromotionDoesNotWaitForAFirstNodeThatStandsStill() throws IOException {
+    try (var cluster = new FakeCluster(1);
+        var silent = new ServerSocket(0);
+        var client =
+            QuorateClient.builder()
+                .endpoints("127.0.0.1:" + silent.getLocalPort(), cluster.endpoints().get(0))
+                .build()) {
+      var replication = client.replication().withTimeout(Duration.ofSeconds(10));
+      assertEquals("n1", replication.planPromotion("").to());
+      assertTrue(replication.promote("", false).done());
+    }
+  }
+
+  @Test
+  void aPromotionThatReachedNobodyIsKnownToHaveHadNoEffect() throws IOException {
+    try (var silent = new ServerSocket(0);
+        var client =
+            QuorateClient.builder().endpoints("127.0.0.1:" + silent.getLocalPort()).build()) {
+      var replication = client.replication().withTimeout(Duration.ofMillis(700));
+      var failure = assertThrows(QuorateException.class, () -> replication.promote("", false));
+      assertEquals(Outcome.NOT_APPLIED, failure.outcome());
     }
   }
 

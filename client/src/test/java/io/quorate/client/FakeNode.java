@@ -13,6 +13,8 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ScanPage;
@@ -296,6 +298,12 @@ final class FakeNode {
               },
               500,
               TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> out) {
+      out.onNext(PromotionReply.newBuilder().setTo(name).setDone(!request.getPlan()).build());
+      out.onCompleted();
     }
 
     @Override

@@ -1,39 +1,48 @@
 package io.quorate.client.internal;
 
+import io.quorate.client.Outcome;
 import io.quorate.client.Promotion;
-import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateTimeoutException;
 import io.quorate.client.UnavailableException;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import java.time.Duration;
-import java.util.Objects;
+import java.util.ArrayList;
 
 /**
  * Asks for another leader, by any node that can be reached, over a connection of its own: members
  * that wait for one serve nothing else, and the others may end all connections on the way.
  */
 record Promotions(Unary unary, Duration timeout) {
+  /** For the first attempt to connect: the primary whose machine is gone may be the first node. */
+  private static final Duration FIRST_PATIENCE = Duration.ofMillis(500);
+
   Promotion ask(PromotionRequest.Builder request) {
     var deadline = System.nanoTime() + timeout.toNanos();
-    var method = ClusterGrpc.getPromoteReplicaMethod();
-    QuorateException last = null;
-    for (var address : unary.addresses()) {
-      PromotionReply plan;
-      try {
-        var question = request.clone().setPlan(true).build();
-        plan = unary.askOf(address, method, question, left(deadline));
-      } catch (UnavailableException | QuorateTimeoutException unreachable) {
-        last = unreachable;
-        continue;
+    var addresses = new ArrayList<>(unary.addresses());
+    for (var patience = FIRST_PATIENCE; ; patience = patience.multipliedBy(4)) {
+      for (var each = addresses.iterator(); each.hasNext(); ) {
+        try {
+          return decode(ask(each.next(), request.build(), patience, left(deadline)));
+        } catch (UnavailableException | QuorateTimeoutException failure) {
+          if (failure instanceof UnavailableException) {
+            each.remove(); // whereas one that was silent may be slow, or far away
+          }
+          if (failure.outcome() != Outcome.NOT_APPLIED
+              || addresses.isEmpty()
+              || System.nanoTime() - deadline >= 0) {
+            throw failure;
+          }
+        }
       }
-      return decode(
-          request.getPlan()
-              ? plan
-              : unary.sendTo(address, method, request.build(), left(deadline)));
     }
-    throw Objects.requireNonNull(last);
+  }
+
+  private PromotionReply ask(
+      String address, PromotionRequest request, Duration patience, Duration left) {
+    var method = ClusterGrpc.getPromoteReplicaMethod();
+    return unary.callOf(address, method, request, patience, left, request.getPlan());
   }
 
   private static Duration left(long deadline) {

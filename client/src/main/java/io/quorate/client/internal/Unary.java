@@ -1,7 +1,12 @@
 package io.quorate.client.internal;
 
+import static io.grpc.ConnectivityState.CONNECTING;
+import static io.grpc.ConnectivityState.IDLE;
+import static io.grpc.ConnectivityState.READY;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -19,6 +24,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
@@ -96,12 +102,12 @@ final class Unary {
 
   /** Asks the node at {@code address} only, over a connection of its own. */
   <Q, A> A askOf(String address, MethodDescriptor<Q, A> method, Q question, Duration timeout) {
-    return callOf(address, method, question, timeout, true);
+    return callOf(address, method, question, Duration.ZERO, timeout, true);
   }
 
   /** The same with what has an effect. */
   <Q, A> A sendTo(String address, MethodDescriptor<Q, A> method, Q command, Duration timeout) {
-    return callOf(address, method, command, timeout, false);
+    return callOf(address, method, command, timeout, timeout, false);
   }
 
   /** All nodes that this client knows of, whether they serve it or not. */
@@ -111,16 +117,24 @@ final class Unary {
     return addresses;
   }
 
-  private <Q, A> A callOf(
+  /**
+   * @param patience for the node to take the connection, before anything is sent; zero = it is sent
+   *     at once
+   */
+  <Q, A> A callOf(
       String address,
       MethodDescriptor<Q, A> method,
       Q request,
+      Duration patience,
       Duration timeout,
       boolean repeatable) {
     var deadline = System.nanoTime() + timeout.toNanos();
     resolve(address, timeout);
     var channel = core.channels.open(address, timeout.toMillis());
     try {
+      if (!patience.isZero()) {
+        awaitReady(channel, address, Math.min(patience.toNanos(), deadline - System.nanoTime()));
+      }
       return once(channel, method, request, deadline - System.nanoTime());
     } catch (StatusRuntimeException failed) {
       var text = address + ": " + Failures.text(failed.getStatus(), failed.getTrailers());
@@ -133,6 +147,30 @@ final class Unary {
     } finally {
       var unused = channel.shutdownNow();
     }
+  }
+
+  /** A process that stands still does not complete the HTTP/2 handshake. */
+  private static void awaitReady(ManagedChannel channel, String address, long nanos) {
+    var deadline = System.nanoTime() + nanos;
+    for (var state = channel.getState(true); state != READY; state = channel.getState(true)) {
+      if (state != IDLE && state != CONNECTING) {
+        throw unsent(ErrorCode.UNAVAILABLE, address, "it cannot be connected to");
+      }
+      var changed = new CountDownLatch(1);
+      channel.notifyWhenStateChanged(state, changed::countDown);
+      try {
+        if (!changed.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          throw unsent(ErrorCode.TIMEOUT, address, "it does not answer");
+        }
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        throw unsent(ErrorCode.CANCELLED, address, "interrupted before it was asked");
+      }
+    }
+  }
+
+  private static QuorateException unsent(ErrorCode code, String address, String trouble) {
+    return Failures.exception(Failure.of(code, Outcome.NOT_APPLIED, address + ": " + trouble));
   }
 
   private void resolve(String address, Duration timeout) {
@@ -160,7 +198,7 @@ final class Unary {
       code = ErrorCode.CANCELLED;
       trouble = "interrupted before it was asked";
     }
-    throw Failures.exception(Failure.of(code, Outcome.NOT_APPLIED, address + ": " + trouble));
+    throw unsent(code, address, trouble);
   }
 
   private Link connect(Scope scope, String except) {

@@ -104,7 +104,7 @@ public final class TakeOver {
         now = steps.look(Steps.BUSY);
       }
       if (attempt == 1 && !now.byId().keySet().containsAll(stated)) {
-        throw RequestException.unavailable(
+        throw RequestException.refused(
             "a member has stopped answering while %s caught up: ask again"
                 .formatted(now.name(target)));
       }
