@@ -3,13 +3,10 @@ package io.quorate.command;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tells which documents are meant, by their metadata; document.proto has the language. The same on
@@ -22,7 +19,11 @@ public sealed interface Filter {
   /** In all lists of a filter together. */
   int MOST_VALUES = 1000;
 
-  boolean matches(Fields metadata);
+  default boolean matches(Fields metadata) {
+    return matches(new SortedFields(metadata));
+  }
+
+  boolean matches(SortedFields metadata);
 
   /** Comparisons that every match fulfils; there may be more. */
   List<Comparison> required();
@@ -80,7 +81,7 @@ public sealed interface Filter {
   /** All hold. */
   record And(List<Filter> parts) implements Filter {
     @Override
-    public boolean matches(Fields metadata) {
+    public boolean matches(SortedFields metadata) {
       for (Filter part : parts) {
         if (!part.matches(metadata)) {
           return false;
@@ -98,7 +99,7 @@ public sealed interface Filter {
   /** One holds, at least. */
   record Or(List<Filter> parts) implements Filter {
     @Override
-    public boolean matches(Fields metadata) {
+    public boolean matches(SortedFields metadata) {
       for (Filter part : parts) {
         if (part.matches(metadata)) {
           return true;
@@ -116,7 +117,7 @@ public sealed interface Filter {
   /** It does not hold. */
   record Not(Filter part) implements Filter {
     @Override
-    public boolean matches(Fields metadata) {
+    public boolean matches(SortedFields metadata) {
       return !part.matches(metadata);
     }
 
@@ -133,53 +134,41 @@ public sealed interface Filter {
    */
   record Comparison(String field, Operator operator, List<Value> values) implements Filter {
     public Comparison {
-      var sorted = new TreeSet<Value>(Values.ORDER);
-      sorted.addAll(values);
-      values = List.copyOf(sorted);
+      values = Values.sorted(values);
     }
 
     @Override
-    public boolean matches(Fields metadata) {
-      Value found = Values.find(metadata, field);
+    public boolean matches(SortedFields metadata) {
+      List<Value> found = metadata.values(field);
       return switch (operator) {
-        case EQ, IN -> isAny(found);
-        case NE, NIN -> !isAny(found);
-        case GT, GTE, LT, LTE ->
-            found != null && Values.each(found).stream().anyMatch(this::orders);
+        case EQ, IN -> found != null && inCommon(found) > 0;
+        case NE, NIN -> found == null || inCommon(found) == 0;
+        case GT, GTE, LT, LTE -> found != null && orders(found);
         case EXISTS -> (found != null) == values.getFirst().getBoolean();
-        case ALL -> found != null && hasAll(Values.each(found));
+        case ALL -> found != null && inCommon(found) == values.size();
       };
     }
 
-    private boolean isAny(@Nullable Value found) {
-      return found != null
-          && Values.each(found).stream()
-              .anyMatch(each -> Collections.binarySearch(values, each, Values.ORDER) >= 0);
-    }
-
-    private boolean hasAll(List<Value> found) {
-      var there = new BitSet(values.size());
-      for (Value each : found) {
-        int place = Collections.binarySearch(values, each, Values.ORDER);
-        if (place >= 0) {
-          there.set(place);
-        }
+    private int inCommon(List<Value> found) {
+      boolean fewer = found.size() < values.size();
+      int common = 0;
+      for (Value each : fewer ? found : values) {
+        common += Collections.binarySearch(fewer ? values : found, each, Values.ORDER) >= 0 ? 1 : 0;
       }
-      return there.cardinality() == values.size();
+      return common;
     }
 
-    private boolean orders(Value found) {
+    /** Values of one kind lie together, so the one next to the bound decides. */
+    private boolean orders(List<Value> found) {
       Value bound = values.getFirst();
-      if (!Values.areAlike(found, bound)) {
-        return false;
+      int place = Collections.binarySearch(found, bound, Values.ORDER);
+      if (place >= 0 && (operator == Operator.GTE || operator == Operator.LTE)) {
+        return true;
       }
-      int order = Values.ORDER.compare(found, bound);
-      return switch (operator) {
-        case GT -> order > 0;
-        case GTE -> order >= 0;
-        case LT -> order < 0;
-        default -> order <= 0;
-      };
+      int above = place >= 0 ? place + 1 : -place - 1;
+      int below = place >= 0 ? place - 1 : above - 1;
+      int next = operator == Operator.GT || operator == Operator.GTE ? above : below;
+      return next >= 0 && next < found.size() && Values.areAlike(found.get(next), bound);
     }
 
     @Override

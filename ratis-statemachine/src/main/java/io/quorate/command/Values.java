@@ -5,6 +5,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
 import java.util.Comparator;
 import java.util.List;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,13 @@ public final class Values {
   /** The values of a list, or the value itself. */
   public static List<Value> each(Value value) {
     return value.hasList() ? value.getList().getValuesList() : List.of(value);
+  }
+
+  /** In their order, each once. */
+  static List<Value> sorted(List<Value> values) {
+    var sorted = new TreeSet<>(ORDER);
+    sorted.addAll(values);
+    return List.copyOf(sorted);
   }
 
   /** Of one kind, so that one can be less than the other. */

@@ -9,10 +9,12 @@ import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +66,44 @@ class FilterTest {
     assertTrue(matches(Long.MAX_VALUE, Map.of("$lt", 0x1p63)));
     assertTrue(matches(-3, Map.of("$gt", -3.5)));
     assertTrue(matches(-3, Map.of("$lt", -2.5)));
+  }
+
+  @Test
+  void aListMatchesWhenOneOfItsValuesDoes() {
+    List<Object> all = List.of(false, true, -1, 1, 1.0, 2.5, "", "b");
+    for (int chosen = 0; chosen < 1 << all.size(); chosen++) {
+      var list =
+          BitSet.valueOf(new long[] {chosen}).stream().mapToObj(all::get).toList().reversed();
+      for (String operator : List.of("$eq", "$gt", "$gte", "$lt", "$lte")) {
+        for (Object bound : List.of(-2, 1, 2, 3, "", "a", "c")) {
+          var asked = Map.of(operator, bound);
+          boolean any = list.stream().anyMatch(each -> matches(each, asked));
+          assertEquals(any, matches(list, asked), () -> list + " " + asked);
+        }
+      }
+    }
+  }
+
+  /** A delete is decided while nothing else is applied. */
+  @Test
+  void hundredsOfComparisonsCostLittleMoreThanOne() {
+    var texts = IntStream.range(0, 1000).mapToObj(i -> "x".repeat(100) + i).toList();
+    var metadata = fields(Map.of("f", texts));
+    var none = Map.of("f", Map.of("$gt", "x".repeat(100) + "y"));
+    long one = leastNanos(Filter.of(fields(none)), metadata);
+    long many =
+        leastNanos(Filter.of(fields(Map.of("$or", Collections.nCopies(250, none)))), metadata);
+    assertTrue(many < 25 * one, many + " ns beside " + one);
+  }
+
+  private static long leastNanos(Filter filter, Fields metadata) {
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 20; i++) {
+      long began = System.nanoTime();
+      assertTrue(!filter.matches(metadata));
+      least = Math.min(least, System.nanoTime() - began);
+    }
+    return least;
   }
 
   @Test
