@@ -253,7 +253,7 @@ final class DrillRun {
           var before = System.nanoTime();
           fault.strike();
           var at = fault.grows() ? System.nanoTime() : before;
-          strikes.add(new Strike(fault.node(), led, newLeader, at));
+          strikes.add(new Strike(fault.node(), led, newLeader, at, fault.promotedNanos()));
         });
     return strikes.getLast();
   }

@@ -46,7 +46,7 @@ final class ReportJson {
     for (var i = 0; i < report.strikes().size(); i++) {
       var strike = report.strikes().get(i);
       var first = report.measured().firstWrites().all().get(i);
-      all.add(
+      var fields =
           Json.fields()
               .add("node", strike.node())
               .add("led", strike.led())
@@ -54,8 +54,13 @@ final class ReportJson {
               .add("time", report.began().wall(strike.atNanos()).toString())
               .add("time_ns", strike.atNanos())
               .add(
-                  "first_write_ms",
-                  first.map(at -> Millis.of(at - strike.atNanos())).orElse(null)));
+                  "first_write_ms", first.map(at -> Millis.of(at - strike.atNanos())).orElse(null));
+      strike
+          .promotedNanos()
+          .ifPresent(
+              asked ->
+                  fields.add("promotion_ms", first.map(at -> Millis.of(at - asked)).orElse(null)));
+      all.add(fields);
     }
     return all;
   }

@@ -1,5 +1,7 @@
 package io.quorate.cli.drill;
 
+import java.util.OptionalLong;
+
 /**
  * The moment at which a fault began.
  *
@@ -7,5 +9,11 @@ package io.quorate.cli.drill;
  * @param led whether it led then
  * @param newLeader whether another must lead before a write can be acknowledged
  * @param atNanos on the clock of the history
+ * @param promotedNanos when a promotion was asked for after it, on that clock
  */
-record Strike(String node, boolean led, boolean newLeader, long atNanos) {}
+record Strike(
+    String node, boolean led, boolean newLeader, long atNanos, OptionalLong promotedNanos) {
+  Strike(String node, boolean led, boolean newLeader, long atNanos) {
+    this(node, led, newLeader, atNanos, OptionalLong.empty());
+  }
+}

@@ -2,6 +2,7 @@ package io.quorate.cli.drill.fault;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** One thing that goes wrong at one node, on purpose, and how it is undone. */
 public interface Fault {
@@ -18,6 +19,13 @@ public interface Fault {
 
   /** Does it. The time it takes counts as part of the outage. */
   void strike() throws Exception;
+
+  /**
+   * When {@link #strike} first asked for a promotion after the fault, by {@link System#nanoTime}.
+   */
+  default OptionalLong promotedNanos() {
+    return OptionalLong.empty();
+  }
 
   /** Makes whole what {@link #strike} broke, as far as it was broken. */
   default void undo() throws Exception {}

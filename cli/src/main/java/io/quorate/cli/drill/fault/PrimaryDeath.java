@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The primary's process ends at once (SIGKILL), and a replica is promoted; undone by starting it
@@ -22,6 +23,7 @@ public final class PrimaryDeath implements Fault {
   private final LocalCluster cluster;
   private final Replication replication;
   private final List<Kill> killed = new ArrayList<>();
+  private OptionalLong promotedNanos = OptionalLong.empty();
 
   /**
    * @param times 2: the one that was promoted dies, too, three seconds later
@@ -64,8 +66,14 @@ public final class PrimaryDeath implements Fault {
       var kill = new Kill(primary, cluster);
       killed.add(kill);
       kill.strike();
+      if (time == 1) promotedNanos = OptionalLong.of(System.nanoTime());
       primary = replication.promote("", true).to();
     }
+  }
+
+  @Override
+  public OptionalLong promotedNanos() {
+    return promotedNanos;
   }
 
   @Override
