@@ -36,6 +36,11 @@ public final class EtcdPeer implements Peer {
   private String version = "";
 
   @Override
+  public boolean isCompiledLate() {
+    return false;
+  }
+
+  @Override
   public String name() {
     return "etcd";
   }

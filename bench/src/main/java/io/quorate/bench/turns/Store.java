@@ -25,6 +25,11 @@ public interface Store extends AutoCloseable {
   /** Those for a row. */
   Callers callers(Row row) throws IOException, InterruptedException;
 
+  /** Whether its code is compiled while it runs, and so needs all of a long warm-up. */
+  default boolean isCompiledLate() {
+    return true;
+  }
+
   /** The nodes. */
   List<ProcessHandle> processes();
 

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Two stores measured in turns while both run and nothing else does. */
 public final class Turns {
+  /** Of warm-up where only the store's Java client needs one. */
+  private static final int CLIENT_SECONDS = 45;
+
   private final Store first;
   private final Store second;
   private final Lengths lengths;
@@ -85,9 +88,15 @@ public final class Turns {
   private void warmUp(Row row, Callers ours, Callers theirs)
       throws IOException, InterruptedException {
     if (!warm.add(row.work().kind()) || lengths.warmUp() == 0) return;
-    Say.line("warm-up of %s, %d s each", row, lengths.warmUp());
-    var _ = ours.measure(0, lengths.warmUp(), first.processes(), second.processes());
-    var _ = theirs.measure(0, lengths.warmUp(), second.processes(), first.processes());
+    warmUp(row, ours, first, second);
+    warmUp(row, theirs, second, first);
+  }
+
+  private void warmUp(Row row, Callers callers, Store store, Store waiting)
+      throws IOException, InterruptedException {
+    var seconds = Math.min(lengths.warmUp(), store.isCompiledLate() ? Integer.MAX_VALUE : CLIENT_SECONDS);
+    Say.line("warm-up of %s, %s: %d s", row, store.name(), seconds);
+    var _ = callers.measure(0, seconds, store.processes(), waiting.processes());
   }
 
   private Round measure(Store measured, Store waiting, Callers callers, int number)

@@ -29,6 +29,11 @@ public final class PostgresqlPeer implements Peer {
   private String version = "";
 
   @Override
+  public boolean isCompiledLate() {
+    return false;
+  }
+
+  @Override
   public String name() {
     return "postgresql";
   }

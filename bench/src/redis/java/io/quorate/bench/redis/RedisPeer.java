@@ -32,6 +32,11 @@ public final class RedisPeer implements Peer {
   private String version = "";
 
   @Override
+  public boolean isCompiledLate() {
+    return false;
+  }
+
+  @Override
   public String name() {
     return "redis";
   }
