@@ -233,12 +233,22 @@ final class ReadBarrier {
       CompletableFuture<B> basis, Deadline deadline) {
     return basis.thenCompose(
         reached -> {
-          CompletableFuture<Void> applied = replica.awaitApplied(reached.index());
+          CompletableFuture<Void> applied = replica.awaitApplied(reached.index(), term(reached));
           if (!applied.isDone()) {
             applied.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
           }
           return applied.thenApply(_ -> reached);
         });
+  }
+
+  private static long term(Basis basis) {
+    return switch (basis) {
+      case Basis.Local _ -> Long.MAX_VALUE;
+      case Basis.AtToken(Token token) -> token.getTerm();
+      case Basis.Confirmed(ReadPoint point) -> point.term();
+      case Basis.Leased(ReadPoint point) -> point.term();
+      case Basis.Bounded(ReadPoint point, long _) -> point.term();
+    };
   }
 
   private boolean stillLeased(long term) {

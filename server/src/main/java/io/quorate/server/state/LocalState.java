@@ -47,7 +47,7 @@ public final class LocalState implements Replica {
   private final PriorityQueue<Waiter> waiters =
       new PriorityQueue<>((a, b) -> Long.compare(a.index, b.index));
 
-  private record Waiter(long index, CompletableFuture<Void> future) {}
+  private record Waiter(long index, long term, CompletableFuture<Void> future) {}
 
   public LocalState(Executor executor) {
     this.executor = executor;
@@ -155,7 +155,11 @@ public final class LocalState implements Replica {
   }
 
   public void applied(TermIndex position) {
+    boolean laterTerm = position.term() > applied.term();
     applied = position;
+    if (laterTerm) {
+      releaseBefore(position.term());
+    }
     List<CompletableFuture<Void>> due = null;
     synchronized (lock) {
       for (Waiter first; (first = waiters.peek()) != null && first.index <= position.index(); ) {
@@ -169,6 +173,17 @@ public final class LocalState implements Replica {
     if (due != null) {
       List<CompletableFuture<Void>> ready = due;
       executor.execute(() -> ready.forEach(future -> future.complete(null)));
+    }
+  }
+
+  private void releaseBefore(long term) {
+    List<Waiter> over;
+    synchronized (lock) {
+      over = waiters.stream().filter(waiter -> waiter.term < term).toList();
+      waiters.removeIf(waiter -> waiter.term < term);
+    }
+    if (!over.isEmpty()) {
+      executor.execute(() -> over.forEach(waiter -> waiter.future.complete(null)));
     }
   }
 
@@ -240,6 +255,11 @@ public final class LocalState implements Replica {
 
   @Override
   public CompletableFuture<Void> awaitApplied(long index) {
+    return awaitApplied(index, Long.MAX_VALUE);
+  }
+
+  @Override
+  public CompletableFuture<Void> awaitApplied(long index, long term) {
     String halted = haltedBecause;
     if (halted != null) {
       return CompletableFuture.failedFuture(refusal(halted));
@@ -247,9 +267,9 @@ public final class LocalState implements Replica {
     if (applied.index() >= index) {
       return CompletableFuture.completedFuture(null);
     }
-    Waiter waiter = new Waiter(index, new CompletableFuture<>());
+    Waiter waiter = new Waiter(index, term, new CompletableFuture<>());
     synchronized (lock) {
-      if (applied.index() >= index) {
+      if (applied.index() >= index || applied.term() > term) {
         return CompletableFuture.completedFuture(null);
       }
       waiters.add(waiter);

@@ -23,6 +23,14 @@ public interface Replica {
    */
   CompletableFuture<Void> awaitApplied(long index);
 
+  /**
+   * The same for an entry of this term that may be cut off: completes, too, once the state has
+   * reached a later term, and so has all that is left of this one.
+   */
+  default CompletableFuture<Void> awaitApplied(long index, long term) {
+    return awaitApplied(index);
+  }
+
   /** For views of this generation. */
   default SearchIndex indexes(long ofGeneration) {
     return SearchIndex.NONE;

@@ -32,6 +32,22 @@ class LocalStateTest {
         ErrorCode.UNAVAILABLE, assertThrows(RequestException.class, state::view).error().getCode());
   }
 
+  /** The log of a new leader may never become as long as that of the old one was. */
+  @Test
+  void waitingForAnEntryEndsWithItsTerm() {
+    state.applied(new TermIndex(1, 3));
+    CompletableFuture<Void> cutOff = state.awaitApplied(9, 1);
+    CompletableFuture<Void> later = state.awaitApplied(9, 2);
+    state.applied(new TermIndex(1, 4));
+    assertFalse(cutOff.isDone());
+
+    state.applied(new TermIndex(2, 5));
+
+    assertTrue(cutOff.isDone());
+    assertTrue(state.awaitApplied(9, 1).isDone());
+    assertFalse(later.isDone());
+  }
+
   /** A full sync closes the engine while a status or a gauge asks it. */
   @Test
   void answersNothingWhenTheStateIsClosedUnderTheQuestion() {
