@@ -30,6 +30,7 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.session.SessionLimits;
+import io.quorate.session.SessionRoom;
 import io.quorate.session.SessionTable;
 import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * deletes keys, a key that is put attaches to its lease, all of it is written to the change log.
  *
  * <p>Holds what the features keep in memory between entries. After a batch that was not written,
- * load a new one. Only touched by the thread that applies.
+ * load a new one. Only touched by the thread that applies, but for {@link #room}.
  */
 final class Applier {
   private final ChangeLog changes;
@@ -63,8 +64,17 @@ final class Applier {
   }
 
   /** Evaluates the entry on the batch, which is complete then but for the applied position. */
-  List<Applied> apply(Entry entry, Batch batch) {
+  synchronized List<Applied> apply(Entry entry, Batch batch) {
     return new Turn(batch).apply(entry);
+  }
+
+  synchronized SessionRoom room(long sessionId, long timeMs) {
+    return sessions.room(sessionId, timeMs, sessionLimits());
+  }
+
+  private SessionLimits sessionLimits() {
+    return new SessionLimits(
+        settings.sessionTtlMs(), settings.sessionMaxResults(), settings.sessionMaxBytes());
   }
 
   ChangeLog changes() {
@@ -193,11 +203,6 @@ final class Applier {
     private ChangeLimits changeLimits() {
       return new ChangeLimits(
           settings.changeLogOperations(), settings.changeLogBytes(), settings.changeLogAgeMs());
-    }
-
-    private SessionLimits sessionLimits() {
-      return new SessionLimits(
-          settings.sessionTtlMs(), settings.sessionMaxResults(), settings.sessionMaxBytes());
     }
 
     @Override

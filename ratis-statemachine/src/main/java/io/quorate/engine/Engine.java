@@ -14,6 +14,7 @@ import io.quorate.document.DocumentQuery;
 import io.quorate.kv.KvCache;
 import io.quorate.lease.LeaseQuery;
 import io.quorate.session.SessionQuery;
+import io.quorate.session.SessionRoom;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.Keyspace;
@@ -61,10 +62,10 @@ public final class Engine implements AutoCloseable {
   private final RecordHasher hasher = new RecordHasher(); // only touched by the apply thread
 
   /**
-   * Null = must be loaded from the store, because a batch was not written. Only touched by the
+   * Null = must be loaded from the store, because a batch was not written. Only written by the
    * apply thread.
    */
-  private @Nullable Applier applier;
+  private volatile @Nullable Applier applier;
 
   /** What stopped apply for good. Only touched by the apply thread. */
   private @Nullable RuntimeException failure;
@@ -414,6 +415,17 @@ public final class Engine implements AutoCloseable {
     synchronized (commit) {
       return new View(store.snapshot(), head, cache, StateDirectory.generation(store));
     }
+  }
+
+  /**
+   * What the session would take in an entry of this cluster time, after all entries whose outcome
+   * has been told. Reads no disk; waits while an entry is evaluated.
+   */
+  public SessionRoom sessionRoom(long sessionId, long timeMs) {
+    Applier loaded = applier;
+    return loaded == null
+        ? SessionRoom.NONE
+        : loaded.room(sessionId, Math.max(timeMs, head.timeMs()));
   }
 
   /** How many views have been taken and not closed. */

@@ -5,7 +5,6 @@ import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -22,7 +21,7 @@ public final class Submission implements Message {
   private final Entry entry;
   private final ByteString content;
   private final BiConsumer<TermIndex, List<Applied>> whenApplied;
-  private volatile @Nullable CompletableFuture<Long> index;
+  private volatile @Nullable TransactionContextImpl context;
 
   /**
    * {@code whenApplied} runs on the apply thread, as soon as the results are certain, and must not
@@ -44,8 +43,15 @@ public final class Submission implements Message {
    * replicated.
    */
   public boolean mayBeInLog() {
-    CompletableFuture<Long> known = index;
-    return known != null && known.isDone();
+    TransactionContextImpl known = context;
+    return known != null && known.getLogIndexFuture().isDone();
+  }
+
+  /** The place that it was given in the log; null = none yet. */
+  public @Nullable TermIndex position() {
+    TransactionContextImpl known = context;
+    var logged = known == null ? null : known.getLogEntry();
+    return logged == null ? null : new TermIndex(logged.getTerm(), logged.getIndex());
   }
 
   Entry entry() {
@@ -54,7 +60,7 @@ public final class Submission implements Message {
 
   /** Ratis fills the context's index future just before it appends. */
   void started(TransactionContext context) {
-    index = ((TransactionContextImpl) context).getLogIndexFuture();
+    this.context = (TransactionContextImpl) context;
   }
 
   void applied(TermIndex position, List<Applied> results) {

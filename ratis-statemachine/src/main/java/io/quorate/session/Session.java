@@ -74,6 +74,11 @@ final class Session {
     return bySequence.size() + pending.size();
   }
 
+  /** Between entries: the highest sequence that is held or acknowledged. */
+  long lastSequence() {
+    return byLast.isEmpty() ? acknowledged : Math.max(acknowledged, byLast.lastKey());
+  }
+
   boolean holds(long sequence) {
     return bySequence.containsKey(sequence) || pending.containsKey(sequence);
   }

@@ -27,11 +27,14 @@ import org.jspecify.annotations.Nullable;
  * an operation costs no read: whether it came before is known, and what the client has acknowledged
  * is dropped unread.
  *
- * <p>After a batch that was not written, make a new one. Only touched by the thread that applies.
+ * <p>After a batch that was not written, make a new one. For one thread at a time.
  */
 public final class SessionTable {
   /** An operation drops no further record when it has dropped so many results. */
   private static final int DROPPED_PER_OPERATION = 256;
+
+  /** More than the record of a put's result takes, without a previous value. */
+  private static final int PUT_BYTES = 128;
 
   private static final int CACHED_SESSIONS = 10_000;
   private static final int CACHED_RESULTS = 200_000;
@@ -108,6 +111,19 @@ public final class SessionTable {
     return Optional.empty();
   }
 
+  /** Between entries: when {@link #answer} lets a put pass. None for a session not in memory. */
+  public SessionRoom room(long sessionId, long timeMs, SessionLimits limits) {
+    Session session = cache.get(sessionId);
+    if (session == null || !session.aliveAt(timeMs)) {
+      return SessionRoom.NONE;
+    }
+    return new SessionRoom(
+        session.lastSequence(),
+        Math.min(
+            limits.maxResults() - session.results(),
+            (limits.maxBytes() - session.bytes) / PUT_BYTES));
+  }
+
   private static Applied refused(Batch batch, Result.Rejected refusal) {
     return new Applied(refusal, batch.index(), false);
   }
@@ -171,6 +187,7 @@ public final class SessionTable {
     batch.putNew(Space.SESSION, Keyspace.sessionHeader(sessionId), header.encode());
     batch.putNew(Space.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
     effects.changed(sessionId, "opened", 0, batch);
+    var _ = find(sessionId, batch); // into memory: its first operation follows
     return new Result.SessionOpened(sessionId, limits.ttlMs());
   }
 

@@ -86,10 +86,19 @@ final class KvPut extends ClientVerb {
   protected int run(QuorateClient client) throws IOException {
     var result = write.of(client.kv()).put(forms.key(key), value(), options());
     if (output().json()) {
-      var fields = forms.addKey(Json.fields(), forms.key(key)).add("version", result.version());
-      WriteOptions.add(fields, result.write()).add("create_index", result.createIndex());
+      var fields = forms.addKey(Json.fields(), forms.key(key));
+      fields.add("version", result.tentative() ? null : result.version());
+      WriteOptions.add(fields, result.write())
+          .add("create_index", result.tentative() ? null : result.createIndex());
+      if (result.tentative()) fields.add("tentative", true);
       result.previous().ifPresent(kv -> fields.add("previous", forms.record(kv, false)));
       output().document(fields);
+    } else if (result.tentative()) {
+      output()
+          .line(
+              "version not known yet, "
+                  + WriteOptions.text(result.write())
+                  + "; no majority has it yet, and a fail-over can lose it");
     } else {
       output().line("version " + result.version() + ", " + WriteOptions.text(result.write()));
       result

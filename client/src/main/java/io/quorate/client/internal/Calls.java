@@ -315,6 +315,7 @@ final class Calls implements Link.Events {
 
   @Override
   public void onTopology(Link link, Topology topology) {
+    lostWrites.told(topology.getTerm());
     if (members.update(link, topology)) {
       wakeAll();
     }
@@ -343,6 +344,8 @@ final class Calls implements Link.Events {
       var write = reply.getWrite();
       var rejected = write.getResult().getRejected();
       failed(call, attempt, Failures.error(rejected, write.getNode()), true);
+    } else if (reply.hasRead() && lostWrites.holdsAnswered(call)) {
+      arm(call);
     } else if (call.isWrite() ? reply.hasWrite() : reply.hasRead()) {
       complete(call, new Answer(reply, attempt.link, call.operationId()));
     } else {
@@ -352,6 +355,9 @@ final class Calls implements Link.Events {
 
   @Override
   public void onDown(Link link, String why, List<Attempt> pending) {
+    if (link.node() == members.leader()) {
+      lostWrites.leaderLost();
+    }
     members.down(link.node(), why);
     for (var attempt : pending) {
       var call = attempt.call;

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After the cluster has gone on to another epoch, calls wait until it is known that this client's
- * last acknowledged write is still there. If it is not, one of them fails with {@link
- * WriteLostException}, and has no effect. Only touched by the loop.
+ * After the cluster has gone on to another epoch, or to another leader after a tentative put, calls
+ * wait until it is known that this client's last acknowledged write is still there. If it is not,
+ * one of them fails with {@link WriteLostException}, and has no effect. Only touched by the loop.
  */
 final class LostWriteCheck {
   private static final ByteString ANY_KEY = ByteString.copyFromUtf8("?");
@@ -29,19 +29,54 @@ final class LostWriteCheck {
   private final OwnGroup group;
   private final List<Call> held = new ArrayList<>();
 
+  /** The highest that a node has told. */
+  private long term;
+
+  /** What this client had seen when it last lost its connection to a leader. */
+  private @Nullable Token leaderLostAt;
+
   LostWriteCheck(Calls calls, SessionToken token, OwnGroup group) {
     this.calls = calls;
     this.token = token;
     this.group = group;
   }
 
+  void told(long ofTerm) {
+    term = Math.max(term, ofTerm);
+  }
+
+  /** The next call may reach another leader before any node has told of one. */
+  void leaderLost() {
+    leaderLostAt = token.get();
+  }
+
   /** Whether the call waits: it is attempted again, or ended, when more is known. */
   boolean holds(Call call) {
-    if (!isMeant(call)) {
-      return false;
-    }
     var write = token.doubted(group.epoch());
-    if (write == null) {
+    return holds(call, write == null ? doubtedTentative() : write);
+  }
+
+  /** The same for a read that is answered: perhaps under a leader that lacks a tentative put. */
+  boolean holdsAnswered(Call read) {
+    return holds(read, doubtedTentative());
+  }
+
+  private @Nullable Token doubtedTentative() {
+    var write = token.firstTentative();
+    var seen = write == null ? null : token.get();
+    if (write == null || seen == null) {
+      return null;
+    }
+    var lostAt = leaderLostAt;
+    return write.term() < Math.max(term, seen.term())
+            || write.epoch() < group.epoch()
+            || (lostAt != null && lostAt.max(write).equals(lostAt))
+        ? write
+        : null;
+  }
+
+  private boolean holds(Call call, @Nullable Token write) {
+    if (write == null || !isMeant(call)) {
       return false;
     }
     if (call.history().isEmpty()) {

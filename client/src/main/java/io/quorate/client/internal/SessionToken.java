@@ -20,8 +20,27 @@ final class SessionToken {
    */
   private final ConcurrentSkipListMap<Long, Token> written = new ConcurrentSkipListMap<>();
 
+  /**
+   * Of the last put in each term that was acknowledged before its commit. Kept apart from the rest,
+   * which no change of leader loses.
+   */
+  private final ConcurrentSkipListMap<Long, Token> tentative = new ConcurrentSkipListMap<>();
+
+  /** The last term of which tentative puts were told as lost. */
+  private volatile long cutTerm = -1;
+
   @Nullable Token get() {
-    return highest.get();
+    var committed = highest.get();
+    var last = tentative.lastEntry();
+    return last == null
+        ? committed
+        : committed == null ? last.getValue() : committed.max(last.getValue());
+  }
+
+  /** Of the tentative put of the oldest term; null = there is none. */
+  @Nullable Token firstTentative() {
+    var first = tentative.firstEntry();
+    return first == null ? null : first.getValue();
   }
 
   /** Of a write that was acknowledged before this epoch, and may not be in it; null = none is. */
@@ -32,7 +51,12 @@ final class SessionToken {
 
   /** That write is still there. */
   void settle(Token write) {
-    written.remove(write.epoch(), write);
+    if (tentative.remove(write.term(), write)) {
+      saw(write);
+      written.merge(write.epoch(), write, Token::max);
+    } else {
+      written.remove(write.epoch(), write);
+    }
   }
 
   /** Of any kind: a refusal tells of the state that it met, too. */
@@ -41,6 +65,9 @@ final class SessionToken {
       var read = reply.getRead();
       var evidence = read.hasEvidence() ? read.getEvidence() : read.getScan().getEvidence();
       saw(Decode.token(evidence.getToken()));
+    } else if (reply.getWrite().getTentative()) {
+      var token = Decode.token(reply.getWrite().getToken());
+      tentative.merge(token.term(), token, Token::max);
     } else {
       var write = reply.hasWrite() ? reply.getWrite() : reply.getError().getWrite();
       var token = Decode.token(write.getToken());
@@ -77,8 +104,16 @@ final class SessionToken {
    * @param epoch of the cluster; what was seen in earlier ones is told only once
    */
   void forget(Token lost, long epoch) {
+    if (tentative.remove(lost.term()) != null) {
+      cutTerm = lost.term();
+    }
+    tentative.values().removeIf(write -> write.epoch() < epoch);
+    var cut = lost.term() == cutTerm; // what was committed before it is still there
     highest.updateAndGet(
-        now -> now == null || now.epoch() < epoch || now.max(lost).equals(lost) ? null : now);
+        now ->
+            now == null || now.epoch() < epoch || (!cut && now.max(lost).equals(lost))
+                ? null
+                : now);
     written.headMap(epoch).clear();
   }
 }

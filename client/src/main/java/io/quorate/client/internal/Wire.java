@@ -50,6 +50,7 @@ final class Wire {
 
   private static WriteRequest write(Request.Write write, Call call, int timeoutMs) {
     var request = WriteRequest.newBuilder().setOperation(write.operation()).setTimeoutMs(timeoutMs);
+    request.setAcceptTentative(write.operation().hasPut());
     var concern = write.concern();
     if (concern != null) {
       request.setConcern(concern);

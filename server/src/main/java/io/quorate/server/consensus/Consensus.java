@@ -2,10 +2,12 @@ package io.quorate.server.consensus;
 
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * The port to consensus: one group on this node, who leads it, who is in it, and that entries can
@@ -68,6 +70,11 @@ public interface Consensus {
 
   long commitIndex();
 
+  /** For the leader: no write after this index has been acknowledged, committed or not. */
+  default long acknowledgedIndex() {
+    return commitIndex();
+  }
+
   /** The shortest election time-out: a lease must end well before it. */
   Duration minElectionTimeout();
 
@@ -85,6 +92,16 @@ public interface Consensus {
    * NOT_APPLIED when it surely was not submitted, UNKNOWN when it was and its fate is not known.
    */
   CompletableFuture<Committed> propose(Entry entry);
+
+  /**
+   * The same for an entry that may be acknowledged before its commit.
+   *
+   * @param onDisk told once this node has the entry fsynced in its term, and {@link
+   *     #acknowledgedIndex} covers it; perhaps never. Must not block
+   */
+  default CompletableFuture<Committed> propose(Entry entry, Consumer<TermIndex> onDisk) {
+    return propose(entry);
+  }
 
   /** Called on role, term or leader changes, on a thread that must not be blocked. */
   void onLeadershipChange(Runnable listener);

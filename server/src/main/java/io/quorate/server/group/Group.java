@@ -91,12 +91,14 @@ import io.quorate.server.transfer.CheckpointInstaller;
 import io.quorate.server.transfer.CheckpointServer;
 import io.quorate.server.transfer.Staged;
 import io.quorate.server.write.Concerns;
+import io.quorate.server.write.Forecast;
 import io.quorate.server.write.Forwarder;
 import io.quorate.server.write.Proposer;
 import io.quorate.server.write.Refusal;
 import io.quorate.server.write.WriteChecks;
 import io.quorate.server.write.WriteReplies;
 import io.quorate.server.write.WriteService;
+import io.quorate.session.SessionRoom;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -290,8 +292,15 @@ public final class Group implements AutoCloseable {
                 versions::usable,
                 this::lastEntryTimeMs,
                 System::currentTimeMillis,
+                System::nanoTime,
                 metrics::entryProposed,
-                ticker));
+                ticker,
+                new Forecast(
+                    this::answersTentatively,
+                    (session, timeMs) ->
+                        state
+                            .ask(engine -> engine.sessionRoom(session, timeMs))
+                            .orElse(SessionRoom.NONE))));
     this.digests =
         resources.add(
             new DigestWatch(
@@ -419,6 +428,7 @@ public final class Group implements AutoCloseable {
                   status.setReplicationLogSize(config.replication().logSize());
                   membersToHold.status().ifPresent(status::setReplication);
                   details.addTo(status);
+                  status.setAnswersTentatively(answersTentatively());
                 },
                 config.membership().replaceAfter(),
                 why -> {
@@ -480,6 +490,11 @@ public final class Group implements AutoCloseable {
     return config.autoFailover() && config.mode() == ReplicationMode.SYNC
         ? Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(config.members()).build()
         : Concern.getDefaultInstance();
+  }
+
+  /** Whether this node, when it leads, answers plain puts before a majority has them. */
+  private boolean answersTentatively() {
+    return config.replication().mode() == ReplicationMode.ASYNC && !membersToHold.hasPrimary();
   }
 
   private ExecutorService thread(String name) {

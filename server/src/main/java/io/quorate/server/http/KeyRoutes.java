@@ -50,8 +50,13 @@ final class KeyRoutes {
   record SetReply(
       boolean success,
       String key,
-      @JsonPropertyDescription("1 when the key was created, and one more with each write")
-          long version,
+      @JsonPropertyDescription(
+              "1 when the key was created, and one more with each write; absent when tentative")
+          @Nullable Long version,
+      @JsonPropertyDescription(
+              "true when no majority is known to have the write yet, and a fail-over can lose it"
+                  + " (mode async); else absent")
+          @Nullable Boolean tentative,
       @JsonPropertyDescription("names of the nodes that are known to hold the write")
           List<String> acknowledgedBy) {}
 
@@ -108,7 +113,8 @@ final class KeyRoutes {
                 new SetReply(
                     true,
                     request.key,
-                    reply.getResult().getPut().getVersion(),
+                    reply.getTentative() ? null : reply.getResult().getPut().getVersion(),
+                    reply.getTentative() ? true : null,
                     List.copyOf(reply.getAcknowledgedByList())));
   }
 

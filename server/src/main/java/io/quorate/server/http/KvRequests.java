@@ -49,7 +49,8 @@ record KvRequests(Supplier<KvPorts> ports) {
   /** Fails when the write was refused. */
   CompletableFuture<WriteReply> write(
       Operation.Builder operation, @Nullable String concern, Call call) {
-    WriteRequest.Builder write = WriteRequest.newBuilder().setOperation(operation);
+    WriteRequest.Builder write =
+        WriteRequest.newBuilder().setOperation(operation).setAcceptTentative(true);
     if (concern != null) {
       write.setConcern(concern(concern));
     }

@@ -53,7 +53,8 @@ final class PendingEntries {
    *
    * @param result from {@link #add}
    */
-  void submit(RaftServer.Division division, Entry entry, CompletableFuture<Committed> result) {
+  Submission submit(
+      RaftServer.Division division, Entry entry, CompletableFuture<Committed> result) {
     Submission submission =
         new Submission(
             entry, (position, applied) -> result.complete(new Committed(position, applied)));
@@ -80,6 +81,7 @@ final class PendingEntries {
     } catch (IOException | RuntimeException e) {
       result.completeExceptionally(failures.of(e, submission));
     }
+    return submission;
   }
 
   /** How many were answered as of unknown outcome since {@link #forgetUnknown}. */

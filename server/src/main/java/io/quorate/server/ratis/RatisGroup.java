@@ -7,6 +7,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.ratis.StateMachineHost;
+import io.quorate.ratis.Submission;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Campaign;
 import io.quorate.server.consensus.Committed;
@@ -36,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -90,6 +92,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   /** All that a primary may have acknowledged before it was started again. */
   private volatile long loggedAtElection = -1;
+
+  /** The last entry that was acknowledged before its commit. */
+  private volatile TermIndex tentative = TermIndex.NONE;
 
   /** Only touched by the ticker. */
   private @Nullable Membership lastMembership;
@@ -430,6 +435,12 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   }
 
   @Override
+  public long acknowledgedIndex() {
+    TermIndex last = tentative;
+    return last.term() == readyTerm ? Math.max(commitIndex(), last.index()) : commitIndex();
+  }
+
+  @Override
   public long configurationIndex() {
     RaftServer.Division current = division.current();
     return current == null ? -1 : current.getRaftConf().getLogEntryIndex();
@@ -459,6 +470,15 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public CompletableFuture<Committed> propose(Entry entry) {
+    return submit(entry, null);
+  }
+
+  @Override
+  public CompletableFuture<Committed> propose(Entry entry, Consumer<TermIndex> onDisk) {
+    return submit(entry, onDisk);
+  }
+
+  private CompletableFuture<Committed> submit(Entry entry, @Nullable Consumer<TermIndex> onDisk) {
     Leadership now = leadership();
     if (!now.leads()) {
       return CompletableFuture.failedFuture(
@@ -471,11 +491,36 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     RaftServer.Division current = division.current();
     if (current == null
         || fence.isUp()
-        || !gate.pass(() -> pending.submit(current, entry, result))) {
+        || !gate.pass(() -> append(current, entry, result, onDisk))) {
       // Since the look above: what is pending may have been failed before.
       result.completeExceptionally(RequestException.unavailable(unready(now.term())));
     }
     return result;
+  }
+
+  private void append(
+      RaftServer.Division current,
+      Entry entry,
+      CompletableFuture<Committed> result,
+      @Nullable Consumer<TermIndex> onDisk) {
+    Submission submission = pending.submit(current, entry, result);
+    TermIndex position = onDisk == null ? null : submission.position();
+    if (onDisk == null || position == null) {
+      return;
+    }
+    // On the log's writer, which must take no lock of the log. In its term nothing is cut off.
+    Runnable written =
+        () -> {
+          if (!result.isDone()
+              && current.getRaftLog().getFlushIndex() >= position.index()
+              && current.getInfo().getCurrentTerm() == position.term()
+              && !gate.isSilent()
+              && mayLead(position.term())) {
+            tentative = position;
+            onDisk.accept(position);
+          }
+        };
+    FollowerLog.of(() -> current).afterQueuedWrites(written);
   }
 
   private String unready(long term) {

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * and answer it no more. So it asks as many as keep the others from being enough (Holding).
  *
  * The index is taken before the questions go out: a read that arrived before is covered by it, and
- * later reads wait for the next round.
+ * later reads wait for the next round. Where puts are acknowledged before their commit it is the
+ * index of the last such put, if that is higher.
  */
 
 /** Proves on the leader that it still leads. Any thread; never blocks. */
@@ -75,7 +76,7 @@ public final class ReadIndex implements AutoCloseable {
   CompletableFuture<ReadPoint> leased() {
     renewal.asked();
     Leadership leadership = replicator.leadership();
-    long index = replicator.commitIndex();
+    long index = replicator.acknowledgedIndex();
     if (!leadership.ready()) {
       return confirm();
     }
@@ -137,7 +138,7 @@ public final class ReadIndex implements AutoCloseable {
       return CompletableFuture.failedFuture(notReady(leadership));
     }
     long sent = nanoTime.getAsLong();
-    var point = new ReadPoint(leadership.term(), replicator.commitIndex(), sent, true);
+    var point = new ReadPoint(leadership.term(), replicator.acknowledgedIndex(), sent, true);
     Round round = new Round(point, replicator.membership(), replicator.replicas());
     round.ask();
     return round.outcome;

@@ -225,7 +225,9 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
     String silent = names(silent());
     String plan = plan(target, elected, silent);
     if (loss.isNone()) {
-      return plan + ". Nothing acknowledged is lost" + rule(elected, silent);
+      String but =
+          last().elected() && !silent.isEmpty() ? ", but for tentative puts (mode async)" : "";
+      return plan + ". Nothing acknowledged is lost" + but + rule(elected, silent);
     }
     String leader = name(last().primary());
     if (!last().elected() && byId.containsKey(last().primary())) {

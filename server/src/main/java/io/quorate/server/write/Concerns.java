@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * primary nothing is applied before its rule is met, so no concern asks for less.
  */
 public final class Concerns {
+  static final Concern LOCAL = Concern.newBuilder().setKind(Concern.Kind.LOCAL).build();
+
   private final Consensus replicator;
   private final ReplicationTracker tracker;
   private final Predicate<String> toVote;
@@ -86,6 +88,19 @@ public final class Concerns {
                     ? Concern.newBuilder().setKind(Concern.Kind.LOCAL).build()
                     : Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(rule).build())
         .orElse(elected);
+  }
+
+  /** Whether the write itself asks for no more than the leader's disk. */
+  static boolean leavesItToTheLeader(WriteRequest write) {
+    Concern own = write.getConcern();
+    return !write.hasConcern()
+        || (!own.getApplied()
+            && (own.getKind() == Concern.Kind.DEFAULT || own.getKind() == Concern.Kind.LOCAL));
+  }
+
+  /** The name of this node. */
+  List<String> leaderAlone() {
+    return List.of(replicator.membership().nameOf(replicator.self()));
   }
 
   /** Refuses a concern that can never be met by this cluster. */

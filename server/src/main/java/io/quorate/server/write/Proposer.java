@@ -4,6 +4,7 @@ import io.quorate.command.Applied;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.Proposed;
+import io.quorate.command.Result;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Cause;
 import io.quorate.server.api.Deadline;
@@ -15,6 +16,7 @@ import io.quorate.server.rpc.Futures;
 import io.quorate.server.threads.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +29,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
@@ -55,15 +59,28 @@ public final class Proposer implements AutoCloseable {
 
   private static final int LOOK_MS = 5;
 
+  /** How far a leader that acknowledges before the commit may be ahead of it. */
+  private static final int AHEAD_ENTRIES = 128;
+
+  private static final long AHEAD_BYTES = 16L << 20;
+
+  /** Of a put that is not applied yet: versions begin at 1. */
+  private static final Result TENTATIVE = new Result.PutDone(0, 0, null);
+
   /** Where a command ended up. */
-  public record Placed(long term, long entryIndex, Applied applied) {}
+  public record Placed(long term, long entryIndex, Applied applied) {
+    /** It is on this node's disk, and not known to be committed. */
+    boolean isTentative() {
+      return TENTATIVE.equals(applied.result());
+    }
+  }
 
   /**
    * What may wait and how large entries grow.
    *
    * @param queueCommands and {@code queueBytes}: what may wait
    * @param entryCommands and {@code entryBytes}: the largest entry
-   * @param entriesInFlight submitted and not yet applied, at most
+   * @param entriesInFlight submitted and neither applied nor acknowledged, at most
    */
   public record Bounds(
       int queueCommands, long queueBytes, int entryCommands, int entryBytes, int entriesInFlight) {}
@@ -76,6 +93,7 @@ public final class Proposer implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final LongSupplier lastLoggedMs;
   private final EntryListener listener;
+  private final Forecast forecast;
   private final LinkedBlockingQueue<Item> queue;
 
   /** What says who must hold the others: it overtakes all, which may wait for nothing else. */
@@ -96,6 +114,7 @@ public final class Proposer implements AutoCloseable {
 
   // Only touched by the proposer thread.
   private long clockTerm = -1;
+  private boolean answersEarly; // in that term
   private long takeOverTerm = -1;
   private long takeOverSince;
 
@@ -112,6 +131,9 @@ public final class Proposer implements AutoCloseable {
     final Executor answering;
     final CompletableFuture<Placed> future = new CompletableFuture<>();
     private final AtomicReference<Fate> fate = new AtomicReference<>(Fate.WAITING);
+
+    /** Its caller takes an answer before the commit. Set before it is proposed. */
+    boolean acceptsTentative;
 
     /** Place in its entry. */
     private int place;
@@ -159,6 +181,9 @@ public final class Proposer implements AutoCloseable {
     final int version;
     long bytes;
 
+    /** On this node's disk, and some of it was answered for that. */
+    volatile boolean acknowledged;
+
     /** For an entry of this version. */
     Batch(int version) {
       this.version = version;
@@ -196,13 +221,22 @@ public final class Proposer implements AutoCloseable {
       EntryListener listener,
       Ticker ticker) {
     this(
-        replicator, bounds, entryVersion, lastLoggedMs, wallMs, System::nanoTime, listener, ticker);
+        replicator,
+        bounds,
+        entryVersion,
+        lastLoggedMs,
+        wallMs,
+        System::nanoTime,
+        listener,
+        ticker,
+        Forecast.none());
   }
 
   /**
    * @param nanoTime by which a take-over is bounded
+   * @param forecast of the puts that are answered before their commit
    */
-  Proposer(
+  public Proposer(
       Consensus replicator,
       Bounds bounds,
       IntSupplier entryVersion,
@@ -210,7 +244,9 @@ public final class Proposer implements AutoCloseable {
       LongSupplier wallMs,
       LongSupplier nanoTime,
       EntryListener listener,
-      Ticker ticker) {
+      Ticker ticker,
+      Forecast forecast) {
+    this.forecast = forecast;
     this.nanoTime = nanoTime;
     this.listener = listener;
     this.replicator = replicator;
@@ -298,8 +334,16 @@ public final class Proposer implements AutoCloseable {
   private @Nullable Item next() {
     Item alone = first.poll();
     boolean free =
-        submitted.size() < bounds.entriesInFlight() && submitted.stream().noneMatch(Batch::isAlone);
+        (submitted.size() < bounds.entriesInFlight() || (answersEarly && mayRunAhead()))
+            && submitted.stream().noneMatch(Batch::isAlone);
     return alone == null && free ? queue.poll() : alone;
+  }
+
+  private boolean mayRunAhead() {
+    return submitted.size() < AHEAD_ENTRIES
+        && submitted.stream().mapToLong(batch -> batch.bytes).sum() < AHEAD_BYTES
+        && submitted.stream().filter(batch -> !batch.acknowledged).count()
+            < bounds.entriesInFlight();
   }
 
   /**
@@ -364,7 +408,8 @@ public final class Proposer implements AutoCloseable {
     listener.submitted(batch.items.size(), batch.bytes);
     CompletableFuture<Committed> committed;
     try {
-      committed = replicator.propose(stamp(batch));
+      Entry entry = stamp(batch);
+      committed = answersEarly ? proposeEarly(batch, entry) : replicator.propose(entry);
     } catch (RuntimeException e) {
       committed = CompletableFuture.failedFuture(e);
     }
@@ -380,11 +425,40 @@ public final class Proposer implements AutoCloseable {
             });
   }
 
+  private CompletableFuture<Committed> proposeEarly(Batch batch, Entry entry) {
+    long term = clockTerm;
+    AtomicBoolean applied = new AtomicBoolean();
+    BitSet certain = forecast.certain(entry, applied::get);
+    List<Item> early =
+        batch.items.stream()
+            .filter(item -> item.acceptsTentative && certain.get(item.place))
+            .toList();
+    CompletableFuture<Committed> committed =
+        early.isEmpty()
+            ? replicator.propose(entry)
+            : replicator.propose(
+                entry,
+                position -> {
+                  if (position.term() == term) { // else the forecast has missed entries
+                    acknowledge(batch, early, position.index(), term);
+                  }
+                });
+    return committed.whenComplete((result, _) -> applied.set(result != null));
+  }
+
+  private void acknowledge(Batch batch, List<Item> early, long index, long term) {
+    batch.acknowledged = true;
+    entered.release();
+    Placed placed = new Placed(term, index, new Applied(TENTATIVE, index, false));
+    answer(early.stream(), item -> item.future.complete(placed));
+  }
+
   private Entry stamp(Batch batch) {
     Leadership leadership = replicator.leadership();
     if (leadership.ready() && leadership.term() != clockTerm) {
       clock.lead(lastLoggedMs.getAsLong());
       clockTerm = leadership.term();
+      answersEarly = forecast.beginTerm();
     }
     return new Entry(
         batch.version,
@@ -424,13 +498,15 @@ public final class Proposer implements AutoCloseable {
     return true;
   }
 
-  /** In one task for each caller. */
   private static void fail(Stream<Item> items, Supplier<RequestException> why) {
+    answer(items, item -> item.fail(why.get()));
+  }
+
+  /** In one task for each caller. */
+  private static void answer(Stream<Item> items, Consumer<Item> answer) {
     items
         .collect(Collectors.groupingBy(item -> item.answering))
-        .forEach(
-            (answering, theirs) ->
-                Futures.answer(answering, () -> theirs.forEach(item -> item.fail(why.get()))));
+        .forEach((answering, theirs) -> Futures.answer(answering, () -> theirs.forEach(answer)));
   }
 
   @Override

@@ -39,6 +39,7 @@ public final class WriteReplies {
     return shared(placed, concern, holders).toBuilder()
         .setResult(ResultCodec.encode(placed.applied().result()))
         .setDuplicate(placed.applied().duplicate())
+        .setTentative(placed.isTentative())
         .build();
   }
 

@@ -91,6 +91,7 @@ public final class WriteService implements Writes {
         concerns.check(concern);
         Deadline deadline = Deadline.ofRequest(write.getTimeoutMs()).orEarlier(call.deadline());
         var item = new Proposer.Item(proposed, write.getSerializedSize() + 16, deadline, answering);
+        item.acceptsTentative = write.getAcceptTentative() && Concerns.leavesItToTheLeader(write);
         if (dependsOnVersion(proposed.command()) && !membersAsked.get().isDone()) {
           var _ = membersAsked.get().thenRun(() -> proposer.propose(List.of(item)));
         } else {
@@ -113,6 +114,10 @@ public final class WriteService implements Writes {
   /** A refusal changed nothing that members could hold, so it waits for no more than the commit. */
   private CompletableFuture<WriteReply> answer(
       Proposer.Placed placed, Concern asked, Deadline deadline) {
+    if (placed.isTentative()) {
+      return CompletableFuture.completedFuture(
+          replies.of(placed, Concerns.LOCAL, concerns.leaderAlone()));
+    }
     Applied applied = placed.applied();
     Concern concern = applied.result().isRefusal() ? concerns.ofMode() : asked;
     CompletableFuture<List<String>> holders = concerns.await(concern, applied.index(), deadline);

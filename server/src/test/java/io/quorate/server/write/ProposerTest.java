@@ -72,7 +72,8 @@ class ProposerTest {
           System::currentTimeMillis,
           nanoTime::get,
           (commands, bytes) -> {},
-          ticker);
+          ticker,
+          Forecast.none());
 
   @BeforeEach
   void commitAtOnce() {

@@ -216,6 +216,7 @@ record ClusterView(
     return status
         .addAllSuccessors(successors())
         .addAllWarnings(nobodyElse().stream().toList())
+        .addAllWarnings(lossAtFailOver().stream().toList())
         .addAllWarnings(Distances.warnings(answers.values()))
         .addAllNodes(nodes());
   }
@@ -224,6 +225,15 @@ record ClusterView(
   private String primary() {
     List<String> voters = membership.allVoters().distinct().toList();
     return voters.size() == 1 ? membership.nameOf(voters.getFirst()) : "";
+  }
+
+  private Optional<String> lossAtFailOver() {
+    return leader()
+        .filter(NodeStatus::getAnswersTentatively)
+        .map(
+            _ ->
+                "mode async: a fail-over can lose the last acknowledged puts; concern majority"
+                    + " prevents that");
   }
 
   /** Where members are to take over by themselves, and too few vote for it; else empty. */
