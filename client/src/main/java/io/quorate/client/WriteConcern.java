@@ -24,13 +24,16 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
     /** Fsynced by so many members, the leader included. */
     MEMBERS,
     /** Fsynced by the leader; may be rolled back. */
-    LOCAL
+    LOCAL,
+    /** As {@link #DEFAULT}, but a put is never {@linkplain PutResult#tentative tentative}. */
+    COMMITTED
   }
 
   public static final WriteConcern DEFAULT = new WriteConcern(Kind.DEFAULT, 0, false);
   public static final WriteConcern MAJORITY = new WriteConcern(Kind.MAJORITY, 0, false);
   public static final WriteConcern ALL = new WriteConcern(Kind.ALL, 0, false);
   public static final WriteConcern LOCAL = new WriteConcern(Kind.LOCAL, 0, false);
+  public static final WriteConcern COMMITTED = new WriteConcern(Kind.COMMITTED, 0, false);
 
   public WriteConcern {
     if (kind == Kind.MEMBERS ? members < 1 : members != 0) {
@@ -52,8 +55,8 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   }
 
   /**
-   * Reads {@code default}, {@code local} (or {@code primary}), {@code majority}, {@code all} or a
-   * number of members, each possibly followed by {@code :applied}.
+   * Reads {@code default}, {@code committed}, {@code local} (or {@code primary}), {@code majority},
+   * {@code all} or a number of members, each possibly followed by {@code :applied}.
    *
    * @throws IllegalArgumentException when it is none of these; the message names the nearest
    */
@@ -73,12 +76,15 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
     }
     return switch (name) {
       case "default" -> DEFAULT;
+      case "committed" -> COMMITTED;
       case "majority" -> MAJORITY;
       case "all" -> ALL;
       case "local", "primary" -> LOCAL;
       default ->
           throw Spelling.unknown(
-              "concern", name, List.of("default", "local", "primary", "majority", "all", "2"));
+              "concern",
+              name,
+              List.of("default", "committed", "local", "primary", "majority", "all", "2"));
     };
   }
 

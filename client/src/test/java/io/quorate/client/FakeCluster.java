@@ -107,6 +107,9 @@ final class FakeCluster implements AutoCloseable {
   /** How late a node says its first word on a new connection. */
   volatile long greetingMs;
 
+  /** Puts are answered as tentative to callers that accept it. */
+  volatile boolean tentative;
+
   private long index;
 
   FakeCluster(int voters) {
@@ -277,6 +280,10 @@ final class FakeCluster implements AutoCloseable {
     var result = apply(request.getOperation());
     session.put(request.getSequence(), result);
     applied.add(request);
+    if (tentative && request.getAcceptTentative()) {
+      var early = reply(result.toBuilder().setPut(PutResult.getDefaultInstance()).build(), false);
+      return early.toBuilder().setWrite(early.getWrite().toBuilder().setTentative(true)).build();
+    }
     return reply(result, false);
   }
 

@@ -37,6 +37,9 @@ final class Encode {
         .build();
   }
 
+  /** Never sent: the request has no concern, and accepts no tentative answer. */
+  static final Concern COMMITTED = Concern.newBuilder().setKind(Concern.Kind.DEFAULT).build();
+
   /** Null = what the cluster's mode demands. */
   static @Nullable Concern concern(WriteConcern concern) {
     if (concern.equals(WriteConcern.DEFAULT)) {
@@ -44,7 +47,7 @@ final class Encode {
     }
     var kind =
         switch (concern.kind()) {
-          case DEFAULT -> Concern.Kind.DEFAULT;
+          case DEFAULT, COMMITTED -> Concern.Kind.DEFAULT;
           case MAJORITY -> Concern.Kind.MAJORITY;
           case ALL -> Concern.Kind.ALL;
           case MEMBERS -> Concern.Kind.MEMBERS;

@@ -50,9 +50,10 @@ final class Wire {
 
   private static WriteRequest write(Request.Write write, Call call, int timeoutMs) {
     var request = WriteRequest.newBuilder().setOperation(write.operation()).setTimeoutMs(timeoutMs);
-    request.setAcceptTentative(write.operation().hasPut());
     var concern = write.concern();
-    if (concern != null) {
+    var committed = Encode.COMMITTED.equals(concern);
+    request.setAcceptTentative(write.operation().hasPut() && !committed);
+    if (concern != null && !committed) {
       request.setConcern(concern);
     }
     var session = call.session;
