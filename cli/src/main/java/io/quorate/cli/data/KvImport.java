@@ -22,7 +22,9 @@ import picocli.CommandLine.Option;
       "What was done is kept in FILE.progress, so that the same command goes on where an earlier"
           + " one ended.",
       "A malformed line ends it with exit code 2; the lines before it are imported, nothing of it"
-          + " is."
+          + " is.",
+      "It takes tentative answers only with --concern primary. Keys that a fail-over then loses"
+          + " count as done: --restart puts them again."
     },
     footer = {
       "",
@@ -56,7 +58,7 @@ final class KvImport extends ClientVerb {
     var pairs = source.pairs(terminal());
     var journal = new ImportJournal(resumeFile());
     if (restart) journal.forget();
-    var importer = new Importer(write.of(client.kv()).async(), window, journal, progress());
+    var importer = new Importer(write.lastingOf(client.kv()).async(), window, journal, progress());
     var done = importer.run(pairs);
     if (output().json()) {
       output()

@@ -16,12 +16,18 @@ final class WriteOptions {
       description = {
         "local (or primary), majority, all, or a number of members; by default what the",
         "cluster's mode demands: a majority, or as many members as its primary waits for;",
+        "committed is the default without tentative answers;",
         "followed by :applied, the same members have applied it too."
       })
   private WriteConcern concern = WriteConcern.DEFAULT;
 
   Kv of(Kv kv) {
     return kv.withConcern(concern);
+  }
+
+  /** For puts that are counted as done: tentative only if the user has asked for the primary. */
+  Kv lastingOf(Kv kv) {
+    return kv.withConcern(concern.equals(WriteConcern.DEFAULT) ? WriteConcern.COMMITTED : concern);
   }
 
   Collection of(Collection collection) {

@@ -122,6 +122,22 @@ class ImportExportTest {
   }
 
   @Test
+  void tentativeAnswersAreTakenOnlyWithConcernPrimary() throws Exception {
+    var file = write("a.tsv", LineFormat.TSV, 3).toString();
+    var accepting = new AtomicInteger();
+    cluster.failWith(
+        request -> {
+          if (request.getWrite().getAcceptTentative()) accepting.incrementAndGet();
+          return Optional.empty();
+        });
+    done("kv", "import", file);
+    done("kv", "import", file, "--concern", "default");
+    assertEquals(0, accepting.get());
+    done("kv", "import", file, "--concern", "primary");
+    assertTrue(accepting.get() >= 3);
+  }
+
+  @Test
   void aFailedPutIsNamedAndTheSameCommandGoesOn() throws Exception {
     var file = write("many.tsv", LineFormat.TSV, 500);
     cluster.failWith(
