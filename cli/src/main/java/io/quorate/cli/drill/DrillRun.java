@@ -11,6 +11,7 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.WriteConcern;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -161,6 +162,7 @@ final class DrillRun {
             .endpoints(order.endpoints())
             .timeout(order.timeout())
             .clientName("quorate-drill")
+            .concern(WriteConcern.COMMITTED)
             .recordHistory(order.history())
             .build();
     var load = new Workload(client, prefix, order.seed());

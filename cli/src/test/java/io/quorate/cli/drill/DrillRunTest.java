@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,8 +103,16 @@ class DrillRunTest {
 
   @Test
   void oneThatGoesWellUndoesTheFaultOnce() throws Exception {
+    var tentative = new AtomicBoolean();
+    cluster.failWith(
+        request -> {
+          var key = request.getWrite().getOperation().getPut().getKey().toStringUtf8();
+          if (key.endsWith("probe") && request.getWrite().getAcceptTentative()) tentative.set(true);
+          return Optional.empty();
+        });
     var report = run(failingAt("nowhere"));
     assertTrue(report.passed(), report.reasons()::toString);
+    assertFalse(tentative.get(), "the probe takes tentative answers");
     assertEquals(List.of("prepare", "strike", "undo"), happened);
     assertEquals("", keysLeft());
   }
