@@ -58,6 +58,17 @@ class RecordHistoryTest {
   }
 
   @Test
+  void aTentativePutIsOfUnknownOutcome() throws IOException {
+    cluster.tentative = true;
+    assertEquals(
+        """
+        {"type":"invoke","f":"write","key":"a","value":"1"}
+        {"type":"info","f":"write","key":"a"}
+        """,
+        record(kv -> assertTrue(kv.put("a", "1").tentative())));
+  }
+
+  @Test
   void whatIsPutAndReadIsRecordedWithVersions() throws IOException {
     var history =
         record(

@@ -49,8 +49,9 @@ import org.slf4j.LoggerFactory;
  *       or delete requires of the version is recorded with it, and when it is refused, what it met.
  *   <li>a put with a lease is followed by a delete of unknown outcome: the lease may end any time.
  *   <li>a transaction is what its branch did, key by key; until the branch is known both may have.
- *   <li>NOT_APPLIED is {@code fail}; UNKNOWN, or a bug, is {@code info}; a write whose concern was
- *       not met is {@code ok}, since it stays. A read that failed did not happen, whatever else.
+ *   <li>NOT_APPLIED is {@code fail}; UNKNOWN, a tentative put, or a bug, is {@code info}; a write
+ *       whose concern was not met is {@code ok}, since it stays. A read that failed did not happen,
+ *       whatever else.
  * </ul>
  */
 final class HistoryLog implements AutoCloseable {
@@ -86,6 +87,8 @@ final class HistoryLog implements AutoCloseable {
     return (result, failure) -> {
       if (result == null) {
         failed(put, failure, scope.attempts());
+      } else if (result.tentative()) {
+        put.info(written(null, result.write()).sent(scope.attempts()));
       } else {
         var version = version(result.createIndex(), result.version());
         put.ok(written(version, result.write()).sent(scope.attempts()));
@@ -319,7 +322,7 @@ final class HistoryLog implements AutoCloseable {
     return new Version(kv.createIndex(), kv.version());
   }
 
-  /** Null when it is not known yet, as with concern LOCAL. */
+  /** Null when the answer has none. */
   private static @Nullable Version version(long createIndex, long version) {
     return version == 0 ? null : new Version(createIndex, version);
   }
