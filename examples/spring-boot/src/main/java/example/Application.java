@@ -1,6 +1,7 @@
 package example;
 
 import io.quorate.client.QuorateClient;
+import io.quorate.client.WriteConcern;
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootVersion;
@@ -25,7 +26,7 @@ public class Application {
             "Spring Boot "
                 + SpringBootVersion.getVersion()
                 + ": version "
-                + quorate.kv().put("spring", "boot").version());
+                + quorate.kv().withConcern(WriteConcern.COMMITTED).put("spring", "boot").version());
   }
 
   public static void main(String[] arguments) {

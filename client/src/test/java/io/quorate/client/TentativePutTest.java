@@ -2,6 +2,8 @@ package io.quorate.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.v1.WriteRequest;
 import org.junit.jupiter.api.AfterEach;
@@ -28,5 +30,14 @@ class TentativePutTest {
   void concernCommittedAsksForTheModeAndTakesNoTentativeAnswer() {
     assertEquals(1, kv.withConcern(WriteConcern.parse("committed")).put("a", "1").version());
     assertFalse(cluster.received().anyMatch(WriteRequest::hasConcern));
+  }
+
+  @Test
+  void itHasNoVersionToCompareWith() {
+    var put = kv.put("a", "1");
+    assertTrue(put.tentative());
+    assertThrows(IllegalStateException.class, put::version);
+    assertThrows(IllegalStateException.class, put::createIndex);
+    assertTrue(put.toString().contains("tentative=true"));
   }
 }

@@ -7,6 +7,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Bytes;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
+import io.quorate.client.WriteConcern;
 import io.quorate.history.Recorder;
 import io.quorate.history.RecorderOptions;
 import java.io.IOException;
@@ -93,11 +94,15 @@ public final class Stage implements AutoCloseable {
   }
 
   private QuorateClientBuilder builder() {
-    return cluster.clientBuilder().timeout(TIMEOUT);
+    return cluster.clientBuilder().timeout(TIMEOUT).concern(WriteConcern.COMMITTED);
   }
 
   private static QuorateClientBuilder builder(ClusterNode only) {
-    return QuorateClient.builder().endpoints(only.address()).discover(false).timeout(TIMEOUT);
+    return QuorateClient.builder()
+        .endpoints(only.address())
+        .discover(false)
+        .timeout(TIMEOUT)
+        .concern(WriteConcern.COMMITTED);
   }
 
   /** A part of the history, of the session {@code name}; {@code name} is used once. */

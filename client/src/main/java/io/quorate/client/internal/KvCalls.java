@@ -72,7 +72,8 @@ class KvCalls {
                   result.hasPrevious()
                       ? Optional.of(Decode.keyValue(result.getPrevious()))
                       : Optional.empty(),
-                  written.info());
+                  written.info(),
+                  written.reply().getTentative());
             });
   }
 
