@@ -29,6 +29,9 @@ public final class Forecast {
   /** Oldest first. One that failed may be in the log, and stays until a later one is applied. */
   private final List<Ahead> ahead = new ArrayList<>();
 
+  /** The latest of the term's entries: a leader that is not ready stamps an earlier one. */
+  private long timeMs;
+
   /** The applied state's sessions. */
   public interface Rooms {
     SessionRoom of(long sessionId, long timeMs);
@@ -70,19 +73,29 @@ public final class Forecast {
     return new Forecast(() -> false, (_, _) -> SessionRoom.NONE);
   }
 
-  /** This node leads a new term, and has applied all of the earlier ones. Whether it is needed. */
+  /**
+   * This node leads a new term, and has applied all of the earlier ones. Whether it is needed.
+   *
+   * <p>An entry that was stamped before may have been taken into this term all the same. So no
+   * session is judged until a later entry is applied.
+   */
   boolean beginTerm() {
+    Ahead unseen = new Ahead(() -> false);
+    unseen.changesLimits = true;
     ahead.clear();
+    ahead.add(unseen);
+    timeMs = 0;
     return wanted.getAsBoolean();
   }
 
   /**
-   * The places of those commands. Must be given every entry of the term, in order.
+   * The places of those commands. Must be given every entry since {@link #beginTerm}, in order.
    *
    * @param applied whether this entry is known to be
    */
   BitSet certain(Entry entry, BooleanSupplier applied) {
     forgetApplied(); // first: the state that is asked then has them
+    timeMs = Math.max(timeMs, entry.timeMs());
     Ahead own = new Ahead(applied);
     int before = ahead.stream().mapToInt(each -> each.commands).sum();
     Map<Long, SessionRoom> known = new HashMap<>();
@@ -92,7 +105,7 @@ public final class Forecast {
       if (isPlainPut(proposed) && session == 0) {
         certain.set(own.commands);
       } else if (isPlainPut(proposed) && !own.changesLimits) {
-        SessionRoom room = known.computeIfAbsent(session, id -> room(id, entry.timeMs()));
+        SessionRoom room = known.computeIfAbsent(session, this::room);
         long last = Math.max(room.lastSequence(), own.sequences.getOrDefault(session, 0L));
         certain.set(
             own.commands, proposed.sequence() > last && before + own.commands < room.puts());
@@ -112,7 +125,7 @@ public final class Forecast {
     }
   }
 
-  private SessionRoom room(long session, long timeMs) {
+  private SessionRoom room(long session) {
     SessionRoom applied = rooms.of(session, timeMs);
     long last = applied.lastSequence();
     for (Ahead each : ahead) {

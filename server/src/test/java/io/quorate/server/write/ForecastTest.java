@@ -15,6 +15,7 @@ import io.quorate.command.Proposed;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
+import io.quorate.session.SessionRoom;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -43,6 +44,30 @@ class ForecastTest {
   private long index;
 
   private record Logged(Entry entry, BitSet certain, AtomicBoolean applied) {}
+
+  @Test
+  void aNewTermMayHaveEntriesThatTheForecastHasNotSeen() {
+    Forecast forecast = new Forecast(() -> true, (_, _) -> new SessionRoom(0, 100));
+    assertTrue(forecast.beginTerm());
+    AtomicBoolean applied = new AtomicBoolean();
+    assertTrue(forecast.certain(put(1, 1), applied::get).isEmpty());
+    assertTrue(forecast.certain(put(2, 1), () -> false).isEmpty());
+    applied.set(true);
+    assertTrue(forecast.certain(put(3, 1), () -> false).get(0));
+  }
+
+  /** A leader that is not ready stamps the time of the last applied entry. */
+  @Test
+  void aSessionThatAnEntryAheadEndsStaysEnded() {
+    Forecast forecast =
+        new Forecast(() -> true, (_, timeMs) -> new SessionRoom(0, timeMs < 10 ? 100 : 0));
+    assertTrue(forecast.certain(put(1, 10), () -> false).isEmpty());
+    assertTrue(forecast.certain(put(2, 9), () -> false).isEmpty());
+  }
+
+  private static Entry put(long sequence, long timeMs) {
+    return new Entry(1, timeMs, timeMs, List.of(new Proposed(1, sequence, 0, PUT)));
+  }
 
   @Test
   void aPutThatIsCalledCertainIsNeitherRefusedNorADuplicate(@TempDir Path folder) {
