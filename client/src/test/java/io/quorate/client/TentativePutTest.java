@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.FakeCluster.Reaction;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.WriteRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,5 +41,25 @@ class TentativePutTest {
     assertThrows(IllegalStateException.class, put::version);
     assertThrows(IllegalStateException.class, put::createIndex);
     assertTrue(put.toString().contains("tentative=true"));
+  }
+
+  @Test
+  void aCheckThatFailsProvesNothing() {
+    assertTrue(kv.put("a", "1").tentative());
+    cluster.elect(cluster.node(2));
+    checksMeet(ErrorCode.INVALID_ARGUMENT);
+    assertThrows(QuorateException.class, () -> kv.get("a"));
+    assertEquals(
+        Outcome.NOT_APPLIED,
+        assertThrows(QuorateException.class, () -> kv.put("b", "1")).outcome());
+    checksMeet(ErrorCode.WRITE_LOST);
+    assertThrows(WriteLostException.class, () -> kv.get("a"));
+    assertFalse(kv.get("b").found());
+  }
+
+  private void checksMeet(ErrorCode code) {
+    cluster.script(
+        (node, request) ->
+            request.getRead().getOptions().hasToken() ? Reaction.error(code) : Reaction.SERVE);
   }
 }

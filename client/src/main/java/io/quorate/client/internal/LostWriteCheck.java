@@ -139,6 +139,10 @@ final class LostWriteCheck {
       token.forget(write, group.epoch());
       calls.sessions().forget();
       calls.fail(untold.get(), lost);
+    } else if (cause != null && isFinal(cause) && token.isTentative(write)) {
+      // Nothing is proved: the next call has it looked for again.
+      waiting.forEach(call -> calls.fail(call, Core.rethrown(cause)));
+      return;
     } else if (answer == null ? isFinal(cause) : answer.link().epoch() >= group.epoch()) {
       token.settle(write);
     } else { // a node that has not followed yet may have it all the same

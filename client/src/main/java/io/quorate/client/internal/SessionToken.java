@@ -43,6 +43,10 @@ final class SessionToken {
     return first == null ? null : first.getValue();
   }
 
+  boolean isTentative(Token write) {
+    return write.equals(tentative.get(write.term()));
+  }
+
   /** Of a write that was acknowledged before this epoch, and may not be in it; null = none is. */
   @Nullable Token doubted(long epoch) {
     var first = written.firstEntry();
