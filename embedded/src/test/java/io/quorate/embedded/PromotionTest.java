@@ -10,10 +10,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.Document;
 import io.quorate.client.Kv;
 import io.quorate.client.LostKey;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.RefusedException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
@@ -266,6 +268,39 @@ class PromotionTest {
     System.out.println(off.message());
     n2.client().kv().withConcern(WriteConcern.parse("all:applied")).put("key/5", "v5");
     assertHas(n2.client().kv(), 6);
+  }
+
+  @Test
+  void modeAndQuorumOutlastAutomaticFailover() {
+    var sync = Quorate.embedded().primary().set("replication.mode", "sync");
+    var n1 = start("n1", sync.set("replication.sync_quorum", "2"));
+    var n2 = replica("n2", n1);
+    var n3 = replica("n3", n1);
+    await().until(() -> n1.clusterStatus().replication().orElseThrow().members() == 3);
+    var client = n2.client();
+    var replication = client.replication().withTimeout(Duration.ofSeconds(30));
+    replication.promote("n2", false); // whose configuration says nothing of them
+    replication.autoFailover(true);
+    client.admin().transferLeadership("n3", Duration.ofSeconds(20));
+    var off = replication.autoFailover(false);
+    var rule = n3.clusterStatus().replication().orElseThrow();
+    assertEquals(
+        List.of("n3", "sync", 2, 3),
+        List.of(off.to(), rule.mode(), rule.syncQuorum(), rule.members()));
+    replication.autoFailover(true);
+    client.kv().put("all", "1");
+    n1.close();
+    nodes.remove(n1);
+    var hasty = client.kv().withTimeout(Duration.ofSeconds(1));
+    await()
+        .ignoreException(QuorateException.class)
+        .untilAsserted(
+            () -> assertThrows(ConcernNotMetException.class, () -> hasty.put("two", "1")));
+    n3.close();
+    nodes.remove(n3);
+    var admin = client.admin().withTimeout(Duration.ofSeconds(30));
+    await().ignoreException(RefusedException.class).until(() -> admin.recover(true).done());
+    client.kv().put("alone", "1");
   }
 
   @Test

@@ -9,7 +9,7 @@ import java.util.Set;
  * @param primary a peer id, one of the members; if they elect their leader, who founded the epoch
  * @param members peer ids
  * @param rule so many members, the primary included, have an entry on disk first; from 1 to all
- * @param mode as it is called: async, semi-sync or sync
+ * @param mode as it is called: async, semi-sync or sync; with elections also consensus
  * @param syncQuorum replicas that mode sync waits for
  * @param forced members were given up that could not be asked
  * @param epoch in which this counts, from 1; the first entry of each later one with a primary says
@@ -59,6 +59,21 @@ public record ReplicaSet(
       String founder, Set<String> voters, boolean forced, long epoch) {
     return new ReplicaSet(
         founder, voters, voters.size() / 2 + 1, "consensus", 0, forced, epoch, true);
+  }
+
+  /** The same members and rule. */
+  public ReplicaSet inMode(String word, int quorum) {
+    return new ReplicaSet(primary, members, rule, word, quorum, forced, epoch, elected);
+  }
+
+  /** Members that its mode wants each write on; the rule is less while too few are there. */
+  public int wanted() {
+    return switch (mode) {
+      case "async" -> 1;
+      case "semi-sync" -> 2;
+      case "sync" -> 1 + syncQuorum;
+      default -> rule;
+    };
   }
 
   /** Whether the member may elect, or be elected: a primary does both alone. */

@@ -6,6 +6,7 @@ import io.quorate.server.api.KvPorts;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.group.Group;
 import io.quorate.server.group.Groups;
+import io.quorate.server.group.ModeInForce;
 import io.quorate.server.group.NodeParts;
 import io.quorate.server.grpc.ClusterService;
 import io.quorate.server.grpc.GrpcEdge;
@@ -84,12 +85,27 @@ final class Stage implements Place, AutoCloseable {
   public Optional<Standing> standing() throws IOException {
     Group open = current;
     if (open != null) {
-      return Optional.of(open.standing());
+      return Optional.of(withMode(open.standing()));
     }
     Optional<GroupSpec> formed = parts.directory().formed();
     return formed.isEmpty()
         ? Optional.empty()
-        : Optional.of(Groups.standing(parts.directory(), formed.get()));
+        : Optional.of(withMode(Groups.standing(parts.directory(), formed.get())));
+  }
+
+  /** The log of members that elect their leader names no mode, and the next epoch needs it. */
+  private Standing withMode(Standing own) {
+    ModeInForce mode = ModeInForce.elected(parts.config().replication(), own.group());
+    return new Standing(
+        own.group(),
+        own.end(),
+        own.applied(),
+        own.inDoubt().stream()
+            .map(set -> set.elected() ? set.inMode(mode.word(), mode.syncQuorum()) : set)
+            .toList(),
+        own.serves(),
+        own.unfit(),
+        own.witnesses());
   }
 
   @Override

@@ -32,7 +32,6 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.config.Intended;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.ReplicationMode;
 import io.quorate.server.config.Tuning;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.Holding;
@@ -363,7 +362,8 @@ public final class Group implements AutoCloseable {
                 tracker,
                 id -> replicator.replicas().isEmpty() && roster.isToVote(id),
                 roster::isWitness,
-                ofMode(config.replication())),
+                ofMode(config.replication(), group),
+                group.lineage() != null && group.lineage().founding().forced()),
             new Forwarder(
                 replicator,
                 links,
@@ -486,9 +486,10 @@ public final class Group implements AutoCloseable {
   }
 
   /** With elected leaders a majority has each write anyway. */
-  private static Concern ofMode(NodeConfig.Replication config) {
-    return config.autoFailover() && config.mode() == ReplicationMode.SYNC
-        ? Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(config.members()).build()
+  private static Concern ofMode(NodeConfig.Replication config, GroupSpec group) {
+    ModeInForce mode = ModeInForce.elected(config, group);
+    return (config.autoFailover() || group.isElected()) && mode.isSync()
+        ? Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(mode.members()).build()
         : Concern.getDefaultInstance();
   }
 

@@ -9,9 +9,8 @@ import io.quorate.proto.v1.ReplicationRule;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.ReplicationMode;
-import io.quorate.server.config.ReplicationRole;
 import io.quorate.server.consensus.Holding;
+import io.quorate.server.consensus.Lineage;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.Replicator;
 import io.quorate.server.state.LocalState;
@@ -163,10 +162,8 @@ final class ReplicaKeeper implements AutoCloseable {
             replicator.self(),
             members,
             rule,
-            mode(now),
-            decides()
-                ? config.syncQuorum()
-                : now.map(ReplicaSet::syncQuorum).orElse(config.syncQuorum()),
+            mode(now).word(),
+            mode(now).syncQuorum(),
             !members.containsAll(before),
             replicator.epoch());
     Set<String> reached =
@@ -177,33 +174,17 @@ final class ReplicaKeeper implements AutoCloseable {
         : Optional.empty();
   }
 
-  /**
-   * Whether the configuration of this node says what writes wait for. One that was started without
-   * a mode, or as a replica, goes on in the mode that the log has.
-   */
-  private boolean decides() {
-    return config.hasPrimary() && config.role() != ReplicationRole.REPLICA;
-  }
-
-  private String mode(Optional<ReplicaSet> now) {
-    return decides()
-        ? config.mode().word()
-        : now.map(ReplicaSet::mode).orElse(config.mode().word());
+  private ModeInForce mode(Optional<ReplicaSet> now) {
+    // Until an epoch's first entry is in force, the state tells of the epoch before.
+    return ModeInForce.of(
+        config,
+        now.filter(set -> set.epoch() == replicator.epoch())
+            .or(() -> Optional.ofNullable(replicator.origin().lineage()).map(Lineage::founding)));
   }
 
   /** Members that a write is to wait for. */
   private int wanted(Optional<ReplicaSet> now) {
-    return decides()
-        ? config.members()
-        : now.map(
-                set ->
-                    switch (set.mode()) {
-                      case "async" -> 1;
-                      case "semi-sync" -> 2;
-                      case "sync" -> 1 + set.syncQuorum();
-                      default -> set.rule();
-                    })
-            .orElse(1);
+    return mode(now).members();
   }
 
   private boolean hasCaughtUp(String learner) {
@@ -223,13 +204,14 @@ final class ReplicaKeeper implements AutoCloseable {
   Optional<String> obstacle() {
     Optional<ReplicaSet> known = replicator.replicas();
     int replicas = known.map(now -> now.members().size() - 1).orElse(0);
-    if (config.mode() == ReplicationMode.SYNC && isPrimary() && replicas < config.syncQuorum()) {
+    ModeInForce mode = mode(known);
+    if (mode.isSync() && isPrimary() && replicas < mode.syncQuorum()) {
       return Optional.of(
           "mode sync waits for %d replicas, and %s: start %d more"
               .formatted(
-                  config.syncQuorum(),
+                  mode.syncQuorum(),
                   replicas == 0 ? "none has joined" : "only " + replicas + " have joined",
-                  config.syncQuorum() - replicas));
+                  mode.syncQuorum() - replicas));
     }
     return known.flatMap(this::missing);
   }
@@ -261,8 +243,8 @@ final class ReplicaKeeper implements AutoCloseable {
     if (isPrimary()) {
       return Optional.of(
           ReplicationRule.newBuilder()
-              .setMode(mode(now))
-              .setSyncQuorum(config.syncQuorum())
+              .setMode(mode(now).word())
+              .setSyncQuorum(mode(now).syncQuorum())
               .setMembers(now.map(ReplicaSet::rule).orElse(1))
               .setWanted(wanted(now))
               .setObstacle(

@@ -104,6 +104,24 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
     return inDoubt().getLast();
   }
 
+  /** {@link #last}; with elections in the mode that this member has, or another one with data. */
+  ReplicaSet lastInModeOf(String id) {
+    ReplicaSet last = last();
+    Set<String> witnesses = witnesses();
+    return byId.values().stream()
+        .filter(reply -> last.elected() && !witnesses.contains(reply.getNodeId()))
+        .filter(reply -> reply.getGroup().getEpoch() == last.epoch())
+        .max(Comparator.comparing(reply -> reply.getNodeId().equals(id)))
+        .map(reply -> decoded(reply).toList().getLast())
+        .map(own -> last.inMode(own.mode(), own.syncQuorum()))
+        .orElse(last);
+  }
+
+  /** Members that a write waits for: with elections the mode may want more than the majority. */
+  static int rule(ReplicaSet set) {
+    return set.elected() ? Math.max(set.rule(), set.wanted()) : set.rule();
+  }
+
   /** The primary, or who was elected; empty = nobody that answers. */
   String leader() {
     ReplicaSet last = last();

@@ -30,7 +30,7 @@ final class NextEpoch {
 
   /** The epoch that begins with the backup, where as many as now must have each entry. */
   static GroupSpec onBackup(Answers answers, Ballot ballot, String founder, TermIndex begins) {
-    ReplicaSet known = answers.last();
+    ReplicaSet known = answers.lastInModeOf(founder);
     ReplicaSet founding =
         new ReplicaSet(
             founder,
@@ -58,14 +58,15 @@ final class NextEpoch {
       Answers sealed, Ballot ballot, String founder, boolean elected) {
     GroupSpec best = GroupSpec.of(sealed.best().getGroup());
     boolean forced = !sealed.loss().isNone();
-    ReplicaSet known = sealed.last();
+    ReplicaSet known = sealed.lastInModeOf(founder);
     Set<String> members = new HashSet<>(known.members());
     members.add(founder);
     if (elected) {
       if (forced) { // those that are given up get their votes back when they are
         members.retainAll(sealed.byId().keySet());
       }
-      return ReplicaSet.electing(founder, members, forced, ballot.epoch());
+      return ReplicaSet.electing(founder, members, forced, ballot.epoch())
+          .inMode(known.mode(), known.syncQuorum());
     }
     int rule =
         (int)
@@ -75,8 +76,8 @@ final class NextEpoch {
     return new ReplicaSet(
         founder,
         members,
-        Math.min(known.rule(), Math.max(1, rule)),
-        known.elected() ? "semi-sync" : known.mode(), // until the primary's configuration says more
+        Math.min(Answers.rule(known), Math.max(1, rule)),
+        known.mode().equals("consensus") ? "semi-sync" : known.mode(),
         Math.max(1, known.syncQuorum()),
         forced,
         ballot.epoch());

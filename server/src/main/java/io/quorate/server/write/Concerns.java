@@ -35,6 +35,7 @@ public final class Concerns {
   private final Predicate<String> toVote;
   private final Predicate<String> witness;
   private final Concern elected;
+  private final boolean forced;
   private volatile @Nullable Held lastHeld;
 
   /**
@@ -44,7 +45,7 @@ public final class Concerns {
 
   /** Where a write that says nothing waits for the majority, if the leader is elected. */
   public Concerns(Consensus replicator, ReplicationTracker tracker, Predicate<String> toVote) {
-    this(replicator, tracker, toVote, _ -> false, Concern.getDefaultInstance());
+    this(replicator, tracker, toVote, _ -> false, Concern.getDefaultInstance(), false);
   }
 
   /**
@@ -53,13 +54,17 @@ public final class Concerns {
    * @param witness whether a member has no data: it counts for the commit alone
    * @param elected what a write waits for that has no concern of its own, where the leader is
    *     elected
+   * @param forced the epoch began without members that were given up: until they have their votes
+   *     again, the mode asks for no more members than there are
    */
   public Concerns(
       Consensus replicator,
       ReplicationTracker tracker,
       Predicate<String> toVote,
       Predicate<String> witness,
-      Concern elected) {
+      Concern elected,
+      boolean forced) {
+    this.forced = forced;
     this.witness = witness;
     this.elected = elected;
     this.replicator = replicator;
@@ -87,7 +92,15 @@ public final class Concerns {
                 rule == 1
                     ? Concern.newBuilder().setKind(Concern.Kind.LOCAL).build()
                     : Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(rule).build())
-        .orElse(elected);
+        .orElseGet(this::elected);
+  }
+
+  private Concern elected() {
+    if (!forced || elected.getKind() != Concern.Kind.MEMBERS) {
+      return elected;
+    }
+    int there = memberIds(replicator.membership()).size();
+    return elected.toBuilder().setMembers(Math.min(elected.getMembers(), there)).build();
   }
 
   /** Whether the write itself asks for no more than the leader's disk. */

@@ -76,7 +76,8 @@ class ConcernsTest {
     tracker.followerAdded(1, "b");
     tracker.followerAdded(1, "c");
     var concerns =
-        new Concerns(group, tracker, joining::contains, "c"::equals, Concern.getDefaultInstance());
+        new Concerns(
+            group, tracker, joining::contains, "c"::equals, Concern.getDefaultInstance(), false);
     assertThrows(
         RequestException.class, () -> concerns.check(concern(Concern.Kind.MEMBERS, 3, false)));
     for (Concern concern :
