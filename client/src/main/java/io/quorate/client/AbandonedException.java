@@ -1,6 +1,9 @@
 package io.quorate.client;
 
-/** The operation was resolved as not applied and can never be applied. */
+/**
+ * The operation was resolved as not applied and can never be applied; or a promotion has ended with
+ * another primary than the one that was wanted.
+ */
 public final class AbandonedException extends QuorateException {
   private static final long serialVersionUID = 1;
 

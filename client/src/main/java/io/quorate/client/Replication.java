@@ -45,6 +45,9 @@ public interface Replication {
    * @param acceptLoss go on where acknowledged writes are lost, or may be
    * @throws RefusedException with nothing changed, when that would be so and is not accepted, or
    *     the node cannot be asked
+   * @throws AbandonedException when the node failed on the way; the message names the primary
+   * @throws UnavailableException of unknown outcome when it stopped half-way; the message says
+   *     whether anybody takes writes, and what helps
    */
   Promotion promote(String node, boolean acceptLoss);
 

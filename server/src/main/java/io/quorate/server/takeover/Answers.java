@@ -226,7 +226,7 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
     return group.peer(id).map(GroupSpec.Member::name).orElse(id);
   }
 
-  private Set<String> silent() {
+  Set<String> silent() {
     Set<String> silent = new HashSet<>(last().members());
     silent.removeAll(byId.keySet());
     return silent;

@@ -83,6 +83,9 @@ final class RestoreInPlace {
         again.accept(PromotionRequest.newBuilder().setNode(leader).build()); // as it was before
       } catch (RequestException later) { // they do it themselves once enough of them are there
         LOG.info("nobody leads until more members answer: {}", later.error().getMessage());
+        if (!sealed.byId().isEmpty()) {
+          throw Aftermath.of(steps, "", refusal);
+        }
       }
       throw refusal;
     }

@@ -6,6 +6,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.Reign;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Ballot;
@@ -75,7 +76,8 @@ public final class TakeOver {
    * Makes the node that the request names the primary, or has all go back to a backup; or says what
    * that would cost.
    *
-   * @throws RequestException with nothing changed, unless its outcome is unknown
+   * @throws RequestException with nothing changed, unless its outcome is unknown, or it is
+   *     ABANDONED: then another member than the one that was wanted is the primary
    */
   public PromotionReply promote(PromotionRequest request) {
     if (!busy.tryLock()) {
@@ -88,10 +90,29 @@ public final class TakeOver {
     }
   }
 
+  /** What a take-over has done so far. */
+  private static final class Deed {
+    /** Members may have been sealed: no failure may say that nothing has changed. */
+    boolean begun;
+
+    /** Name of the member that is to be the primary; empty = the members are to elect. */
+    String wanted = "";
+  }
+
   private PromotionReply attempt(PromotionRequest request) {
+    Deed deed = new Deed();
+    try {
+      return attempt(request, deed);
+    } catch (RequestException trouble) {
+      throw deed.begun ? Aftermath.of(steps, deed.wanted, trouble) : trouble;
+    }
+  }
+
+  private PromotionReply attempt(PromotionRequest request, Deed deed) {
     long began = 0;
     String former = "";
     String target = "";
+    String hindrance = "";
     Set<String> stated = Set.of();
     Deadline patience = Deadline.after(CATCH_UP);
     for (int attempt = 1; ; attempt++) {
@@ -117,10 +138,16 @@ public final class TakeOver {
       Loss loss = now.loss();
       now.checkConflicts();
       former = attempt == 1 ? now.name(now.leader()) : former;
+      deed.wanted = attempt == 1 && !elected ? now.name(target) : deed.wanted;
       PromotionReply.Builder reply =
           PromotionReply.newBuilder().setFrom(former).setTo(now.name(target));
       if (isDone(now, target, elected)) {
         if (attempt > 1) {
+          if (!elected
+              && !now.name(target).equals(deed.wanted)
+              && !isAnyWelcome(request, now, former)) {
+            throw RequestException.unavailable(hindrance);
+          }
           return done(reply, now, Duration.ofNanos(System.nanoTime() - began));
         }
         // A member that was left sealed comes back with a new epoch only.
@@ -143,7 +170,11 @@ public final class TakeOver {
         if (attempt == 1) {
           throw RequestException.refused(obstacle.get());
         }
+        hindrance = obstacle.get();
         if (now.serves(now.leader())) { // it had the longest log
+          if (!isAnyWelcome(request, now, former)) {
+            throw RequestException.unavailable(hindrance);
+          }
           PromotionReply taken = done(reply, now, Duration.ofNanos(System.nanoTime() - began));
           return taken.toBuilder().setMessage(taken.getMessage() + ". " + obstacle.get()).build();
         }
@@ -158,23 +189,33 @@ public final class TakeOver {
       // What was accepted is what the first look has said.
       if (!loss.isNone() && !(request.getAcceptLoss() && now.byId().keySet().containsAll(stated))) {
         throw RequestException.refused(
-            now.statement(target, elected) + ". Accept that with --accept-loss (accept_loss)");
+            attempt == 1
+                ? now.statement(target, elected) + ". Accept that with --accept-loss (accept_loss)"
+                : "too few members answer to go on without a loss");
       }
       if (attempt > ATTEMPTS) {
         throw RequestException.of(
             ErrorCode.UNAVAILABLE,
             Outcome.UNKNOWN,
-            "no leader came about in %d attempts; look at quorate status and try again%s"
+            "%d attempts have failed%s"
                 .formatted(
                     ATTEMPTS,
                     now.witnesses().contains(now.founder(target)) ? ". " + WITHOUT_WITNESS : ""));
       }
       began = attempt == 1 ? System.nanoTime() : began;
+      deed.begun = true;
       begin(now, target, elected, request.getAcceptLoss());
       if (attempt > 1) { // two that do this at once would outbid each other for ever
         Steps.pause(ThreadLocalRandom.current().nextLong(50, 500));
       }
     }
+  }
+
+  /** Whether the member that leads is as good as the one that was to: nobody was named. */
+  private static boolean isAnyWelcome(PromotionRequest request, Answers now, String former) {
+    return request.getNode().isEmpty()
+        && !now.last().elected()
+        && (request.getReign() == Reign.APPOINTED || !now.name(now.leader()).equals(former));
   }
 
   /** Who is late has caught up by the time of the deed, as a rule. */
@@ -317,7 +358,7 @@ public final class TakeOver {
           .max(
               Comparator.comparing((TakeOverReply reply) -> reply.getUnfit().isEmpty())
                   .thenComparing(Answers::end))
-          .orElseThrow(() -> RequestException.refused("no replica answers"))
+          .orElseThrow(() -> RequestException.refused("no replica answers" + Aftermath.wayOut(now)))
           .getNodeId();
     }
     List<GroupSpec.Member> named =
@@ -334,7 +375,8 @@ public final class TakeOver {
     }
     String id = named.getFirst().id();
     if (!now.byId().containsKey(id)) {
-      throw RequestException.refused(node + " does not answer; start it, or name another replica");
+      throw RequestException.refused(
+          node + " does not answer; start it, or name another replica" + Aftermath.wayOut(now));
     }
     return id;
   }

@@ -1,0 +1,63 @@
+package io.quorate.server.takeover;
+
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.RequestException;
+
+/** Tells how the cluster stands when a take-over has failed after members were sealed for it. */
+final class Aftermath {
+  private Aftermath() {}
+
+  /**
+   * Blocks for a look at the members.
+   *
+   * @param wanted name of the member that was to be the primary; empty = none
+   */
+  static RequestException of(Steps steps, String wanted, RequestException trouble) {
+    String why = trouble.error().getMessage();
+    if (Thread.currentThread().isInterrupted()) {
+      return unknown("the take-over stopped half-way: " + why);
+    }
+    Answers now;
+    try {
+      now = steps.look(Steps.BUSY);
+    } catch (RequestException blind) {
+      return unknown("the take-over stopped half-way: " + why);
+    }
+    if (!now.serves(now.leader())) {
+      return unknown(
+          "the take-over stopped half-way, and no member that answers takes writes: "
+              + why
+              + wayOut(now));
+    }
+    String leader = now.name(now.leader());
+    if (wanted.isEmpty() || wanted.equals(leader) || now.last().elected()) {
+      return unknown("the take-over stopped half-way: %s. %s leads now".formatted(why, leader));
+    }
+    return RequestException.of(
+        ErrorCode.ABANDONED,
+        Outcome.NOT_APPLIED,
+        "%s has not become the primary: %s. %s is the primary now, in epoch %d"
+            .formatted(wanted, why, leader, now.group().epoch()));
+  }
+
+  /** A further sentence on what gets sealed members going; empty where none waits. */
+  static String wayOut(Answers now) {
+    if (!now.isAnySealed() || now.serves(now.leader())) {
+      return "";
+    }
+    if (now.loss().isNone()) {
+      return ". The members go on by themselves after some seconds; if not, their logs say why";
+    }
+    return ". The members go on by themselves once %s can be asked. Else stop what is missing for good, then quorate %s --accept-loss"
+        .formatted(
+            now.names(now.silent()),
+            now.last().elected()
+                ? "recover apply"
+                : "replication promote --node " + now.best().getName());
+  }
+
+  private static RequestException unknown(String message) {
+    return RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, message);
+  }
+}

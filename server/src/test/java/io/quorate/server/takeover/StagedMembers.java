@@ -1,0 +1,161 @@
+package io.quorate.server.takeover;
+
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.consensus.GroupSpec;
+import io.quorate.server.consensus.Lineage;
+import io.quorate.server.consensus.PeerAddress;
+import io.quorate.server.topology.identity.DataDirectory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Real seats and take-overs on logs that a test sets by hand. The first member is the primary. */
+final class StagedMembers implements AutoCloseable {
+  private final List<Member> all = new ArrayList<>();
+
+  StagedMembers(Path folder, int count, String mode) {
+    for (int i = 1; i <= count; i++) {
+      all.add(new Member("n" + i, folder.resolve("n" + i)));
+    }
+    String groupId = UUID.randomUUID().toString();
+    for (Member member : all) {
+      member.knows(groupId, mode, all);
+      member.directory.enter(member.group);
+    }
+  }
+
+  /** From 1. */
+  Member get(int number) {
+    return all.get(number - 1);
+  }
+
+  List<String> serving() {
+    return all.stream().filter(Member::serves).map(member -> member.address.name()).toList();
+  }
+
+  boolean isAnySealed() {
+    return all.stream().anyMatch(member -> member.up && member.sealed);
+  }
+
+  private CompletableFuture<TakeOverReply> ask(String address, TakeOverRequest request) {
+    Member asked = all.stream().filter(each -> each.address.grpc().equals(address)).findAny().get();
+    return asked.up
+        ? CompletableFuture.completedFuture(asked.seat.answer(request))
+        : CompletableFuture.failedFuture(RequestException.unavailable("no answer"));
+  }
+
+  @Override
+  public void close() {
+    all.forEach(member -> member.directory.close());
+  }
+
+  @SuppressWarnings("NullAway.Init") // once all members are there
+  final class Member implements Place {
+    final PeerAddress address;
+    final DataDirectory directory;
+    volatile boolean up = true;
+    volatile Runnable onSeal = () -> {};
+    volatile TermIndex end = new TermIndex(1, 10);
+    volatile GroupSpec group;
+    private volatile ReplicaSet replicas;
+    private volatile boolean sealed;
+    private final Seat seat;
+    final TakeOver takeOver;
+
+    Member(String name, Path folder) {
+      directory = DataDirectory.open(folder, "staged", name);
+      address = new PeerAddress(directory.nodeId(), name, name + ":1", name + ":2", name + ":3");
+      seat = new Seat(name, directory, this);
+      takeOver = new TakeOver(seat, address, (to, request, _) -> ask(to, request), same -> same);
+    }
+
+    /** Its log says that these are the members. */
+    void knows(String groupId, String mode, List<Member> members) {
+      Member first = members.getFirst();
+      group =
+          new GroupSpec(
+              groupId,
+              1,
+              members.stream()
+                  .map(each -> GroupSpec.Member.of(each.address, each.equals(first)))
+                  .toList());
+      Set<String> ids = members.stream().map(each -> each.address.id()).collect(Collectors.toSet());
+      replicas =
+          new ReplicaSet(first.address.id(), ids, mode.equals("async") ? 1 : 2, mode, 1, false);
+    }
+
+    PromotionReply promote(String node, boolean acceptLoss) {
+      return takeOver.promote(
+          PromotionRequest.newBuilder().setNode(node).setAcceptLoss(acceptLoss).build());
+    }
+
+    private boolean serves() {
+      return up && !sealed && replicas.primary().equals(address.id());
+    }
+
+    @Override
+    public Optional<GroupSpec> group() {
+      return Optional.of(group);
+    }
+
+    @Override
+    public Optional<GroupSpec> remembered() {
+      return group();
+    }
+
+    @Override
+    public Optional<Standing> standing() {
+      return Optional.of(new Standing(group, end, end, List.of(replicas), serves(), "", Set.of()));
+    }
+
+    @Override
+    public void yieldTo(String replica, Duration limit) {}
+
+    @Override
+    public void stay() {}
+
+    @Override
+    public void seal() {
+      sealed = true;
+      onSeal.run();
+    }
+
+    @Override
+    public boolean canGoOn(GroupSpec next) {
+      return true;
+    }
+
+    @Override
+    public void leave() {}
+
+    @Override
+    public boolean hasLeader() {
+      return true;
+    }
+
+    @Override
+    public void stopCopying() {}
+
+    @Override
+    public void enter(GroupSpec next) {
+      Lineage lineage = Objects.requireNonNull(next.lineage());
+      group = next;
+      replicas = lineage.founding();
+      end = new TermIndex(next.termBefore() + 1, lineage.begins().index() + 1);
+      sealed = false;
+    }
+  }
+}

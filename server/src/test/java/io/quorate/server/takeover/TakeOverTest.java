@@ -1,0 +1,65 @@
+package io.quorate.server.takeover;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.RequestException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What whoever asks for a take-over is told, and what is left behind. */
+@Timeout(60)
+class TakeOverTest {
+  @TempDir private Path folder;
+
+  private static Error fails(ErrorCode code, String words, Executable request) {
+    Error error = assertThrows(RequestException.class, request).error();
+    assertEquals(code, error.getCode(), error::toString);
+    assertSays(words, error.getMessage());
+    return error;
+  }
+
+  private static void assertSays(String words, String message) {
+    assertTrue(message.contains(words), message);
+  }
+
+  @Test
+  void aSwitchFailsWhenItsTargetDiesAlthoughAnotherMemberTakesWrites() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      members.get(1).onSeal = () -> members.get(2).up = false;
+      Error error =
+          fails(
+              ErrorCode.ABANDONED,
+              "n2 has not become the primary: n2 does not answer any more",
+              () -> members.get(3).promote("n2", false));
+      assertSays(members.serving().getFirst() + " is the primary now", error.getMessage());
+      assertFalse(members.isAnySealed());
+    }
+  }
+
+  @Test
+  void whoHasLeftThePrimarySealedSaysSoAndWhatHelps() {
+    try (var members = new StagedMembers(folder, 2, "async")) {
+      var n1 = members.get(1);
+      n1.onSeal = () -> members.get(2).up = false;
+      String advice = "quorate replication promote --node n1 --accept-loss";
+      Error error = fails(ErrorCode.UNAVAILABLE, advice, () -> n1.promote("n2", false));
+      assertEquals(Outcome.UNKNOWN, error.getOutcome());
+      assertSays("no member that answers takes writes", error.getMessage());
+      assertEquals(List.of(), members.serving());
+      fails(ErrorCode.REFUSED, advice, () -> n1.promote("n2", true));
+      fails(ErrorCode.REFUSED, advice, () -> n1.promote("", true));
+      assertTrue(n1.promote("n1", true).getDone());
+      assertEquals(List.of("n1"), members.serving());
+    }
+  }
+}
