@@ -14,6 +14,7 @@ import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.Lineage;
 import io.quorate.server.topology.identity.DataDirectory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -172,6 +173,12 @@ public final class Seat {
         place.yieldTo(seal.getSuccessor(), LAST_WRITES);
       }
       directory.promise(ballot);
+    } catch (UncheckedIOException e) {
+      place.stay();
+      LOG.error("a step of a take-over failed: {}", TakeOverRequest.StepCase.SEAL, e);
+      throw RequestException.refused(
+          "%s cannot write its promise (%s): mend its disk, or stop it and ask again"
+              .formatted(name, e.getCause()));
     } catch (RuntimeException e) {
       place.stay();
       throw e;

@@ -4,6 +4,7 @@ import io.quorate.proto.internal.v1.Look;
 import io.quorate.proto.internal.v1.Seal;
 import io.quorate.proto.internal.v1.TakeOverReply;
 import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Ballot;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -103,7 +105,12 @@ final class Steps {
     return ask(group, Set.of(self.id()), request(look), LOOK).values();
   }
 
-  /** Who leads first, so that its last writes reach the target. */
+  /**
+   * Who leads first, so that its last writes reach the target. If it is not sealed, the others are
+   * only where they are enough without it.
+   *
+   * @throws RequestException with nobody sealed, when it refuses and they are not
+   */
   Answers seal(Answers before, Ballot ballot, String target, boolean elected) {
     Seal.Builder seal = Seal.newBuilder();
     seal.getBallotBuilder().setEpoch(ballot.epoch()).setId(ballot.id());
@@ -112,7 +119,15 @@ final class Steps {
     if (before.byId().containsKey(leader)) {
       GroupSpec.Member member = before.group().peer(leader).orElseThrow();
       Seal last = seal.clone().setSuccessor(target).build();
-      Optional<TakeOverReply> reply = answer(ask(member, request(last), SEAL));
+      CompletableFuture<TakeOverReply> pending = ask(member, request(last), SEAL);
+      Optional<TakeOverReply> reply = answer(pending);
+      if (reply.isEmpty() && !sufficesWithout(before, leader)) {
+        if (pending.state() == Future.State.SUCCESS
+            && pending.resultNow().getError().getCode() == ErrorCode.REFUSED) {
+          throw new RequestException(pending.resultNow().getError());
+        }
+        return new Answers(before.group(), replies);
+      }
       reply.ifPresent(given -> replies.put(leader, given));
       if (reply.isPresent() && !elected && sufficesWith(before, leader, target)) {
         replies.put(target, reply.get().toBuilder().setNodeId(target).setServes(false).build());
@@ -126,6 +141,12 @@ final class Steps {
         .forEach(asked::add);
     replies.putAll(ask(before.group(), asked, request(seal.build()), SEAL));
     return new Answers(before.group(), replies);
+  }
+
+  private static boolean sufficesWithout(Answers before, String leader) {
+    Set<String> others = new HashSet<>(before.byId().keySet());
+    others.remove(leader);
+    return Holding.mayFound(before.inDoubt(), others);
   }
 
   /**

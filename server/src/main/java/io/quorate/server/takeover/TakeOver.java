@@ -203,8 +203,7 @@ public final class TakeOver {
                     now.witnesses().contains(now.founder(target)) ? ". " + WITHOUT_WITNESS : ""));
       }
       began = attempt == 1 ? System.nanoTime() : began;
-      deed.begun = true;
-      begin(now, target, elected, request.getAcceptLoss());
+      begin(now, target, elected, request.getAcceptLoss(), deed);
       if (attempt > 1) { // two that do this at once would outbid each other for ever
         Steps.pause(ThreadLocalRandom.current().nextLong(50, 500));
       }
@@ -382,10 +381,12 @@ public final class TakeOver {
   }
 
   /** Seals, founds, and has the others follow. What came of it, the next look will tell. */
-  private void begin(Answers before, String target, boolean elected, boolean acceptLoss) {
+  private void begin(
+      Answers before, String target, boolean elected, boolean acceptLoss, Deed deed) {
     Ballot ballot = NextEpoch.ballot(before);
     long epoch = ballot.epoch();
     Answers sealed = steps.seal(before, ballot, target, elected);
+    deed.begun = true;
     if (sealed.byId().isEmpty()) {
       return;
     }

@@ -9,6 +9,8 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,27 @@ class TakeOverTest {
       fails(ErrorCode.REFUSED, advice, () -> n1.promote("", true));
       assertTrue(n1.promote("n1", true).getDone());
       assertEquals(List.of("n1"), members.serving());
+    }
+  }
+
+  @Test
+  void noReplicaIsSealedInVainWhenThePrimaryCannotWriteItsPromise() throws IOException {
+    try (var members = new StagedMembers(folder, 3, "async")) {
+      Files.createDirectory(folder.resolve("n1/node.json.new"));
+      var n2 = members.get(2);
+      var error = assertThrows(RequestException.class, () -> n2.promote("n2", false)).error();
+      assertFalse(members.isAnySealed());
+      assertEquals(List.of("n1"), members.serving());
+      assertEquals(ErrorCode.REFUSED, error.getCode());
+      assertSays("n1 cannot write its promise", error.getMessage());
+    }
+  }
+
+  @Test
+  void replicasThatAreEnoughReplaceAPrimaryThatCannotWriteItsPromise() throws IOException {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      Files.createDirectory(folder.resolve("n1/node.json.new"));
+      assertEquals("n2", members.get(2).promote("n2", false).getTo());
     }
   }
 }
