@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,6 +34,28 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
             Comparator.comparing(Answers::end)
                 .thenComparingLong(reply -> reply.getGroup().getEpoch()))
         .orElseThrow();
+  }
+
+  /**
+   * Without the members that the longest log has removed, and that a shorter one still lists. One
+   * that answers stays as long as a quorum may need it.
+   */
+  Answers withoutRemoved() {
+    TakeOverReply best = best();
+    GroupSpec newest = GroupSpec.of(best.getGroup());
+    if (!newest.epochId().equals(group.epochId())) {
+      return this;
+    }
+    Set<String> counted = new HashSet<>(Set.of(best.getNodeId()));
+    inDoubt().forEach(set -> counted.addAll(set.members()));
+    Map<String, TakeOverReply> left = new TreeMap<>(byId);
+    left.keySet().removeIf(id -> newest.peer(id).isEmpty() && !counted.contains(id));
+    Map<String, GroupSpec.Member> peers = new TreeMap<>();
+    Stream.concat(
+            group.peers().stream().filter(peer -> left.containsKey(peer.id())),
+            newest.peers().stream())
+        .forEach(peer -> peers.putIfAbsent(peer.id(), peer));
+    return new Answers(group.with(List.copyOf(peers.values())), left);
   }
 
   /**

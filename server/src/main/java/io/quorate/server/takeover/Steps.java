@@ -94,7 +94,7 @@ final class Steps {
         if (replies.isEmpty()) {
           throw RequestException.unavailable("this node is busy: try again in a moment");
         }
-        return answers;
+        return answers.withoutRemoved();
       }
       group = latest;
     }

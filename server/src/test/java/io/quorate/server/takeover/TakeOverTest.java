@@ -5,13 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.consensus.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -83,6 +86,30 @@ class TakeOverTest {
     try (var members = new StagedMembers(folder, 3, "semi-sync")) {
       Files.createDirectory(folder.resolve("n1/node.json.new"));
       assertEquals("n2", members.get(2).promote("n2", false).getTo());
+    }
+  }
+
+  /** The ids decide whose list a look takes, so each replica lags once. */
+  @Test
+  void aReplicaThatLagsBehindARemovalDoesNotBringTheMemberBack() {
+    for (int round = 0; round < 2; round++) {
+      try (var members = new StagedMembers(folder.resolve("round" + round), 4, "semi-sync")) {
+        var stay = List.of(members.get(1), members.get(2), members.get(3));
+        var replicas =
+            stay.stream().skip(1).sorted(Comparator.comparing(each -> each.address.id())).toList();
+        var late = replicas.get(round);
+        var next = replicas.get(1 - round);
+        for (var member : List.of(members.get(1), next)) {
+          member.knows(member.group.groupId(), "semi-sync", stay);
+          member.end = new TermIndex(1, 12);
+        }
+        members.get(1).up = false;
+        members.get(4).up = round == 1;
+        late.promote(next.address.name(), false);
+        assertEquals(
+            List.of("n1", "n2", "n3"),
+            next.group.peers().stream().map(GroupSpec.Member::name).sorted().toList());
+      }
     }
   }
 }
