@@ -27,8 +27,8 @@ public interface Admin {
    * when they are back, and get their votes again.
    *
    * @param acceptLoss writes that only the missing members had may be lost
-   * @throws RefusedException with nothing changed, when that is not accepted, or the members that
-   *     answer have a leader
+   * @throws RefusedException with nothing changed, when that is not accepted, the members that
+   *     answer have a leader, or the cluster has one primary: see {@link Replication#promote}
    */
   Promotion recover(boolean acceptLoss);
 

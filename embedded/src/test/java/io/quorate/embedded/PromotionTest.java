@@ -237,6 +237,8 @@ class PromotionTest {
     var third = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freeRange());
     start("n3", third); // gets its vote last
     n1.client().kv().put("key/0", "v0");
+    var misplaced = assertThrows(RefusedException.class, () -> n1.client().admin().recover(true));
+    assertTrue(String.valueOf(misplaced.getMessage()).contains("quorate replication promote"));
     var on = n1.client().replication().autoFailover(true);
     System.out.println(on.message());
     assertTrue(on.done());

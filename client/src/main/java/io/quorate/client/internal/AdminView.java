@@ -62,7 +62,7 @@ record AdminView(Unary unary, Duration timeout, String clientName) implements Ad
   }
 
   private static PromotionRequest.Builder recovery() {
-    return PromotionRequest.newBuilder().setReign(Reign.ELECTED);
+    return PromotionRequest.newBuilder().setReign(Reign.ELECTED).setRecovery(true);
   }
 
   @Override

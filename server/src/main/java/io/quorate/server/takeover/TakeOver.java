@@ -117,6 +117,11 @@ public final class TakeOver {
     Deadline patience = Deadline.after(CATCH_UP);
     for (int attempt = 1; ; attempt++) {
       Answers now = steps.look(Steps.BUSY);
+      if (attempt == 1 && request.getRecovery() && !now.last().elected()) {
+        throw RequestException.refused(
+            "recovery is for members that elect their leader, and this cluster has one primary, %s: quorate replication promote makes a member the primary"
+                .formatted(now.name(now.leader())));
+      }
       boolean elected = isElected(request, now);
       target = attempt == 1 ? target(now, request, elected) : target;
       stated = attempt == 1 ? Set.copyOf(now.byId().keySet()) : stated;
