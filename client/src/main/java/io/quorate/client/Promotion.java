@@ -9,7 +9,8 @@ import java.time.Duration;
  * @param to name of the replica
  * @param done false = it was only planned
  * @param epoch of the cluster after it; each new primary begins one
- * @param unavailable nobody took writes for so long, at most
+ * @param unavailable nobody took writes for so long, at most; where nobody did before the request,
+ *     from the request on
  * @param message in words, with what is lost
  */
 public record Promotion(

@@ -273,15 +273,21 @@ class PromotionTest {
   }
 
   @Test
-  void modeAndQuorumOutlastAutomaticFailover() {
+  void modeAndQuorumOutlastADeathAndAutomaticFailover() {
     var sync = Quorate.embedded().primary().set("replication.mode", "sync");
-    var n1 = start("n1", sync.set("replication.sync_quorum", "2"));
-    var n2 = replica("n2", n1);
-    var n3 = replica("n3", n1);
-    await().until(() -> n1.clusterStatus().replication().orElseThrow().members() == 3);
+    var first = start("n1", sync.set("replication.sync_quorum", "2"));
+    var n2 = replica("n2", first);
+    var n3 = replica("n3", first);
+    await().until(() -> first.clusterStatus().replication().orElseThrow().members() == 3);
     var client = n2.client();
     var replication = client.replication().withTimeout(Duration.ofSeconds(30));
-    replication.promote("n2", false); // whose configuration says nothing of them
+    first.close();
+    nodes.remove(first);
+    var lowered = replication.promote("n2", false); // whose configuration says nothing of them
+    assertTrue(lowered.message().contains("2 members instead of 3 until n1"), lowered::toString);
+    assertEquals(2, n2.clusterStatus().replication().orElseThrow().members());
+    var n1 = start("n1", sync);
+    await().until(() -> n2.clusterStatus().replication().orElseThrow().members() == 3);
     replication.autoFailover(true);
     client.admin().transferLeadership("n3", Duration.ofSeconds(20));
     var off = replication.autoFailover(false);

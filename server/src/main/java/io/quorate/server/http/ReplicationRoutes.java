@@ -122,7 +122,8 @@ final class ReplicationRoutes {
       String to,
       @JsonPropertyDescription("false: it was only planned") boolean done,
       long epoch,
-      @JsonPropertyDescription("nobody took writes for so long") long unavailableMs,
+      @JsonPropertyDescription("nobody took writes for so long, from the request on")
+          long unavailableMs,
       String message) {}
 
   List<Route<?, ?>> all() {

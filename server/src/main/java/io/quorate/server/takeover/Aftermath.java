@@ -12,8 +12,9 @@ final class Aftermath {
    * Blocks for a look at the members.
    *
    * @param wanted name of the member that was to be the primary; empty = none
+   * @param cost further sentences on what an epoch that was founded has cost
    */
-  static RequestException of(Steps steps, String wanted, RequestException trouble) {
+  static RequestException of(Steps steps, String wanted, String cost, RequestException trouble) {
     String why = trouble.error().getMessage();
     if (Thread.currentThread().isInterrupted()) {
       return unknown("the take-over stopped half-way: " + why);
@@ -32,13 +33,14 @@ final class Aftermath {
     }
     String leader = now.name(now.leader());
     if (wanted.isEmpty() || wanted.equals(leader) || now.last().elected()) {
-      return unknown("the take-over stopped half-way: %s. %s leads now".formatted(why, leader));
+      return unknown(
+          "the take-over stopped half-way: %s. %s leads now%s".formatted(why, leader, cost));
     }
     return RequestException.of(
         ErrorCode.ABANDONED,
         Outcome.NOT_APPLIED,
-        "%s has not become the primary: %s. %s is the primary now, in epoch %d"
-            .formatted(wanted, why, leader, now.group().epoch()));
+        "%s has not become the primary: %s. %s is the primary now, in epoch %d%s"
+            .formatted(wanted, why, leader, now.group().epoch(), cost));
   }
 
   /** A further sentence on what gets sealed members going; empty where none waits. */

@@ -262,20 +262,28 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
    * @param elected whether the members would elect their leader instead
    */
   String statement(String target, boolean elected) {
+    return plan(target, elected, names(silent()))
+        + (loss().isNone() ? ". Nothing acknowledged is lost" + butTentative() : lost())
+        + lowered(target, elected);
+  }
+
+  private String butTentative() {
+    return last().elected() && last().mode().equals("async") && !silent().isEmpty()
+        ? ", but for tentative puts"
+        : "";
+  }
+
+  /** A further sentence on what is lost if these members go on; empty = nothing. */
+  String lost() {
     Loss loss = loss();
-    String silent = names(silent());
-    String plan = plan(target, elected, silent);
     if (loss.isNone()) {
-      String but =
-          last().elected() && !silent.isEmpty() ? ", but for tentative puts (mode async)" : "";
-      return plan + ". Nothing acknowledged is lost" + but + rule(elected, silent);
+      return "";
     }
+    String silent = names(silent());
     String leader = name(last().primary());
     if (!last().elected() && byId.containsKey(last().primary())) {
-      return plan
-          + ". Nothing on %s is lost, but %s cannot be asked: one of them may have taken over"
-              .formatted(leader, silent)
-          + rule(elected, silent);
+      return ". Nothing on %s is lost, but %s cannot be asked: one of them may have taken over"
+          .formatted(leader, silent);
     }
     String lost =
         loss.known() == 0
@@ -283,10 +291,10 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
             : "%s%d acknowledged writes are lost"
                 .formatted(loss.exact() ? "" : "At least ", loss.known());
     return last().elected()
-        ? "%s. %s: %s cannot be asked, may have acknowledged others, and may still do so. Stop them if you can"
-            .formatted(plan, lost, silent)
-        : "%s. %s: %s cannot be asked, and %s may have acknowledged others, and may still do so. Stop it if you can"
-            .formatted(plan, lost, silent, leader);
+        ? ". %s: %s cannot be asked, may have acknowledged others, and may still do so. Stop them if you can"
+            .formatted(lost, silent)
+        : ". %s: %s cannot be asked, and %s may have acknowledged others, and may still do so. Stop it if you can"
+            .formatted(lost, silent, leader);
   }
 
   private String plan(String target, boolean elected, String silent) {
@@ -303,11 +311,17 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
         : "%s takes over from %s".formatted(name(target), name(last().primary()));
   }
 
-  private String rule(boolean elected, String silent) {
-    int rule = last().rule();
-    return !elected && byId.size() < rule
-        ? ". Writes will wait for %d members instead of %d until %s is back"
-            .formatted(byId.size(), rule, silent)
+  /** A further sentence where writes would wait for fewer members than now; else empty. */
+  String lowered(String target, boolean elected) {
+    ReplicaSet known = lastInModeOf(target);
+    Set<String> silent = silent();
+    int left = Math.max(1, known.members().size() - silent.size());
+    boolean falls = !elected || (!loss().isNone() && known.mode().equals("sync"));
+    int rule = elected ? known.wanted() : rule(known);
+    return falls && left < rule && !silent.isEmpty()
+        ? ". Writes will wait for %d member%s instead of %d until %s %s back"
+            .formatted(
+                left, left == 1 ? "" : "s", rule, names(silent), silent.size() == 1 ? "is" : "are")
         : "";
   }
 }

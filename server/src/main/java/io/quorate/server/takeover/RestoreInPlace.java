@@ -84,7 +84,7 @@ final class RestoreInPlace {
       } catch (RequestException later) { // they do it themselves once enough of them are there
         LOG.info("nobody leads until more members answer: {}", later.error().getMessage());
         if (!sealed.byId().isEmpty()) {
-          throw Aftermath.of(steps, "", refusal);
+          throw Aftermath.of(steps, "", "", refusal);
         }
       }
       throw refusal;
@@ -110,6 +110,6 @@ final class RestoreInPlace {
           Outcome.UNKNOWN,
           "the cluster may go on from the backup, or with all that it had: see quorate status");
     }
-    return TakeOver.done(reply, after, Duration.ofNanos(System.nanoTime() - began));
+    return TakeOver.done(reply, after, Duration.ofNanos(System.nanoTime() - began), true);
   }
 }

@@ -97,6 +97,23 @@ public final class TakeOver {
 
     /** Name of the member that is to be the primary; empty = the members are to elect. */
     String wanted = "";
+
+    /** Further sentences on what was accepted, and on the rule. */
+    String lost = "";
+
+    String lowered = "";
+
+    /** Whether a member took writes until it began. */
+    boolean planned;
+
+    /** Of the request; of the first seal where it is planned. By {@link System#nanoTime}. */
+    long since = System.nanoTime();
+
+    PromotionReply done(PromotionReply.Builder reply, Answers now, String remark) {
+      PromotionReply done =
+          TakeOver.done(reply, now, Duration.ofNanos(System.nanoTime() - since), planned);
+      return done.toBuilder().setMessage(done.getMessage() + remark + lost + lowered).build();
+    }
   }
 
   private PromotionReply attempt(PromotionRequest request) {
@@ -104,12 +121,13 @@ public final class TakeOver {
     try {
       return attempt(request, deed);
     } catch (RequestException trouble) {
-      throw deed.begun ? Aftermath.of(steps, deed.wanted, trouble) : trouble;
+      throw deed.begun
+          ? Aftermath.of(steps, deed.wanted, deed.lost + deed.lowered, trouble)
+          : trouble;
     }
   }
 
   private PromotionReply attempt(PromotionRequest request, Deed deed) {
-    long began = 0;
     String former = "";
     String target = "";
     String hindrance = "";
@@ -153,7 +171,7 @@ public final class TakeOver {
               && !isAnyWelcome(request, now, former)) {
             throw RequestException.unavailable(hindrance);
           }
-          return done(reply, now, Duration.ofNanos(System.nanoTime() - began));
+          return deed.done(reply, now, "");
         }
         // A member that was left sealed comes back with a new epoch only.
         if (!now.isAnySealed()) {
@@ -180,8 +198,7 @@ public final class TakeOver {
           if (!isAnyWelcome(request, now, former)) {
             throw RequestException.unavailable(hindrance);
           }
-          PromotionReply taken = done(reply, now, Duration.ofNanos(System.nanoTime() - began));
-          return taken.toBuilder().setMessage(taken.getMessage() + ". " + obstacle.get()).build();
+          return deed.done(reply, now, ". " + hindrance);
         }
         target = now.best().getNodeId(); // any is better than none
       }
@@ -207,7 +224,10 @@ public final class TakeOver {
                     ATTEMPTS,
                     now.witnesses().contains(now.founder(target)) ? ". " + WITHOUT_WITNESS : ""));
       }
-      began = attempt == 1 ? System.nanoTime() : began;
+      if (attempt == 1 && now.serves(now.leader())) {
+        deed.planned = true;
+        deed.since = System.nanoTime();
+      }
       begin(now, target, elected, request.getAcceptLoss(), deed);
       if (attempt > 1) { // two that do this at once would outbid each other for ever
         Steps.pause(ThreadLocalRandom.current().nextLong(50, 500));
@@ -275,19 +295,23 @@ public final class TakeOver {
         && (elected ? !now.leader().isEmpty() : now.leader().equals(target) && now.serves(target));
   }
 
-  static PromotionReply done(PromotionReply.Builder reply, Answers now, Duration unavailable) {
+  static PromotionReply done(
+      PromotionReply.Builder reply, Answers now, Duration unavailable, boolean planned) {
     return reply
         .setDone(true)
         .setTo(now.name(now.leader()))
         .setEpoch(now.group().epoch())
         .setUnavailableMs(unavailable.toMillis())
         .setMessage(
-            "%s %s now, in epoch %d. Nobody took writes for %d ms at most"
+            "%s %s now, in epoch %d. %s"
                 .formatted(
                     now.name(now.leader()),
                     now.last().elected() ? "was elected and leads" : "is the primary",
                     now.group().epoch(),
-                    unavailable.toMillis()))
+                    planned
+                        ? "Nobody took writes for %d ms at most".formatted(unavailable.toMillis())
+                        : "That took %d ms from the request on, not counting the time without writes before it"
+                            .formatted(unavailable.toMillis())))
         .build();
   }
 
@@ -412,6 +436,8 @@ public final class TakeOver {
     boolean mayElect = elected && (sealed.mayElect(founder) || !loss.isNone());
     GroupSpec next = NextEpoch.onLongestLog(sealed, ballot, founder, mayElect);
     LOG.info("{} founds epoch {}", sealed.name(founder), epoch);
+    deed.lost = deed.lost.isEmpty() && !loss.isNone() ? before.lost() : deed.lost;
+    deed.lowered = deed.lowered.isEmpty() ? before.lowered(founder, mayElect) : deed.lowered;
     GroupSpec.Member member = next.peer(founder).orElseThrow();
     if (Steps.answer(steps.enter(member, next)).isEmpty()) {
       return; // nobody knows whether it has: the next attempt outbids it

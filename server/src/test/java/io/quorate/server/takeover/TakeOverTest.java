@@ -112,4 +112,22 @@ class TakeOverTest {
       }
     }
   }
+
+  @Test
+  void theReplyTellsWhatItHasCost() {
+    try (var members = new StagedMembers(folder.resolve("async"), 2, "async")) {
+      assertSays("Nobody took writes for", members.get(1).promote("n2", false).getMessage());
+      members.get(2).up = false;
+      String message = members.get(1).promote("n1", true).getMessage();
+      assertSays("Acknowledged writes may be lost", message);
+      assertSays("ms from the request on", message);
+      assertFalse(message.contains("at most"), message);
+    }
+    try (var members = new StagedMembers(folder.resolve("semi-sync"), 2, "semi-sync")) {
+      members.get(1).up = false;
+      assertSays(
+          "Writes will wait for 1 member instead of 2 until n1 is back",
+          members.get(2).promote("n2", false).getMessage());
+    }
+  }
 }
