@@ -23,6 +23,7 @@ final class RecoverApply extends ClientVerb {
 
   @Override
   protected int run(QuorateClient client) {
+    PromotionOutput.announce(output(), client.admin().planRecovery());
     PromotionOutput.print(output(), client.admin().recover(acceptLoss));
     return ExitCode.DONE;
   }

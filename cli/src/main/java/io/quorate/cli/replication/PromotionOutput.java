@@ -8,6 +8,11 @@ import io.quorate.client.Promotion;
 public final class PromotionOutput {
   private PromotionOutput() {}
 
+  /** The plan before the deed, for people. */
+  public static void announce(Output output, Promotion plan) {
+    output.note("Plan: " + plan.message() + ".");
+  }
+
   public static void print(Output output, Promotion promotion) {
     if (output.json()) {
       output.document(

@@ -37,7 +37,11 @@ final class ReplicationPromote extends ClientVerb {
   @Override
   protected int run(QuorateClient client) {
     var replication = client.replication();
-    var promotion = plan ? replication.planPromotion(node) : replication.promote(node, acceptLoss);
+    var promotion = replication.planPromotion(node);
+    if (!plan) {
+      PromotionOutput.announce(output(), promotion);
+      promotion = replication.promote(node, acceptLoss);
+    }
     PromotionOutput.print(output(), promotion);
     return ExitCode.DONE;
   }
