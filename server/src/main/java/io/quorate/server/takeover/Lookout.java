@@ -1,7 +1,6 @@
 package io.quorate.server.takeover;
 
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.threads.Periodic;
 import java.io.IOException;
@@ -72,7 +71,7 @@ public final class Lookout implements AutoCloseable {
       try {
         String present = takeOver.present(); // waits while somebody is founding an epoch
         if (!takeOver.followLatest()) {
-          takeOver.promote(PromotionRequest.newBuilder().setNode(present).build());
+          takeOver.resume(present);
         }
       } catch (RequestException trouble) {
         say(trouble.error().getMessage());

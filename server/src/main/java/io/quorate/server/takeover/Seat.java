@@ -8,6 +8,7 @@ import io.quorate.proto.internal.v1.TakeOverReply;
 import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Ballot;
 import io.quorate.server.consensus.GroupSpec;
@@ -41,6 +42,9 @@ public final class Seat {
   /** When this node was sealed, or entered an epoch, by {@link System#nanoTime}. */
   private volatile long waitsSince = System.nanoTime();
 
+  /** Until when this node tells others that it drives a take-over. */
+  private volatile Deadline promoting = Deadline.after(Duration.ZERO);
+
   /**
    * @param name of this node
    */
@@ -48,6 +52,11 @@ public final class Seat {
     this.name = name;
     this.directory = directory;
     this.place = place;
+  }
+
+  /** Others begin no take-over on request for so long, if they can ask this node. */
+  void promotesFor(Duration limit) {
+    promoting = Deadline.after(limit);
   }
 
   /** With the members as far as they are known; throws RequestException when it is in none. */
@@ -296,6 +305,7 @@ public final class Seat {
     TermIndex applied = standing.applied();
     reply
         .setSealed(isSealed())
+        .setPromoting(!promoting.isPast())
         .setGroup(standing.group().toProto())
         .setLastTerm(end.term())
         .setLastIndex(Math.max(0, end.index()))

@@ -23,7 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -31,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes another member the primary, from any node. The steps are those of the package's note; each
- * is safe to be the last one. One at a time for each node. Blocks.
+ * is safe to be the last one. One at a time. Blocks.
  */
 public final class TakeOver {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOver.class);
@@ -49,6 +51,12 @@ public final class TakeOver {
 
   private static final Duration CATCH_UP = Duration.ofSeconds(10);
 
+  /** A take-over that lasts longer may be stuck, and keeps no other node from making one. */
+  private static final Duration CLAIM = CATCH_UP.plusSeconds(5);
+
+  /** For a node that was asked at the same moment, and sees this one. */
+  private static final Duration GIVE_WAY = Duration.ofMillis(500);
+
   /** Once more where another member had the longest log, once where somebody else was quicker. */
   private static final int ATTEMPTS = 4;
 
@@ -58,6 +66,7 @@ public final class TakeOver {
   private final Steps steps;
   private final RestoreInPlace restore;
   private final ReentrantLock busy = new ReentrantLock();
+  private final AtomicBoolean asked = new AtomicBoolean();
 
   /**
    * @param self this node, which is asked without the network
@@ -80,14 +89,81 @@ public final class TakeOver {
    *     ABANDONED: then another member than the one that was wanted is the primary
    */
   public PromotionReply promote(PromotionRequest request) {
-    if (!busy.tryLock()) {
-      throw RequestException.refused("this node is making a member the primary already");
+    if (request.getPlan()) {
+      return run(request);
+    }
+    if (!asked.compareAndSet(false, true)) {
+      throw underWay(seat.group().peer(self).map(GroupSpec.Member::name).orElse(self));
+    }
+    seat.promotesFor(CLAIM);
+    try {
+      return alone(Steps.BUSY, () -> run(request)); // an attempt of its own is short, as a rule
+    } finally {
+      seat.promotesFor(Duration.ZERO);
+      asked.set(false);
+    }
+  }
+
+  /** For a member that has waited too long: it outbids whoever is at it. */
+  void resume(String leader) {
+    alone(Duration.ZERO, () -> attempt(PromotionRequest.newBuilder().setNode(leader).build()));
+  }
+
+  private PromotionReply alone(Duration limit, Supplier<PromotionReply> takeOver) {
+    Deadline patience = Deadline.after(limit);
+    while (!busy.tryLock()) {
+      if (patience.isPast()) {
+        throw RequestException.refused("this node is making a member the primary already");
+      }
+      Steps.pause(5);
     }
     try {
-      return request.getBackupIndex() > 0 ? restore.run(request) : attempt(request);
+      return takeOver.get();
     } finally {
       busy.unlock();
     }
+  }
+
+  private PromotionReply run(PromotionRequest request) {
+    Deed deed = new Deed();
+    Answers now = lookWithoutRival(request.getPlan());
+    return request.getBackupIndex() > 0 ? restore.run(request) : attempt(request, now, deed);
+  }
+
+  /**
+   * Each node says that it promotes before it looks, so of two at least one sees the other. If both
+   * do, the one with the higher id gives way. Safety does not rest on this, but on the ballots.
+   */
+  private Answers lookWithoutRival(boolean isPlan) {
+    Answers now = steps.look(Steps.BUSY);
+    Deadline patience = Deadline.after(GIVE_WAY);
+    long epoch = now.group().epoch();
+    while (true) {
+      String rival =
+          now.byId().values().stream()
+              .filter(TakeOverReply::getPromoting)
+              .map(TakeOverReply::getNodeId)
+              .filter(id -> isPlan || !id.equals(self))
+              .min(Comparator.naturalOrder())
+              .orElse(null);
+      if (rival == null) {
+        return now;
+      }
+      if (isPlan || rival.compareTo(self) < 0 || now.isAnySealed() || patience.isPast()) {
+        throw underWay(now.name(rival));
+      }
+      Steps.pause(20);
+      now = steps.look(Steps.BUSY);
+      if (now.group().epoch() != epoch) {
+        throw underWay(now.name(rival));
+      }
+    }
+  }
+
+  private static RequestException underWay(String driver) {
+    return RequestException.refused(
+        "another promotion is under way, through %s: see quorate status when it has ended"
+            .formatted(driver));
   }
 
   /** What a take-over has done so far. */
@@ -117,9 +193,12 @@ public final class TakeOver {
   }
 
   private PromotionReply attempt(PromotionRequest request) {
-    Deed deed = new Deed();
+    return attempt(request, steps.look(Steps.BUSY), new Deed());
+  }
+
+  private PromotionReply attempt(PromotionRequest request, Answers first, Deed deed) {
     try {
-      return attempt(request, deed);
+      return attempts(request, first, deed);
     } catch (RequestException trouble) {
       throw deed.begun
           ? Aftermath.of(steps, deed.wanted, deed.lost + deed.lowered, trouble)
@@ -127,14 +206,14 @@ public final class TakeOver {
     }
   }
 
-  private PromotionReply attempt(PromotionRequest request, Deed deed) {
+  private PromotionReply attempts(PromotionRequest request, Answers first, Deed deed) {
     String former = "";
     String target = "";
     String hindrance = "";
     Set<String> stated = Set.of();
     Deadline patience = Deadline.after(CATCH_UP);
     for (int attempt = 1; ; attempt++) {
-      Answers now = steps.look(Steps.BUSY);
+      Answers now = attempt == 1 ? first : steps.look(Steps.BUSY);
       if (attempt == 1 && request.getRecovery() && !now.last().elected()) {
         throw RequestException.refused(
             "recovery is for members that elect their leader, and this cluster has one primary, %s: quorate replication promote makes a member the primary"

@@ -26,6 +26,9 @@ import java.util.stream.Collectors;
 final class StagedMembers implements AutoCloseable {
   private final List<Member> all = new ArrayList<>();
 
+  /** Runs when a member has answered another one's seal, before that goes on. */
+  volatile Runnable afterSeal = () -> {};
+
   StagedMembers(Path folder, int count, String mode) {
     for (int i = 1; i <= count; i++) {
       all.add(new Member("n" + i, folder.resolve("n" + i)));
@@ -52,9 +55,14 @@ final class StagedMembers implements AutoCloseable {
 
   private CompletableFuture<TakeOverReply> ask(String address, TakeOverRequest request) {
     Member asked = all.stream().filter(each -> each.address.grpc().equals(address)).findAny().get();
-    return asked.up
-        ? CompletableFuture.completedFuture(asked.seat.answer(request))
-        : CompletableFuture.failedFuture(RequestException.unavailable("no answer"));
+    if (!asked.up) {
+      return CompletableFuture.failedFuture(RequestException.unavailable("no answer"));
+    }
+    TakeOverReply reply = asked.seat.answer(request);
+    if (request.hasSeal()) {
+      afterSeal.run();
+    }
+    return CompletableFuture.completedFuture(reply);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromotionReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.GroupSpec;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -128,6 +130,24 @@ class TakeOverTest {
       assertSays(
           "Writes will wait for 1 member instead of 2 until n1 is back",
           members.get(2).promote("n2", false).getMessage());
+    }
+  }
+
+  @Test
+  void aPromotionThroughAnotherNodeIsRefusedWhileOneIsUnderWay() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      var second = new CompletableFuture<PromotionReply>();
+      members.afterSeal =
+          () -> {
+            members.afterSeal = () -> {};
+            second.completeAsync(() -> members.get(3).promote("n3", false), Runnable::run);
+          };
+      assertEquals(2, members.get(2).promote("n2", false).getEpoch());
+      assertEquals(List.of("n2"), members.serving());
+      assertFalse(members.isAnySealed());
+      var refusal = (RequestException) second.exceptionNow();
+      assertEquals(ErrorCode.REFUSED, refusal.error().getCode());
+      assertSays("another promotion is under way", refusal.error().getMessage());
     }
   }
 }
