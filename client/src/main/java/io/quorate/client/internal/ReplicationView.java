@@ -87,7 +87,11 @@ record ReplicationView(
   @Override
   public Promotion promote(String node, boolean acceptLoss) {
     return new Promotions(unary, timeout)
-        .ask(PromotionRequest.newBuilder().setNode(node).setAcceptLoss(acceptLoss));
+        .ask(
+            PromotionRequest.newBuilder()
+                .setNode(node)
+                .setAcceptLoss(acceptLoss)
+                .setTimeoutMs(Unary.serverMs(timeout)));
   }
 
   @Override

@@ -212,6 +212,9 @@ public final class TakeOver {
     String hindrance = "";
     Set<String> stated = Set.of();
     Deadline patience = Deadline.after(CATCH_UP);
+    if (request.getTimeoutMs() > 0) { // the refusal is to reach the caller
+      patience = patience.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
+    }
     for (int attempt = 1; ; attempt++) {
       Answers now = attempt == 1 ? first : steps.look(Steps.BUSY);
       if (attempt == 1 && request.getRecovery() && !now.last().elected()) {
