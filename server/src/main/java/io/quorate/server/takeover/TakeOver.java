@@ -174,6 +174,9 @@ public final class TakeOver {
     /** Name of the member that is to be the primary; empty = the members are to elect. */
     String wanted = "";
 
+    /** Id of the target, if the last epoch was founded without it. */
+    String unsealed = "";
+
     /** Further sentences on what was accepted, and on the rule. */
     String lost = "";
 
@@ -271,6 +274,9 @@ public final class TakeOver {
       }
       Optional<String> obstacle =
           elected ? Optional.empty() : obstacle(now, target, request.getPlan());
+      if (obstacle.isEmpty() && !elected && deed.unsealed.equals(target)) {
+        obstacle = Optional.of(now.name(target) + " could not be sealed, and its log says why");
+      }
       if (obstacle.isPresent()) {
         if (attempt == 1) {
           throw RequestException.refused(obstacle.get());
@@ -520,6 +526,7 @@ public final class TakeOver {
     LOG.info("{} founds epoch {}", sealed.name(founder), epoch);
     deed.lost = deed.lost.isEmpty() && !loss.isNone() ? before.lost() : deed.lost;
     deed.lowered = deed.lowered.isEmpty() ? before.lowered(founder, mayElect) : deed.lowered;
+    deed.unsealed = sealed.byId().containsKey(target) ? "" : target;
     GroupSpec.Member member = next.peer(founder).orElseThrow();
     if (Steps.answer(steps.enter(member, next)).isEmpty()) {
       return; // nobody knows whether it has: the next attempt outbids it

@@ -150,4 +150,15 @@ class TakeOverTest {
       assertSays("another promotion is under way", refusal.error().getMessage());
     }
   }
+
+  @Test
+  void aTargetThatCannotWriteItsPromiseIsNotTriedAgainAndAgain() throws IOException {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      Files.createDirectory(folder.resolve("n2/node.json.new"));
+      var n1 = members.get(1);
+      fails(ErrorCode.ABANDONED, "n2 could not be sealed", () -> n1.promote("n2", false));
+      assertEquals(1, members.serving().size());
+      assertEquals(3, n1.group.epoch());
+    }
+  }
 }
