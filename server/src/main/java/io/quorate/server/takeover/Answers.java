@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -60,7 +61,7 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
 
   /**
    * Id of a member with the longest log, on which the next epoch can begin: one with data if there
-   * is any, and of these the target.
+   * is any, and of these the target, else one that could take writes, the last primary first.
    */
   String founder(String target) {
     TakeOverReply best = best();
@@ -71,6 +72,8 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
         .max(
             Comparator.comparing((String id) -> !witnesses.contains(id))
                 .thenComparing(target::equals)
+                .thenComparing(id -> Objects.requireNonNull(byId.get(id)).getUnfit().isEmpty())
+                .thenComparing(last().primary()::equals)
                 .thenComparing(best.getNodeId()::equals))
         .orElseThrow();
   }

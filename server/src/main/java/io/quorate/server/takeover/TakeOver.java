@@ -288,7 +288,7 @@ public final class TakeOver {
           }
           return deed.done(reply, now, ". " + hindrance);
         }
-        target = now.best().getNodeId(); // any is better than none
+        target = now.founder(""); // any is better than none
       }
       if (request.getPlan()) {
         return reply

@@ -52,6 +52,12 @@ class AnswersTest {
     assertEquals("c", all.founder("c"));
   }
 
+  @Test
+  void withoutTheTargetOneThatCanTakeWritesFounds() {
+    TakeOverReply full = reply("b", 7, ALL).toBuilder().setUnfit("its disk is full").build();
+    assertEquals("c", answers(full, reply("c", 7, ALL)).founder("d"));
+  }
+
   /** Node c was the leader, and died after only the witness had heard of the change. */
   @Test
   void membersElectOnTheLogOfAWitnessWhileOneIsAddedOrRemoved() {

@@ -157,7 +157,7 @@ class TakeOverTest {
       Files.createDirectory(folder.resolve("n2/node.json.new"));
       var n1 = members.get(1);
       fails(ErrorCode.ABANDONED, "n2 could not be sealed", () -> n1.promote("n2", false));
-      assertEquals(1, members.serving().size());
+      assertEquals(List.of("n1"), members.serving());
       assertEquals(3, n1.group.epoch());
     }
   }
