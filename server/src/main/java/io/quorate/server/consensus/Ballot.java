@@ -14,6 +14,6 @@ public record Ballot(long epoch, String id) {
 
   /** Whether who is promised to this one may go on to another. */
   public boolean accepts(Ballot other) {
-    return other.epoch > epoch || other.equals(this);
+    return Rules.accepts(this, other);
   }
 }

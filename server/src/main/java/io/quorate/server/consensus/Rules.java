@@ -5,7 +5,6 @@ import io.quorate.command.TermIndex;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 
 /*
  * The decisions of a group with one primary: no I/O, no clock, no state. The rest of the server
@@ -25,9 +24,6 @@ import java.util.UUID;
  */
 final class Rules {
   private Rules() {}
-
-  /** Names a takeover and the epoch that it founds. {@code group} is random: no two are equal. */
-  record Ballot(int epoch, UUID group) {}
 
   /**
    * Who belongs to the group. An entry of the log: the first one of each epoch, and one for each
@@ -50,9 +46,9 @@ final class Rules {
    * How an epoch began.
    *
    * @param forced an operator accepted loss
-   * @param dropped groups of the epochs that the operator gave up knowingly
+   * @param dropped ids of the epochs that the operator gave up knowingly
    */
-  record Founding(Ballot ballot, boolean forced, Set<UUID> dropped) {}
+  record Founding(Ballot ballot, boolean forced, Set<String> dropped) {}
 
   /** Where a term begins in a log. The state keeps the marks of its whole history. */
   record Mark(Founding founding, long term, long first) {}
@@ -124,7 +120,7 @@ final class Rules {
 
   /** Whether a node that is promised to one ballot may seal for, or follow, another. */
   static boolean accepts(Ballot promised, Ballot asked) {
-    return asked.epoch > promised.epoch || asked.equals(promised);
+    return asked.epoch() > promised.epoch() || asked.equals(promised);
   }
 
   /**
@@ -207,8 +203,8 @@ final class Rules {
     for (int i = common; i < history.size(); i++) {
       Founding founding = history.get(i).founding;
       boolean begins = i == 0 || !history.get(i - 1).founding.equals(founding);
-      UUID group = founding.ballot.group;
-      if (begins && other.stream().noneMatch(mark -> mark.founding.dropped.contains(group))) {
+      String id = founding.ballot.id();
+      if (begins && other.stream().noneMatch(mark -> mark.founding.dropped.contains(id))) {
         found.add(founding);
       }
     }

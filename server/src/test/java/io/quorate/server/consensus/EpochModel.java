@@ -15,7 +15,6 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Consumer;
 
 /*
@@ -41,7 +40,7 @@ final class EpochModel {
   private final PlantedBug bug;
   private final int n;
   private final int takeovers;
-  private final List<Rules.Ballot> ballots;
+  private final List<Ballot> ballots;
   private final ModelLog empty;
   private final ModelDecisions decisions;
   final ModelInvariants invariants;
@@ -371,12 +370,12 @@ final class EpochModel {
       return;
     }
     for (ModelLog kept : all) {
-      Set<UUID> dropped = new HashSet<>();
+      Set<String> dropped = new HashSet<>();
       for (ModelLog other : all) {
         ModelLog fork = other.fork(kept);
         for (ModelLog log = other; log != fork; log = log.before) {
           if (log.ballot != fork.ballot) {
-            dropped.add(ballots.get(log.ballot).group());
+            dropped.add(ballots.get(log.ballot).id());
           }
         }
       }

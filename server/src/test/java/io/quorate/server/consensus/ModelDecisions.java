@@ -10,9 +10,9 @@ final class ModelDecisions {
   static final int CONFLICT = -1;
 
   private final PlantedBug bug;
-  private final List<Rules.Ballot> ballots;
+  private final List<Ballot> ballots;
 
-  ModelDecisions(PlantedBug bug, List<Rules.Ballot> ballots) {
+  ModelDecisions(PlantedBug bug, List<Ballot> ballots) {
     this.bug = bug;
     this.ballots = ballots;
   }

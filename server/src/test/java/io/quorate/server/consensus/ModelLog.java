@@ -27,13 +27,13 @@ final class ModelLog {
   final Map<ModelLog, Integer> splits = new HashMap<>(); // a cache of the model
 
   private final int restarts;
-  private final List<Rules.Ballot> ballots;
+  private final List<Ballot> ballots;
   private final List<int[]> names;
   private final long[] hashes;
   private final Map<Entry, ModelLog> next = new HashMap<>();
 
   /** The empty log. */
-  ModelLog(List<Rules.Ballot> ballots, List<int[]> names) {
+  ModelLog(List<Ballot> ballots, List<int[]> names) {
     this.ballots = ballots;
     this.names = names;
     before = this;

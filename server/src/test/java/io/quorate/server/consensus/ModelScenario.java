@@ -2,7 +2,6 @@ package io.quorate.server.consensus;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * The bounds of a search of {@link EpochModel}. The first {@code members} of {@code nodes} form the
@@ -33,13 +32,13 @@ record ModelScenario(
   }
 
   /** The first epoch, the takeovers, and one more for the way out. */
-  List<Rules.Ballot> ballots() {
-    List<Rules.Ballot> ballots = new ArrayList<>();
-    ballots.add(new Rules.Ballot(1, new UUID(0, 0)));
+  List<Ballot> ballots() {
+    List<Ballot> ballots = new ArrayList<>();
+    ballots.add(new Ballot(1, "0"));
     for (int epoch : epochs) {
-      ballots.add(new Rules.Ballot(epoch, new UUID(0, ballots.size())));
+      ballots.add(new Ballot(epoch, String.valueOf(ballots.size())));
     }
-    ballots.add(new Rules.Ballot(99, new UUID(0, ballots.size())));
+    ballots.add(new Ballot(99, String.valueOf(ballots.size())));
     return ballots;
   }
 
