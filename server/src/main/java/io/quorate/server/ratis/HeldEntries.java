@@ -211,7 +211,8 @@ final class HeldEntries implements AutoCloseable {
   @GuardedBy("this")
   private boolean mayApply(Waiting first) {
     learnChanges();
-    if (isFounding()) {
+    // Who applies a change takes it for in force, and takes over by its rule.
+    if (isFounding() || (!changes.isEmpty() && changes.getFirst().index <= first.index)) {
       return false;
     }
     ReplicaSet now = replicas;

@@ -113,6 +113,19 @@ class HeldEntriesTest {
     awaitApplied(2);
   }
 
+  /** Who has applied it takes over by the new rule, and would miss what fewer members hold. */
+  @Test
+  void nothingIsAppliedFromAChangeOnThatDoesNotCountYet() {
+    entries.opened(0, Optional.of(rule(2, "p", "a", "b", "gone")));
+    have.put("a", 3L);
+    offer(1);
+    offer(2, new ReplicaSet("p", Set.of("p", "a", "b", "new"), 3, "sync", 2, true));
+    offer(3);
+    assertEquals(List.of(1L), applied);
+    has("b", 3);
+    awaitApplied(3);
+  }
+
   @Test
   void aReplicaAppliesWhatItIsTold() {
     entries.opened(0, Optional.of(new ReplicaSet("x", Set.of("x", "p"), 2, "sync", 1, false)));
