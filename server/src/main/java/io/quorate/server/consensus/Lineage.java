@@ -177,12 +177,16 @@ public record Lineage(
    * @param end of the member's log
    */
   public boolean isConflict(GroupSpec member, TermIndex end) {
-    if (leastFrom(member.epochId()).isPresent()
-        || TermHistory.epochOf(end.term()) < member.epoch()) {
+    long last = TermHistory.epochOf(end.term());
+    List<Ancestor> unknown =
+        with(member, end).stream()
+            .filter(each -> each.epoch <= last && !includes(each.id))
+            .toList();
+    if (includes(member.epochId()) || unknown.stream().noneMatch(each -> each.epoch == last)) {
       return false;
     }
     return split(member).isEmpty()
-        || (member.lineage() != null && member.lineage().founding.forced())
+        || unknown.stream().anyMatch(Ancestor::forced)
         || founding.forced()
         || ancestors.stream()
             .filter(each -> member.lineage() == null || !member.lineage().knows(each))

@@ -214,8 +214,9 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
     for (TakeOverReply reply : byId.values()) {
       GroupSpec member = GroupSpec.of(reply.getGroup());
       if (!member.epochId().equals(chosen.epochId())
-          && (chosen.lineage() == null || chosen.lineage().isConflict(member, end(reply)))
-          && hasEntries(reply)) {
+          && (chosen.lineage() == null
+              ? hasEntries(reply)
+              : chosen.lineage().isConflict(member, end(reply)))) {
         throw RequestException.refused(
             "%s and %s have two histories: epochs %d and %d, one of which began by force. Stop the nodes of the one that you give up, save what you need (quorate kv export), and empty their data folders"
                 .formatted(best().getName(), reply.getName(), chosen.epoch(), member.epoch()));

@@ -79,6 +79,16 @@ class LineageTest {
     assertTrue(fourth.isConflict(second, new TermIndex(SECOND, 500)));
   }
 
+  /** The member's writes rest on an accepted loss that the other side has never heard of. */
+  @Test
+  void whatWentOnFromAnEpochThatBeganByForceIsAConflict() {
+    Ancestor first = new Ancestor("first", 1, 3, 100, false);
+    GroupSpec third = epoch("third", 3, first, new Ancestor("second", 2, SECOND, 200, true));
+    assertTrue(lineage(4, first).isConflict(third, new TermIndex(THIRD, 500)));
+    assertTrue(lineage(4, first).isConflict(third, new TermIndex(SECOND, 200)));
+    assertFalse(lineage(4, first).isConflict(third, new TermIndex(3, 100)));
+  }
+
   @Test
   void aDescriptionTellsTheLineage() {
     GroupSpec second = epoch("second", 2, new Ancestor("first", 1, 3, 100, false));
