@@ -121,14 +121,24 @@ public final class Holding {
   /**
    * Who may belong to a group, as one of its logs tells, oldest first.
    *
+   * @param end of that log
    * @param applied the last entry that the member was told to apply
    * @param logged what the state says of it, and the log after that
    * @param voters as Raft has them: one set, or two while they change
    */
   public static List<ReplicaSet> inDoubt(
-      GroupSpec group, TermIndex applied, List<ReplicaSet> logged, List<Set<String>> voters) {
+      GroupSpec group,
+      TermIndex end,
+      TermIndex applied,
+      List<ReplicaSet> logged,
+      List<Set<String>> voters) {
     List<ReplicaSet> sets = new ArrayList<>();
     if (group.lineage() != null && TermHistory.epochOf(applied.term()) < group.epoch()) {
+      if (lacksBeginning(group.lineage(), end)) {
+        // A later rule says nothing of entries that were held under an earlier one.
+        long since = TermHistory.epochOf(applied.term());
+        logged.stream().filter(set -> set.epoch() >= since).forEach(sets::add);
+      }
       if (!group.lineage().founding().forced()) {
         sets.addAll(group.lineage().before());
       }
@@ -142,6 +152,14 @@ public final class Holding {
       }
     }
     return sets.stream().distinct().toList();
+  }
+
+  /** Whether a log that ends so may lack entries that the epoch has taken over from its founder. */
+  private static boolean lacksBeginning(Lineage lineage, TermIndex end) {
+    TermIndex begins = lineage.begins();
+    return !lineage.restored()
+        && TermHistory.epochOf(end.term()) < lineage.founding().epoch()
+        && (end.term() != begins.term() || end.index() < begins.index());
   }
 
   /** The members' numbers in {@link Rules}. Whoever is no member has none, and does not count. */

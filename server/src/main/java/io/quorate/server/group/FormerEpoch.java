@@ -282,13 +282,16 @@ final class FormerEpoch {
                       }
                     }));
     List<Set<String>> voters = Inheritance.voters(folder.log());
-    return new Place.Standing(
-        group.with(List.copyOf(members.values())),
+    TermIndex end =
         directory.former().filter(former -> !isOf(former, applied)).isPresent()
             ? applied
-            : counted(later(LoggedEntries.end(folder.log()), applied), directory, group),
+            : counted(later(LoggedEntries.end(folder.log()), applied), directory, group);
+    return new Place.Standing(
+        group.with(List.copyOf(members.values())),
+        end,
         applied,
-        Holding.inDoubt(group, applied, logged, voters.isEmpty() ? firstVoters(group) : voters),
+        Holding.inDoubt(
+            group, end, applied, logged, voters.isEmpty() ? firstVoters(group) : voters),
         false,
         folder.isWitness(false) ? Group.WITNESS : "",
         witnesses);

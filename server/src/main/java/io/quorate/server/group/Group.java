@@ -867,7 +867,7 @@ public final class Group implements AutoCloseable {
         spec(),
         end,
         held,
-        Holding.inDoubt(replicator.origin(), held, logged, voters),
+        Holding.inDoubt(replicator.origin(), end, held, logged, voters),
         replicator.leadership().ready() && refusal().isEmpty(),
         Optional.of(WITNESS)
             .filter(_ -> witness)

@@ -126,6 +126,23 @@ class HoldingTest {
     assertTrue(Holding.mayFound(inDoubt, Set.of("r0", "new")));
   }
 
+  /** What was acknowledged under rule 1 is only where the log that the epoch began on is. */
+  @Test
+  void aMemberThatFollowsWithAShortLogStillGoesByThatLog() {
+    Set<String> all = Set.of("p", "a", "b");
+    ReplicaSet alone = new ReplicaSet("p", all, 1, "async", 1, false);
+    ReplicaSet raised = new ReplicaSet("p", all, 2, "semi-sync", 1, false);
+    ReplicaSet founding = new ReplicaSet("p", all, 2, "semi-sync", 1, false, 2);
+    var first = new Lineage.Ancestor("first", 1, 1, 100, false);
+    var lineage = new Lineage("second", List.of(first), founding, List.of(raised));
+    GroupSpec second = new GroupSpec("first", 2, List.of(), lineage);
+    TermIndex end = new TermIndex(1, 50);
+    List<ReplicaSet> inDoubt = Holding.inDoubt(second, end, end, List.of(alone), List.of());
+    assertFalse(Holding.mayFound(inDoubt, Set.of("a", "b")));
+    inDoubt = Holding.inDoubt(second, first.end(), end, List.of(alone, raised), List.of());
+    assertTrue(Holding.mayFound(inDoubt, Set.of("a", "b")));
+  }
+
   private static ReplicaSet electing(int members) {
     Set<String> voters = subset(members);
     return ReplicaSet.electing(voters.iterator().next(), voters, false, 1);

@@ -540,7 +540,7 @@ final class PlayedCluster implements AutoCloseable {
                 group,
                 end(),
                 applied(),
-                Holding.inDoubt(group, applied(), sets, List.of(Set.of(primary))),
+                Holding.inDoubt(group, end(), applied(), sets, List.of(Set.of(primary))),
                 serves(),
                 "",
                 Set.of()));
