@@ -229,7 +229,9 @@ final class HeldEntries implements AutoCloseable {
     // One by which members are given up does not wait for another one that needs them.
     List<Waiting> all = List.copyOf(changes);
     for (int i = all.size() - 1; i > 0; i--) {
-      if (Objects.requireNonNull(all.get(i).replicas).forced() && isInForce(all.get(i))) {
+      if (Objects.requireNonNull(all.get(i).replicas).forced()
+          && isInForce(all.get(i))
+          && replaces(all.get(i), all.subList(0, i))) {
         changes.removeAll(all.subList(0, i));
         break;
       }
@@ -239,6 +241,17 @@ final class HeldEntries implements AutoCloseable {
       replicas = next.replicas;
       changed.run();
     }
+  }
+
+  /** Whether nobody can take over by one of the earlier changes, which some may have applied. */
+  @GuardedBy("this")
+  private boolean replaces(Waiting change, List<Waiting> earlier) {
+    ReplicaSet next = Objects.requireNonNull(change.replicas);
+    return !next.primary().equals(self)
+        || earlier.stream()
+            .map(each -> Objects.requireNonNull(each.replicas))
+            .filter(each -> each.epoch() == next.epoch())
+            .allMatch(each -> Holding.isInForce(next, each, holders(change.index)));
   }
 
   @GuardedBy("this")

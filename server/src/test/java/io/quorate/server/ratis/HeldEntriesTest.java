@@ -126,6 +126,19 @@ class HeldEntriesTest {
     awaitApplied(3);
   }
 
+  /** "b" may have applied rule 4 before the primary started again, and take over with "c". */
+  @Test
+  void membersAreGivenUpOnlyIfTheyCannotTakeOverByAChangeThatIsPassedOver() {
+    entries.opened(0, Optional.of(rule(2, "p", "a", "b", "c")));
+    offer(1, rule(4, "p", "a", "b", "c"));
+    offer(2, new ReplicaSet("p", Set.of("p", "a", "b"), 2, "sync", 1, true));
+    has("a", 2);
+    Awaitility.await().until(entries::isSettled);
+    assertEquals(List.of(), applied);
+    has("b", 2);
+    awaitApplied(2);
+  }
+
   @Test
   void aReplicaAppliesWhatItIsTold() {
     entries.opened(0, Optional.of(new ReplicaSet("x", Set.of("x", "p"), 2, "sync", 1, false)));
@@ -173,6 +186,24 @@ class HeldEntriesTest {
       founder.advanced();
       Awaitility.await().until(() -> applied.size() == 2);
       assertEquals(Optional.of(founding(false)), founder.replicas());
+    }
+  }
+
+  /** It has started again with a state that is older than its epoch. */
+  @Test
+  void aFounderTakesNoLaterChangeForAnAcceptedLoss() {
+    ReplicaSet before = new ReplicaSet("a", Set.of("p", "a", "b"), 2, "sync", 1, false);
+    ReplicaSet alone = new ReplicaSet("p", Set.of("p", "a"), 1, "async", 1, true, 2);
+    try (HeldEntries founder =
+        new HeldEntries("p", epoch(founding(false), before), this::holders, () -> {}, () -> {})) {
+      founder.opened(0, Optional.of(before));
+      founder.offer(1, founding(false), () -> applied.add(1L));
+      founder.offer(2, alone, () -> applied.add(2L));
+      Awaitility.await().until(founder::isSettled);
+      assertEquals(List.of(), applied);
+      have.put("a", 2L);
+      founder.advanced();
+      Awaitility.await().until(() -> applied.size() == 2);
     }
   }
 
