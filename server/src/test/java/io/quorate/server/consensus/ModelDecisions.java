@@ -4,6 +4,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.ModelInvariants.Violation;
 import io.quorate.server.consensus.ModelState.Node;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /** {@link Rules} as {@link EpochModel} asks them, less what a planted bug leaves out. */
 final class ModelDecisions {
@@ -67,11 +68,16 @@ final class ModelDecisions {
 
   /** What the primary knows to be held. Nothing is before the epoch's first entry is. */
   ModelLog held(Node me, int p) {
-    ModelLog log = inForce(me, p) ? me.log() : me.log().prefix(0);
-    while (log.length > 0 && !Rules.held(me.log().configuration, me.onDisk(p, log.length))) {
+    return inForce(me, p) ? held(me.log(), part -> me.onDisk(p, part.length)) : me.log().prefix(0);
+  }
+
+  /** Of a log whose last configuration is in force. */
+  ModelLog held(ModelLog whole, ToLongFunction<ModelLog> onDisk) {
+    ModelLog log = whole;
+    while (log.length > 0 && !Rules.held(whole.configuration, onDisk.applyAsLong(log))) {
       log = log.before;
     }
-    boolean tooEarly = log.length < me.log().founding.length;
+    boolean tooEarly = log.length < whole.founding.length;
     return tooEarly && bug != PlantedBug.HELD_TOO_EARLY ? log.prefix(0) : log;
   }
 

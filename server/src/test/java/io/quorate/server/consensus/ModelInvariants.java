@@ -59,7 +59,7 @@ final class ModelInvariants {
   }
 
   /** Whether acknowledged entries are missing in a log, and no operator accepted that. */
-  private static boolean isLost(ModelLog acknowledged, ModelLog log) {
+  static boolean isLost(ModelLog acknowledged, ModelLog log) {
     if (log.startsWith(acknowledged)) {
       return false;
     }
