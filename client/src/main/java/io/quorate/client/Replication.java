@@ -66,7 +66,10 @@ public interface Replication {
    */
   List<Rollback> rollbacks();
 
-  /** Gives the keys and documents of a rollback, one after the other. */
+  /**
+   * Gives the keys and documents of a rollback, one after the other. Left out are those of which
+   * another node that answers has later writes of the same epoch: its rollback has them.
+   */
   void lost(Rollback rollback, Consumer<LostRecord> taker);
 
   /**

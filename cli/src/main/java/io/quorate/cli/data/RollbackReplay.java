@@ -10,6 +10,7 @@ import io.quorate.client.Rollback;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -49,11 +50,14 @@ final class RollbackReplay extends RollbackVerb {
     var collections = 0L;
     var chosen = chosen(client, !isAll);
     if (isAll) {
+      var epochs = new HashSet<String>();
       for (var each : chosen) {
         if (namesNothing(each)) continue; // else it would count as replayed
+        var records = new AtomicLong(); // without those of which another node has more
+        client.replication().lost(each, _ -> records.incrementAndGet());
         var conflicts = client.replication().replay(each);
-        written += each.keys() + each.documents() - conflicts.size();
-        collections += each.collections();
+        written += records.get() - conflicts.size();
+        collections += epochs.add(each.name()) ? each.collections() : 0;
         left.addAll(conflicts);
       }
     } else {

@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import com.google.protobuf.ByteString;
 import io.quorate.client.Bytes;
 import io.quorate.client.Collection;
 import io.quorate.client.Compare;
@@ -30,17 +31,28 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 
 /** {@link Replication} as the cluster's status has it. */
 record ReplicationView(
     Unary unary, Kv kv, Function<String, Collection> collections, Duration timeout)
     implements Replication {
+  /** Of two that end alike the one that is replayed stands for both. */
+  private static final Comparator<io.quorate.proto.v1.Rollback> BY_END =
+      Comparator.comparingLong(io.quorate.proto.v1.Rollback::getEpoch)
+          .thenComparingLong(io.quorate.proto.v1.Rollback::getLastTerm)
+          .thenComparingLong(io.quorate.proto.v1.Rollback::getLastIndex)
+          .thenComparingLong(io.quorate.proto.v1.Rollback::getOperations)
+          .thenComparing(io.quorate.proto.v1.Rollback::getReplayed);
+
   @Override
   public Replication withTimeout(Duration bound) {
     return new ReplicationView(
@@ -104,13 +116,13 @@ record ReplicationView(
   public List<Rollback> rollbacks() {
     var nodes = ask().replicas().stream().map(Replica::address);
     var addresses = Stream.concat(unary.addresses().stream(), nodes).distinct().toList();
-    var found = new TreeMap<String, Rollback>();
+    var found = new TreeMap<String, Listed>();
     QuorateException last = null;
     var answered = false;
     for (var address : addresses) {
       try {
         for (var each : rollbacks(address, RollbackRequest.newBuilder()).getRollbacksList()) {
-          found.put(each.getNode() + "/" + each.getName(), decode(address, each));
+          found.put(each.getNode() + "/" + each.getName(), new Listed(address, each));
         }
         answered = true;
       } catch (QuorateException silent) { // what it has is told when it is back
@@ -122,12 +134,12 @@ record ReplicationView(
     }
     // Of two that have written a key the later one is to be replayed first.
     return found.values().stream()
-        .sorted(
-            Comparator.comparingLong(Rollback::epoch)
-                .thenComparingLong(Rollback::operations)
-                .reversed())
+        .sorted(Comparator.comparing(Listed::rollback, BY_END.reversed()))
+        .map(each -> decode(each.address(), each.rollback()))
         .toList();
   }
+
+  private record Listed(String address, io.quorate.proto.v1.Rollback rollback) {}
 
   private RollbackReply rollbacks(String address, RollbackRequest.Builder request) {
     return unary.askOf(address, ClusterGrpc.getRollbacksMethod(), request.build(), timeout);
@@ -153,30 +165,81 @@ record ReplicationView(
 
   @Override
   public void lost(Rollback rollback, Consumer<LostRecord> taker) {
+    compare(rollback, (lost, index) -> taker.accept(lost));
+  }
+
+  /** A key, or the id of a document of a collection. */
+  private record Name(String collection, ByteString key) {
+    static Name of(io.quorate.proto.v1.LostRecord record) {
+      return new Name(record.getCollection(), record.getKey());
+    }
+  }
+
+  /**
+   * @param modifyIndex of what the cluster has now; 0 = nothing
+   */
+  private record Compared(LostRecord lost, long modifyIndex) {}
+
+  /**
+   * Several nodes may have more or less of the same writes. For each key the node that has most
+   * counts, and what was replayed for the others is nobody's newer write.
+   *
+   * @param taker also gets the index up to which a write of the cluster is no conflict
+   */
+  private void compare(Rollback rollback, ObjLongConsumer<LostRecord> taker) {
+    var inLonger = new HashSet<Name>();
+    var replayed = new HashMap<Name, io.quorate.proto.v1.LostRecord>();
+    var all = rollbacks().stream().filter(each -> each.name().equals(rollback.name())).toList();
+    var isLonger = all.stream().anyMatch(each -> each.node().equals(rollback.node()));
+    for (var other : all) {
+      if (other.node().equals(rollback.node())) {
+        isLonger = false;
+      } else if (isLonger) {
+        records(other, each -> inLonger.add(Name.of(each)));
+      } else if (other.replayed()) {
+        records(other, each -> replayed.putIfAbsent(Name.of(each), each));
+      }
+    }
+    records(
+        rollback,
+        each -> {
+          if (!inLonger.contains(Name.of(each))) {
+            var index =
+                Optional.ofNullable(replayed.get(Name.of(each)))
+                    .map(shorter -> compare(shorter, rollback.index()))
+                    .filter(shorter -> shorter.lost().isAsLost())
+                    .map(shorter -> Math.max(shorter.modifyIndex(), rollback.index()))
+                    .orElse(rollback.index());
+            taker.accept(compare(each, index).lost(), index);
+          }
+        });
+  }
+
+  private void records(Rollback rollback, Consumer<io.quorate.proto.v1.LostRecord> taker) {
     var from = 0L;
     do {
       var request = RollbackRequest.newBuilder().setName(rollback.name()).setFrom(from);
       var page = rollbacks(rollback.address(), request);
-      for (var each : page.getRecordsList()) {
-        taker.accept(
-            each.getCollection().isEmpty()
-                ? key(each, rollback.index())
-                : document(each, rollback.index()));
-      }
+      page.getRecordsList().forEach(taker);
       from = page.getNext();
     } while (from != 0);
   }
 
-  private LostKey key(io.quorate.proto.v1.LostRecord key, long index) {
+  private Compared compare(io.quorate.proto.v1.LostRecord record, long index) {
+    return record.getCollection().isEmpty() ? key(record, index) : document(record, index);
+  }
+
+  private Compared key(io.quorate.proto.v1.LostRecord key, long index) {
     var now = kv.get(Decode.bytes(key.getKey())).kv();
     var value = now.map(KeyValue::value);
     var lost = key.hasValue() ? Optional.of(Decode.bytes(key.getValue())) : Optional.<Bytes>empty();
-    var written = now.filter(found -> found.modifyIndex() > index).isPresent();
-    return new LostKey(
-        Decode.bytes(key.getKey()), lost, value, key.getLeaseId(), written && !value.equals(lost));
+    long modified = now.map(KeyValue::modifyIndex).orElse(0L);
+    var conflict = modified > index && !value.equals(lost);
+    return new Compared(
+        new LostKey(Decode.bytes(key.getKey()), lost, value, key.getLeaseId(), conflict), modified);
   }
 
-  private LostDocument document(io.quorate.proto.v1.LostRecord record, long index) {
+  private Compared document(io.quorate.proto.v1.LostRecord record, long index) {
     var id = record.getKey().toStringUtf8();
     var lost =
         record.hasDocument()
@@ -190,24 +253,25 @@ record ReplicationView(
     } catch (NotFoundException e) {
       exists = false;
     }
-    var written = now.filter(found -> found.modifyIndex() > index).isPresent();
-    var found = new LostDocument(record.getCollection(), id, lost, now, exists, written);
-    return found.isAsLost()
-        ? new LostDocument(record.getCollection(), id, lost, now, exists, false)
-        : found;
+    long modified = now.map(Document::modifyIndex).orElse(0L);
+    var found = new LostDocument(record.getCollection(), id, lost, now, exists, modified > index);
+    return new Compared(
+        found.isAsLost()
+            ? new LostDocument(record.getCollection(), id, lost, now, exists, false)
+            : found,
+        modified);
   }
 
   @Override
   public List<LostRecord> replay(Rollback rollback) {
     var left = new ArrayList<LostRecord>();
-    lost(
+    compare(
         rollback,
-        lost -> {
+        (lost, index) -> {
           if (!lost.isAsLost()
               && (!mayReplay(lost)
                   || !kv.transaction(
-                          Transaction.when(modifyIndex(lost).lessThan(rollback.index() + 1))
-                              .then(write(lost)))
+                          Transaction.when(modifyIndex(lost).lessThan(index + 1)).then(write(lost)))
                       .succeeded())) {
             left.add(lost);
           }

@@ -1,5 +1,6 @@
 package io.quorate.server.group;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.command.Bytes;
@@ -15,6 +16,7 @@ import io.quorate.server.ratis.log.LoggedEntries;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedWriter;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -23,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Writes down the operations of clients that a node has and the cluster's new history has not, one
@@ -63,6 +66,31 @@ final class LostWrites implements AutoCloseable {
     }
     DurableFiles.sync(file);
     return operations;
+  }
+
+  /** Position of the last operation in such a file; empty = it has none, or is gone. */
+  static Optional<TermIndex> last(Path file) {
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
+      for (long size = 4096; ; size *= 4) { // until the whole last line is in it
+        byte[] end = new byte[Math.toIntExact(Math.min(size, in.length()))];
+        in.seek(in.length() - end.length);
+        in.readFully(end);
+        List<String> lines = new String(end, StandardCharsets.UTF_8).lines().toList();
+        if (lines.isEmpty()) {
+          return Optional.empty();
+        }
+        if (lines.size() > 1 || end.length == in.length()) {
+          JsonNode line = JSON.readTree(lines.getLast());
+          return Optional.of(
+              new TermIndex(line.path("term").asLong(), line.path("index").asLong()));
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void entry(TermIndex position, Entry entry) {

@@ -228,7 +228,10 @@ public final class Rollbacks {
                           Outcome.NOT_APPLIED,
                           "%s has no rollback %s".formatted(node, request.getName())));
       if (request.getReplayed()) {
-        describe(rollback.toBuilder().clearFile().setReplayed(true).build());
+        describe(
+            read(folder.resolve(rollback.getName() + DESCRIPTION)).toBuilder()
+                .setReplayed(true)
+                .build());
         return RollbackReply.getDefaultInstance();
       }
       return records(folder.resolve(rollback.getName() + RECORDS), request.getFrom());
@@ -246,13 +249,20 @@ public final class Rollbacks {
           .filter(file -> file.toString().endsWith(DESCRIPTION))
           .sorted()
           .map(Rollbacks::read)
-          .map(
-              found ->
-                  found.toBuilder()
-                      .setFile(folder.resolve(found.getName() + OPERATIONS).toString())
-                      .build())
+          .map(this::withOperations)
           .toList();
     }
+  }
+
+  /** With their file, and where they end. */
+  private Rollback withOperations(Rollback rollback) {
+    Path file = folder.resolve(rollback.getName() + OPERATIONS);
+    TermIndex last = LostWrites.last(file).orElse(new TermIndex(0, 0));
+    return rollback.toBuilder()
+        .setFile(file.toString())
+        .setLastTerm(last.term())
+        .setLastIndex(last.index())
+        .build();
   }
 
   private static Rollback read(Path description) {

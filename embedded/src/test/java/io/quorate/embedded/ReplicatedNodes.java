@@ -1,0 +1,101 @@
+package io.quorate.embedded;
+
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.awaitility.core.ConditionFactory;
+
+/** A primary, n1, with its replicas in this JVM. Each node keeps its folder and its address. */
+final class ReplicatedNodes implements AutoCloseable {
+  private final Path folder;
+  private final String mode;
+  private final Map<String, Integer> ports = new TreeMap<>();
+  private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
+
+  /** Starts none of them. */
+  ReplicatedNodes(Path folder, String mode, int count) {
+    this.folder = folder;
+    this.mode = mode;
+    for (var port = 22_000; ports.size() < count; port += 3) {
+      if (isFree(port) && isFree(port + 1) && isFree(port + 2)) {
+        ports.put("n" + (ports.size() + 1), port);
+      }
+    }
+  }
+
+  private static boolean isFree(int port) {
+    try (var _ = new ServerSocket(port)) {
+      return true;
+    } catch (IOException taken) {
+      return false;
+    }
+  }
+
+  static ConditionFactory soon() {
+    return await()
+        .atMost(Duration.ofSeconds(30))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(10));
+  }
+
+  List<String> names() {
+    return List.copyOf(ports.keySet());
+  }
+
+  String address(String name) {
+    return "127.0.0.1:" + ports.get(name);
+  }
+
+  QuorateClientBuilder client(String name) {
+    return QuorateClient.builder().endpoints(address(name));
+  }
+
+  void startAll() {
+    names().forEach(this::start);
+    awaitWhole("n1");
+  }
+
+  /** Until all replicas follow, and writes wait for as many of them as the mode says. */
+  void awaitWhole(String primary) {
+    try (var client = client(primary).build()) {
+      soon()
+          .until(
+              () -> client.admin().status().replication().orElseThrow(),
+              rule -> rule.members() == rule.wanted());
+      soon().until(() -> client.replication().status().connectedReplicas() == ports.size() - 1);
+    }
+  }
+
+  /** Blocks until the node serves, which takes a primary. */
+  void start(String name) {
+    var node = Quorate.embedded();
+    running.put(
+        name,
+        (name.equals("n1") ? node.primary() : node.replicaOf(address("n1")))
+            .name(name)
+            .dataDir(folder.resolve(name))
+            .listen("127.0.0.1", Objects.requireNonNull(ports.get(name)))
+            .set("preset", "lan")
+            .set("replication.mode", mode)
+            .start());
+  }
+
+  void stop(String name) {
+    Objects.requireNonNull(running.remove(name)).close();
+  }
+
+  @Override
+  public void close() {
+    running.values().parallelStream().forEach(EmbeddedNode::close);
+  }
+}
