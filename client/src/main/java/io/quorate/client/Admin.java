@@ -19,7 +19,7 @@ public interface Admin {
   /** Of the node at {@code endpoint} ({@code host:port}), without asking any other. */
   NodeStatus localStatus(String endpoint);
 
-  /** What {@link #recover} would cost; changes nothing. */
+  /** What {@link #recover} would cost, with {@link Promotion#pending}; changes nothing. */
   Promotion planRecovery();
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * A replica becomes the primary.
@@ -12,6 +13,13 @@ import java.time.Duration;
  * @param unavailable nobody took writes for so long, at most; where nobody did before the request,
  *     from the request on
  * @param message in words, with what is lost
+ * @param pending only in the plan of a recovery
  */
 public record Promotion(
-    String from, String to, boolean done, long epoch, Duration unavailable, String message) {}
+    String from,
+    String to,
+    boolean done,
+    long epoch,
+    Duration unavailable,
+    String message,
+    Optional<PendingWrites> pending) {}

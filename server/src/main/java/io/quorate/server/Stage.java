@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import io.quorate.command.Entry;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvPorts;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +108,17 @@ final class Stage implements Place, AutoCloseable {
         own.serves(),
         own.unfit(),
         own.witnesses());
+  }
+
+  @Override
+  public void entriesAfter(long index, Consumer<Entry> taker) throws IOException {
+    Group open = current;
+    if (open != null) {
+      open.entriesAfter(index, taker);
+    } else {
+      String group = parts.directory().formed().orElseThrow().groupId();
+      Groups.entriesAfter(parts.directory().folder(group), index, taker);
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.quorate.cli.replication;
 
+import io.quorate.cli.data.PendingOutput;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Output;
 import io.quorate.client.Promotion;
@@ -15,16 +16,19 @@ public final class PromotionOutput {
 
   public static void print(Output output, Promotion promotion) {
     if (output.json()) {
-      output.document(
+      var fields =
           Json.fields()
               .add("from", promotion.from())
               .add("to", promotion.to())
               .add("done", promotion.done())
               .add("epoch", promotion.epoch())
               .add("unavailable_ms", promotion.unavailable().toMillis())
-              .add("message", promotion.message()));
+              .add("message", promotion.message());
+      promotion.pending().ifPresent(pending -> fields.add("pending", PendingOutput.json(pending)));
+      output.document(fields);
     } else {
       output.line(promotion.message() + ".");
+      promotion.pending().map(PendingOutput::lines).ifPresent(lines -> lines.forEach(output::line));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.Outcome;
+import io.quorate.client.PendingWrites;
 import io.quorate.client.Promotion;
 import io.quorate.client.QuorateTimeoutException;
 import io.quorate.client.UnavailableException;
@@ -9,6 +10,7 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Optional;
 
 /**
  * Asks for another leader, by any node that can be reached, over a connection of its own: members
@@ -56,6 +58,22 @@ record Promotions(Unary unary, Duration timeout) {
         reply.getDone(),
         reply.getEpoch(),
         Duration.ofMillis(reply.getUnavailableMs()),
-        reply.getMessage());
+        reply.getMessage(),
+        reply.hasPending() ? Optional.of(decode(reply.getPending())) : Optional.empty());
+  }
+
+  private static PendingWrites decode(io.quorate.proto.v1.PendingWrites pending) {
+    var targets =
+        pending.getTargetsList().stream()
+            .map(
+                each ->
+                    new PendingWrites.Target(
+                        each.getCollection(),
+                        Decode.bytes(each.getKey()),
+                        each.hasEnd()
+                            ? Optional.of(Decode.bytes(each.getEnd()))
+                            : Optional.empty()))
+            .toList();
+    return new PendingWrites(pending.getOperations(), targets, pending.getTruncated());
   }
 }

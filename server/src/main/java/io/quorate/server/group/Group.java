@@ -108,6 +108,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -878,6 +879,11 @@ public final class Group implements AutoCloseable {
                     diskIsFull.getAsBoolean() ? Optional.of("its disk is full") : Optional.empty())
             .orElse(""),
         roster.witnesses());
+  }
+
+  /** See {@link Place#entriesAfter}. */
+  public void entriesAfter(long index, Consumer<Entry> taker) throws IOException {
+    replicator.log().entriesAfter(index, (entry, _) -> taker.accept(entry));
   }
 
   /** See {@link Place#yieldTo}. */

@@ -1,15 +1,19 @@
 package io.quorate.server.group;
 
+import io.quorate.command.Entry;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.ratis.Inheritance;
+import io.quorate.server.ratis.log.LoggedEntries;
 import io.quorate.server.takeover.Place;
 import io.quorate.server.threads.Resources;
 import io.quorate.server.topology.identity.DataDirectory;
+import io.quorate.server.topology.identity.GroupFolder;
 import io.quorate.server.transfer.CheckpointServer;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * The groups that this node hosts, by id: each is opened and closed while the process lives and the
@@ -59,6 +63,12 @@ public final class Groups implements AutoCloseable {
   public static Place.Standing standing(DataDirectory directory, GroupSpec group)
       throws IOException {
     return FormerEpoch.standing(directory, group);
+  }
+
+  /** See {@link Place#entriesAfter}; of a group that is not open here. */
+  public static void entriesAfter(GroupFolder folder, long index, Consumer<Entry> taker)
+      throws IOException {
+    LoggedEntries.after(folder.log(), index, (_, entry) -> taker.accept(entry));
   }
 
   /** What it has on the disk stays. Nothing happens when it is not open. */

@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.ratis.QuorateStateMachine;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongUnaryOperator;
+import java.util.function.ObjLongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -119,6 +121,20 @@ public final class LogProgress {
   public List<ReplicaSet> replicas(Optional<ReplicaSet> known, long index, long committed)
       throws IOException {
     List<ReplicaSet> found = new ArrayList<>(known.stream().toList());
+    entriesAfter(
+        index,
+        (entry, at) -> {
+          Optional<ReplicaSet> set = QuorateStateMachine.replicas(entry);
+          if (set.isPresent() && at <= committed) {
+            found.clear();
+          }
+          set.ifPresent(found::add);
+        });
+    return found;
+  }
+
+  /** Gives the entries above the index that hold commands, each with its index, oldest first. */
+  public void entriesAfter(long index, ObjLongConsumer<Entry> taker) throws IOException {
     RaftServer.Division current = division.current();
     if (current != null && current.getRaftLog().isOpened()) {
       RaftLog log = current.getRaftLog();
@@ -127,16 +143,10 @@ public final class LogProgress {
           next++) {
         LogEntryProto entry = log.get(next);
         if (entry != null && entry.hasStateMachineLogEntry()) {
-          Optional<ReplicaSet> set =
-              QuorateStateMachine.replicas(QuorateStateMachine.decode(entry));
-          if (set.isPresent() && next <= committed) {
-            found.clear();
-          }
-          set.ifPresent(found::add);
+          taker.accept(QuorateStateMachine.decode(entry), next);
         }
       }
     }
-    return found;
   }
 
   /** Last index of the local log, committed or not. */

@@ -1,5 +1,6 @@
 package io.quorate.server.takeover;
 
+import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.GroupSpec;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** What a node does in its group, as a take-over sees it. Calls come one at a time. */
 public interface Place {
@@ -44,6 +46,9 @@ public interface Place {
 
   /** Empty when the node belongs to no group. */
   Optional<Standing> standing() throws IOException;
+
+  /** Gives the entries of the log above that index, oldest first. */
+  void entriesAfter(long index, Consumer<Entry> taker) throws IOException;
 
   /**
    * A primary takes no more writes, and waits until the replica has its whole log, at most this

@@ -103,6 +103,11 @@ public final class Seat {
     try {
       take(request);
       describe(reply);
+      if (request.getLook().hasPendingAfter()) {
+        PendingTail tail = new PendingTail();
+        place.entriesAfter(request.getLook().getPendingAfter(), tail::add);
+        reply.setPending(tail.toProto());
+      }
     } catch (RequestException refusal) {
       reply.setError(refusal.error());
     } catch (IOException | RuntimeException failure) {

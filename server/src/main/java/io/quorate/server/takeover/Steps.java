@@ -5,6 +5,7 @@ import io.quorate.proto.internal.v1.Seal;
 import io.quorate.proto.internal.v1.TakeOverReply;
 import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.PendingWrites;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Ballot;
@@ -103,6 +104,22 @@ final class Steps {
   /** What the other members of the group say to that, which may be brief. */
   Collection<TakeOverReply> others(GroupSpec group, Look look) {
     return ask(group, Set.of(self.id()), request(look), LOOK).values();
+  }
+
+  /** What the longest log has beyond all that any member knows to be committed. */
+  PendingWrites pending() {
+    Answers now = look(BUSY);
+    long held = now.byId().values().stream().mapToLong(TakeOverReply::getHeldIndex).max().orElse(0);
+    TakeOverRequest request = request(Look.newBuilder().setPendingAfter(held).build());
+    return now.group()
+        .peer(now.best().getNodeId())
+        .flatMap(best -> answer(ask(best, request, SEAL)))
+        .filter(TakeOverReply::hasPending)
+        .orElseThrow(
+            () ->
+                RequestException.unavailable(
+                    now.best().getName() + " does not tell its last writes: ask again"))
+        .getPending();
   }
 
   /**

@@ -90,7 +90,8 @@ public final class TakeOver {
    */
   public PromotionReply promote(PromotionRequest request) {
     if (request.getPlan()) {
-      return run(request);
+      PromotionReply plan = run(request);
+      return request.getPending() ? plan.toBuilder().setPending(steps.pending()).build() : plan;
     }
     if (!asked.compareAndSet(false, true)) {
       throw underWay(seat.group().peer(self).map(GroupSpec.Member::name).orElse(self));

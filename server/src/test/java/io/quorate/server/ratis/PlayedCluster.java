@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -713,6 +714,11 @@ final class PlayedCluster implements AutoCloseable {
               serves(),
               "",
               Set.of()));
+    }
+
+    @Override
+    public void entriesAfter(long index, Consumer<io.quorate.command.Entry> taker) {
+      throw new UnsupportedOperationException("no take-over asks for them");
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.quorate.server.takeover;
 
+import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.TakeOverReply;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Real seats and take-overs on logs that a test sets by hand. The first member is the primary. */
@@ -156,6 +158,9 @@ final class StagedMembers implements AutoCloseable {
 
     @Override
     public void stopCopying() {}
+
+    @Override
+    public void entriesAfter(long index, Consumer<Entry> taker) {}
 
     @Override
     public void enter(GroupSpec next) {

@@ -1,0 +1,186 @@
+package io.quorate.chaos;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.grpc.StatusRuntimeException;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.cluster.CommandLine;
+import io.quorate.chaos.cluster.CommandLine.Ended;
+import io.quorate.client.OperationId;
+import io.quorate.client.WriteConcern;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The verbs {@code recover} and {@code rollback}, on a cluster in consensus mode. */
+@Drawn
+class LostMajorityIT {
+  /** The clock of the log may be a little behind or ahead of the test's. */
+  private static final Duration SLACK = Duration.ofSeconds(1);
+
+  private record Written(String operation, String key, OperationId id, Instant at, Instant done) {}
+
+  private final List<Written> lost = new ArrayList<>();
+  private String endpoint = "";
+
+  @Test
+  void theLastVoterGoesOnAndTheOthersReturnWithWhatOnlyTheyHad() throws Exception {
+    Cluster.named("lost-majority")
+        .run(
+            cluster -> {
+              var survivor = cluster.leader();
+              var majority = cluster.followers();
+              endpoint = survivor.address();
+              leavePendingWrite(cluster, survivor, majority);
+              writeWithout(cluster, majority);
+              survivor.start();
+              plan();
+              quorate("recover", "apply").expect(5);
+              assertTrue(json("recover", "apply", "--accept-loss").get("done").asBoolean());
+              assertEquals("never acknowledged", value("pending"));
+              quorate("kv", "put", "taken", "newer").expect(0);
+              var alone = quorate("recover", "verify", "-o", "json").expect(3).json();
+              assertTrue(alone.get("writable").asBoolean(), alone::toString);
+              assertEquals(2, alone.get("missing").size(), alone::toString);
+
+              majority.forEach(ClusterNode::start);
+              cluster.metAnew().awaitAllServing();
+              assertTrue(awaitDone("recover", "verify").out().contains("All members follow"));
+              list();
+              show();
+              replay();
+            });
+  }
+
+  private static void leavePendingWrite(
+      Cluster cluster, ClusterNode leader, List<ClusterNode> followers) {
+    cluster.client().kv().withConcern(WriteConcern.parse("all")).put("gone", "old");
+    followers.forEach(ClusterNode::pause);
+    assertThrows(
+        StatusRuntimeException.class,
+        () -> leader.direct().put("pending", "never acknowledged", Duration.ofMillis(500)));
+    followers.forEach(ClusterNode::kill);
+    leader.kill();
+  }
+
+  private void writeWithout(Cluster cluster, List<ClusterNode> majority) {
+    majority.forEach(ClusterNode::start);
+    cluster.leader();
+    try (var one = cluster.clientBuilder().build();
+        var other = cluster.clientBuilder().build()) {
+      for (var key : List.of("new", "taken")) {
+        var at = Instant.now();
+        var id = one.kv().put(key, "lost").write().operationId();
+        lost.add(new Written("put", key, id, at, Instant.now()));
+      }
+      var at = Instant.now();
+      var id = other.kv().delete("gone").write().operationId();
+      lost.add(new Written("delete", "gone", id, at, Instant.now()));
+      majority.forEach(ClusterNode::kill);
+    }
+  }
+
+  private void plan() {
+    var text = awaitDone("recover", "plan").out();
+    Report.line("%s", text);
+    assertTrue(text.contains("may be lost") && text.contains("\n  pending\n"), text);
+    assertTrue(text.contains("quorate rollback show"), text);
+    var plan = json("recover", "plan");
+    assertFalse(plan.get("done").asBoolean());
+    assertTrue(plan.get("pending").findValuesAsText("key").contains("pending"), plan::toString);
+  }
+
+  private void list() throws IOException {
+    var rollbacks = json("rollback", "list").get("rollbacks");
+    assertEquals(2, rollbacks.size(), rollbacks::toString);
+    for (var rollback : rollbacks) {
+      assertEquals(3, rollback.get("operations").asInt(), rollback::toString);
+      assertEquals(3, rollback.get("keys").asInt(), rollback::toString);
+      var lines = Files.readAllLines(Path.of(rollback.get("file").asText()));
+      for (var i = 0; i < lost.size(); i++) {
+        assertTells(lost.get(i), new ObjectMapper().readTree(lines.get(i)));
+      }
+      var table = quorate("rollback", "list").expect(0).out();
+      assertTrue(table.contains(rollback.get("file").asText()), table);
+    }
+  }
+
+  private static void assertTells(Written write, JsonNode line) {
+    assertEquals(write.operation(), line.get("operation").asText());
+    assertEquals(write.key(), line.get("key").asText());
+    assertEquals(
+        write.id(), new OperationId(line.get("session").asLong(), line.get("sequence").asLong()));
+    var time = Instant.parse(line.get("time").asText());
+    assertTrue(
+        time.isAfter(write.at().minus(SLACK)) && time.isBefore(write.done().plus(SLACK)),
+        () -> line + " for " + write);
+  }
+
+  /** Each key once, although two nodes have it. */
+  private void show() {
+    assertEquals(
+        List.of(
+            "KEY LOST NOW REPLAY",
+            "new lost (absent) yes",
+            "taken lost newer no: was written since",
+            "gone (absent) old yes"),
+        quorate("rollback", "show")
+            .expect(0)
+            .out()
+            .lines()
+            .map(line -> line.strip().replaceAll(" +", " "))
+            .toList());
+    assertEquals(
+        List.of("false", "true", "false"), json("rollback", "show").findValuesAsText("conflict"));
+  }
+
+  private void replay() {
+    assertEquals(
+        List.of(
+            "2 keys and documents are as their node had them.",
+            "taken stays, since it was written since: newer; lost: lost"),
+        quorate("rollback", "replay").expect(5).out().lines().toList());
+    assertEquals("lost", value("new"));
+    assertEquals("newer", value("taken"));
+    assertFalse(quorate("kv", "export").expect(0).out().contains("gone"));
+    assertEquals(List.of("true", "true"), json("rollback", "list").findValuesAsText("replayed"));
+    quorate("rollback", "replay", "--key", "taken").expect(0);
+    assertEquals("lost", value("taken"));
+  }
+
+  private String value(String key) {
+    return json("kv", "get", key).get("value").asText();
+  }
+
+  private JsonNode json(String... args) {
+    var line = new ArrayList<>(List.of(args));
+    line.addAll(List.of("-o", "json"));
+    return quorate(line.toArray(String[]::new)).expect(0).json();
+  }
+
+  private Ended awaitDone(String... args) {
+    return Await.value(
+        String.join(" ", args),
+        Cluster.SOON,
+        () -> Optional.of(quorate(args)).filter(ended -> ended.code() == 0),
+        () -> quorate(args).toString());
+  }
+
+  private Ended quorate(String... args) {
+    var line = new ArrayList<>(List.of(args));
+    line.addAll(List.of("--endpoints", endpoint, "--timeout", "30s"));
+    return CommandLine.runHere(line.toArray(String[]::new));
+  }
+}
