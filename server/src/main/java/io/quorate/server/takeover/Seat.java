@@ -260,8 +260,9 @@ public final class Seat {
   }
 
   private String conflict(GroupSpec mine, GroupSpec next) {
-    return "%s is in epoch %d (%s), which epoch %d (%s) does not go on from: two histories exist. Keep the one that you want; on the nodes of the other one save what you need (quorate kv export), then empty their data folders and start them again"
-        .formatted(name, mine.epoch(), mine.epochId(), next.epoch(), next.epochId());
+    return "%s is in epoch %d (%s), which epoch %d (%s) does not go on from: two histories exist. %s"
+        .formatted(
+            name, mine.epoch(), mine.epochId(), next.epoch(), next.epochId(), TwoHistories.CHOOSE);
   }
 
   /** How long this node has been waiting for an epoch to begin; zero = it is not. */

@@ -16,7 +16,6 @@ import io.quorate.server.consensus.PeerAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +26,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -408,7 +406,7 @@ public final class TakeOver {
    * Goes on in the cluster's latest epoch, if this node is in an earlier one.
    *
    * @return whether it was
-   * @throws RequestException when that epoch does not go on from this node's, or its leader does
+   * @throws RequestException when a member has another history, or the leader of that epoch does
    *     not admit this node
    */
   public boolean followLatest() throws IOException {
@@ -419,8 +417,9 @@ public final class TakeOver {
             .map(reply -> GroupSpec.of(reply.getGroup()))
             .filter(group -> group.groupId().equals(mine.groupId()))
             .toList();
-    if (others.stream().anyMatch(other -> isTwin(mine, other))) {
-      checkTwins(mine);
+    if (others.stream().anyMatch(other -> TwoHistories.haveParted(mine, other))) {
+      Look fully = Look.getDefaultInstance();
+      TwoHistories.check(seat.answer(steps.request(fully)), steps.others(mine, fully));
     }
     Optional<GroupSpec> latest =
         others.stream()
@@ -434,27 +433,6 @@ public final class TakeOver {
       }
     }
     return latest.isPresent();
-  }
-
-  /** Throws RequestException when both have gone on from where they began. */
-  private void checkTwins(GroupSpec mine) {
-    TakeOverReply own = seat.answer(steps.request(Look.getDefaultInstance()));
-    Collection<TakeOverReply> replies = steps.others(mine, Look.getDefaultInstance());
-    for (TakeOverReply reply : replies) {
-      GroupSpec other = GroupSpec.of(reply.getGroup());
-      if (isTwin(mine, other) && Answers.hasEntries(reply) && Answers.hasEntries(own)) {
-        throw RequestException.refused(
-            "the cluster has two histories since epoch %d began by force on two sides, %s and %s. Keep the one that you want; on the nodes of the other one save what you need (quorate kv export), then empty their data folders and start them again"
-                .formatted(mine.epoch(), mine.epochId(), other.epochId()));
-      }
-    }
-  }
-
-  private static boolean isTwin(GroupSpec mine, GroupSpec other) {
-    return mine.epoch() == other.epoch()
-        && !mine.epochId().equals(other.epochId())
-        && Stream.of(mine.lineage(), other.lineage())
-            .anyMatch(lineage -> lineage != null && lineage.founding().forced());
   }
 
   /** Id of who led last, if it answers, else empty. */

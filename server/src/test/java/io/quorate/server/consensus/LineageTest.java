@@ -90,6 +90,13 @@ class LineageTest {
   }
 
   @Test
+  void soIsOneThatGoesOnFromAnEpochThatBeganByForce() {
+    Ancestor first = new Ancestor("first", 1, 3, 100, false);
+    GroupSpec third = epoch("third", 3, first, new Ancestor("second", 2, SECOND, 200, true));
+    assertTrue(lineage(4, first).isConflict(third, new TermIndex(THIRD, 300)));
+  }
+
+  @Test
   void aDescriptionTellsTheLineage() {
     GroupSpec second = epoch("second", 2, new Ancestor("first", 1, 3, 100, false));
     assertEquals(second, GroupSpec.of(second.toProto()));
