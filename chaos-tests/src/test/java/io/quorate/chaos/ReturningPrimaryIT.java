@@ -1,16 +1,29 @@
 package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.LoopDisk;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.fault.SmallDisk;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.Bytes;
+import io.quorate.client.LostKey;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.RefusedException;
+import io.quorate.client.WriteConcern;
+import io.quorate.proto.v1.Consistency;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -20,6 +33,8 @@ import org.junit.jupiter.api.Test;
 class ReturningPrimaryIT {
   /** More than the nodes keep of their logs. */
   private static final int MEGABYTES = 24;
+
+  private static final Duration BRIEFLY = Duration.ofSeconds(2);
 
   @Test
   void itFollowsWithoutItsDiskAndAfterTwoPromotionsThatItMissed() throws Exception {
@@ -74,6 +89,110 @@ class ReturningPrimaryIT {
       random.nextBytes(value);
       cluster.client().kv().put(Bytes.utf8("much/" + i % 4), Bytes.of(value));
     }
+  }
+
+  @Test
+  void aFrozenPrimaryThatWasReplacedAcknowledgesNothingAndFollows() throws Exception {
+    Cluster.named("frozen-primary").primary("semi-sync").run(cluster -> thaw(cluster, false));
+  }
+
+  @Test
+  void anAsynchronousOneAcknowledgesNothingToClientsThatKnowTheNewEpoch() throws Exception {
+    Cluster.named("frozen-async").primary("async").run(cluster -> thaw(cluster, true));
+  }
+
+  /** The others are frozen when it wakes: it is all that clients reach, and nobody tells it. */
+  private static void thaw(Cluster cluster, boolean async) {
+    var former = cluster.leader();
+    var others = cluster.followers();
+    try (var old = cluster.clientBuilder().build();
+        var young = cluster.clientBuilder().build()) {
+      old.kv().withConcern(WriteConcern.parse("all")).put("key", "old");
+      former.pause();
+      try (var operator = QuorateClient.builder().endpoints(others.getFirst().address()).build()) {
+        assertTrue(operator.replication().withTimeout(Cluster.SOON).promote("", async).done());
+      }
+      var clients = List.of(old, young);
+      clients.forEach(client -> client.kv().withTimeout(Cluster.SOON).put("key", "new"));
+      others.forEach(ClusterNode::pause);
+      former.resume();
+      if (async) { // it takes writes, from whoever knows no better
+        Await.until(
+            "the former primary acknowledges",
+            Cluster.SOON,
+            () -> former.direct().put("alone", "lost", BRIEFLY) != null,
+            () -> former.log().tail(10));
+      } else {
+        assertThrows(
+            StatusRuntimeException.class, () -> former.direct().put("alone", "lost", BRIEFLY));
+        assertThrows(
+            StatusRuntimeException.class,
+            () -> former.direct().get("key", Consistency.LINEARIZABLE, BRIEFLY));
+      }
+      for (var client : clients) {
+        var kv = client.kv().withTimeout(BRIEFLY);
+        assertThrows(QuorateException.class, () -> kv.put("unanswered", "?"));
+        assertThrows(QuorateException.class, () -> kv.get("key"));
+      }
+      others.forEach(ClusterNode::resume);
+      Await.until(
+          "the former primary follows",
+          Cluster.SOON,
+          () ->
+              cluster.status(former).leader().equals(cluster.leader().name())
+                  && cluster.leader() != former,
+          cluster::describe);
+      cluster.awaitAllServing();
+      old.kv().withConcern(WriteConcern.parse("all:applied")).put("after", "1");
+      assertEquals(
+          Optional.of("new"), former.direct().get("key", Consistency.EVENTUAL, BRIEFLY).value());
+      assertEquals(Optional.empty(), old.kv().get("alone").value());
+      var writtenDown = new ArrayList<String>();
+      for (var rollback : old.replication().rollbacks()) {
+        old.replication().lost(rollback, each -> writtenDown.add(((LostKey) each).key().utf8()));
+      }
+      assertFalse(writtenDown.contains("unanswered"), "it has logged a write of the new epoch");
+      assertTrue(!async || writtenDown.contains("alone"), writtenDown::toString);
+    }
+  }
+
+  @Test
+  void afterAPowerCutOfAllThePromotedReplicaHasEveryAcknowledgedWrite() throws Exception {
+    Privileged.require("disks that lose their power", Privileges.missingForDisks());
+    var disks = new ArrayList<LoopDisk>();
+    Cluster.named("power-cut-promotion")
+        .primary("semi-sync")
+        .beforeStart(cluster -> cluster.nodes().forEach(node -> disks.add(disk(cluster, node))))
+        .allowErrors("RaftLog", "RatisGroup", "RaftStorage", "LeaderElection", "LifeCycle")
+        .run(
+            cluster -> {
+              var primary = cluster.leader();
+              var replicas = cluster.followers();
+              try (var client = cluster.clientBuilder().timeout(BRIEFLY).build();
+                  var load = Load.start(client, 4)) {
+                load.awaitAcknowledged(300);
+                disks.reversed().forEach(LoopDisk::cutPower); // those of the replicas first
+                cluster.nodes().forEach(ClusterNode::kill);
+                load.stop();
+                disks.forEach(LoopDisk::restorePower);
+                replicas.forEach(ClusterNode::start);
+                var replication = cluster.client().replication();
+                Await.until(
+                    "both replicas answer",
+                    Cluster.SOON,
+                    () -> replication.planPromotion("").message().contains("Nothing acknowledged"),
+                    cluster::describe);
+                promote(cluster);
+                load.verify(cluster);
+              }
+              primary.start();
+            });
+  }
+
+  private static LoopDisk disk(Cluster cluster, ClusterNode node) {
+    var disk = LoopDisk.mount(node.data().resolveSibling("disk.img"), node.data(), 256);
+    cluster.onClose(disk::close);
+    return disk;
   }
 
   /** With rule 3 any three of five nodes have all, and so has any majority that elects. */
