@@ -1,0 +1,270 @@
+package io.quorate.embedded;
+
+import static io.quorate.embedded.ReplicatedNodes.soon;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.client.Outcome;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.RefusedException;
+import io.quorate.client.Rollback;
+import io.quorate.client.ScanOptions;
+import io.quorate.client.WriteConcern;
+import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.server.link.TakeOverCalls;
+import io.quorate.server.rpc.NodeChannels;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The primary ends under load with writes that the next one lacks, again and again. What the
+ * promotion says and what is written down is compared with what the writers were told.
+ *
+ * <p>A replica is cut off from the log by a seal, as a promoter that dies leaves it.
+ */
+@Timeout(3600)
+class ForcedPromotionTest {
+  /** Promotions by force; half of them in each mode. */
+  private static final int ROUNDS = Integer.getInteger("quorate.rounds", 2);
+
+  private static final long SEED = Long.getLong("quorate.seed", System.nanoTime());
+  private static final int WRITERS = 4;
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Pattern NUMBER = Pattern.compile("(At least )?(\\d+) acknowledged writes");
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final Random random = new Random(SEED);
+  @TempDir private Path folder;
+  private String primary = "n1";
+
+  /** No key is put twice, or deleted twice; none is deleted in the round that puts it. */
+  private record Write(String operation, String key) {
+    boolean isIn(Set<String> keys) {
+      return keys.contains(key) == operation.equals("put");
+    }
+  }
+
+  @Test
+  void afterAnAsynchronousPrimary() throws IOException {
+    run("async", ROUNDS - ROUNDS / 2);
+  }
+
+  /** Each third round keeps the replica that has all, and needs no force. */
+  @Test
+  void afterASemiSynchronousPrimaryAndTheReplicaThatHadAll() throws IOException {
+    run("semi-sync", ROUNDS / 2);
+  }
+
+  private void run(String mode, int rounds) throws IOException {
+    System.out.println("-Dquorate.seed=" + SEED);
+    try (var nodes = new ReplicatedNodes(folder, mode, 3);
+        var channels = new NodeChannels()) {
+      nodes.startAll();
+      var calls = new TakeOverCalls(channels::to);
+      for (int round = 1, forced = 0; forced < rounds; round++) {
+        var began = System.nanoTime();
+        var replicas = new ArrayList<>(nodes.names());
+        replicas.remove(primary);
+        Collections.shuffle(replicas, random);
+        var async = mode.equals("async");
+        var bothStay = async ? random.nextBoolean() : round % 3 == 1;
+        var ended = bothStay ? List.of(primary) : List.of(replicas.getLast(), primary);
+        var cut = async ? replicas.reversed() : List.of(replicas.getFirst());
+
+        var load = new Load(nodes, "r" + round + "/");
+        for (var replica : cut) {
+          load.awaitAcknowledged(1 + random.nextInt(40));
+          seal(calls, nodes.address(replica), replica);
+        }
+        load.awaitAcknowledged(WRITERS + 1 + random.nextInt(60));
+        ended.forEach(nodes::stop);
+        load.stop();
+        var isForced = async || !bothStay;
+        var said = promoteAndCheck(nodes, replicas.getFirst(), isForced, ended, load);
+        forced += isForced ? 1 : 0;
+        System.out.printf(
+            "%s, round %d, forced %d, %d ms: %s%n",
+            mode, round, forced, (System.nanoTime() - began) / 1_000_000, said);
+      }
+    }
+  }
+
+  private void seal(TakeOverCalls calls, String address, String name) {
+    var request = TakeOverRequest.newBuilder();
+    request.getLookBuilder().setBriefly(true);
+    var group = calls.ask(address, request.build(), PATIENCE).join().getGroup();
+    request.setClusterId(group.getGroupId());
+    request
+        .getSealBuilder()
+        .getBallotBuilder()
+        .setEpoch(group.getEpoch() + 1)
+        .setId(UUID.randomUUID().toString());
+    assertTrue(calls.ask(address, request.build(), PATIENCE).join().getSealed(), name);
+  }
+
+  private String promoteAndCheck(
+      ReplicatedNodes nodes, String next, boolean forced, List<String> ended, Load load)
+      throws IOException {
+    try (var client = nodes.client(next).timeout(PATIENCE).build()) {
+      var replication = client.replication();
+      var statement = replication.planPromotion(next).message();
+      if (forced) {
+        assertThrows(RefusedException.class, () -> replication.promote(next, false), statement);
+      }
+      assertEquals(next, replication.promote(next, forced).to());
+      var former = primary;
+      primary = next;
+      var kept = keys(client);
+      var missing =
+          load.acknowledged.stream().filter(each -> !each.isIn(kept)).collect(Collectors.toSet());
+      assertIsTrue(statement, missing.size());
+      assertEquals(forced, !statement.contains("Nothing"), statement);
+
+      ended.stream()
+          .map(
+              name ->
+                  CompletableFuture.runAsync(() -> nodes.start(name), Thread.ofPlatform()::start))
+          .toList()
+          .forEach(CompletableFuture::join);
+      nodes.awaitWhole(next);
+      var rollbacks = replication.rollbacks().stream().filter(each -> !each.replayed()).toList();
+      var ofFormer = Set.<Write>of();
+      for (var rollback : rollbacks) {
+        var writes = writes(rollback);
+        for (var write : writes) {
+          assertFalse(write.isIn(kept), () -> write + " is written down, but is not lost");
+          assertTrue(
+              missing.contains(write) || load.unknown.contains(write),
+              () -> write + " is written down, but was neither acknowledged nor unknown");
+        }
+        ofFormer = rollback.node().equals(former) ? writes : ofFormer;
+        assertEquals(List.of(), replication.replay(rollback));
+      }
+      assertEquals(
+          List.of(),
+          missing.stream().filter(Predicate.not(ofFormer::contains)).toList(),
+          "not written down");
+      client.kv().withConcern(WriteConcern.parse("all")).put("round", "over");
+      var replayed = keys(client);
+      load.acknowledged.forEach(write -> assertTrue(write.isIn(replayed), write::toString));
+      return "%d acknowledged, %d of them lost, %d unknown, %d written down; %s"
+          .formatted(
+              load.acknowledged.size(),
+              missing.size(),
+              load.unknown.size(),
+              ofFormer.size(),
+              statement);
+    }
+  }
+
+  private static void assertIsTrue(String statement, int lost) {
+    var number = NUMBER.matcher(statement);
+    var message = lost + " are lost: " + statement;
+    if (number.find()) {
+      var said = Integer.parseInt(number.group(2));
+      assertTrue(number.group(1) == null ? said == lost : said <= lost, message);
+    } else {
+      assertTrue(lost == 0 || statement.contains("Acknowledged writes may be lost"), message);
+    }
+  }
+
+  private static Set<Write> writes(Rollback rollback) throws IOException {
+    var writes = new HashSet<Write>();
+    for (var text : Files.readAllLines(Path.of(rollback.file()))) {
+      var line = JSON.readTree(text);
+      writes.add(new Write(line.path("operation").asText(), line.path("key").asText()));
+    }
+    return writes;
+  }
+
+  private static Set<String> keys(QuorateClient client) {
+    var keys = new HashSet<String>();
+    try (var cursor = client.kv().scan(ScanOptions.all().withKeysOnly())) {
+      cursor.forEach(pair -> keys.add(pair.keyString()));
+    }
+    keys.remove("round");
+    return keys;
+  }
+
+  /** Writers, each with a client of its own, and what they were told. */
+  private final class Load {
+    final Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
+    final Set<Write> unknown = ConcurrentHashMap.newKeySet();
+    private final Queue<String> earlier;
+    private final List<QuorateClient> clients;
+    private final List<CompletableFuture<Void>> writers = new ArrayList<>();
+    private volatile boolean stopped;
+
+    Load(ReplicatedNodes nodes, String prefix) {
+      clients =
+          IntStream.range(0, WRITERS)
+              .mapToObj(_ -> nodes.client(primary).timeout(PATIENCE).build())
+              .toList();
+      earlier = new ConcurrentLinkedQueue<>(keys(clients.getFirst()));
+      for (var client : clients) {
+        var own = prefix + writers.size() + "/";
+        writers.add(
+            CompletableFuture.runAsync(
+                () -> write(client, own), Thread.ofPlatform().daemon()::start));
+      }
+    }
+
+    private void write(QuorateClient client, String prefix) {
+      for (var count = 0; !stopped; count++) {
+        var old = count % 2 == 0 ? null : earlier.poll();
+        var write = old == null ? new Write("put", prefix + count) : new Write("delete", old);
+        try {
+          if (old == null) {
+            client.kv().put(write.key(), "value");
+          } else {
+            client.kv().delete(old);
+          }
+          acknowledged.add(write);
+        } catch (QuorateException failure) {
+          if (failure.outcome() != Outcome.NOT_APPLIED) {
+            unknown.add(write);
+          }
+        }
+      }
+    }
+
+    void awaitAcknowledged(int more) {
+      var goal = acknowledged.size() + more;
+      soon().until(() -> acknowledged.size() >= goal);
+    }
+
+    /** Ends the calls under way, which would else be sent again to the next primary. */
+    void stop() {
+      stopped = true;
+      clients.stream()
+          .map(client -> CompletableFuture.runAsync(client::close, Thread.ofPlatform()::start))
+          .toList()
+          .forEach(CompletableFuture::join);
+      writers.forEach(CompletableFuture::join);
+    }
+  }
+}
