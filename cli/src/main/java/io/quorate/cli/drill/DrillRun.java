@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -276,7 +277,9 @@ final class DrillRun {
 
   private DrillReport report(long termBefore) throws IOException, InterruptedException {
     var probeKey = Workload.probeKey(prefix);
-    var measured = Measured.of(History.read(order.history()), probeKey, strikes);
+    var history = History.read(order.history());
+    var measured = Measured.of(history, probeKey, strikes);
+    if (!replays.isEmpty()) checkWrittenDown(history);
     return new DrillReport(
         order.drill(),
         order.seed(),
@@ -290,6 +293,16 @@ final class DrillRun {
         order.history(),
         replays,
         troubles);
+  }
+
+  /** That as many are written down as are lost does not make them the same. */
+  private void checkWrittenDown(History history) throws IOException {
+    var named = new HashSet<WriteAudit.Put>();
+    for (var replay : replays) named.addAll(replay.puts());
+    var unnamed = WriteAudit.lostBesides(named, history);
+    if (unnamed > 0) {
+      troubles.add(unnamed + " acknowledged writes are lost and not written down");
+    }
   }
 
   /** The record of an election is logged a moment after it. */

@@ -1,10 +1,29 @@
 package io.quorate.cli.drill;
 
+import io.quorate.cli.output.Json;
 import io.quorate.client.Rollback;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Writes that the cluster went on without, written again.
  *
  * @param left keys that somebody had written since, or that had a lease
  */
-record Replay(Rollback rollback, int left) {}
+record Replay(Rollback rollback, int left) {
+  /** As the file on the node has them; none if that is on another machine. */
+  List<WriteAudit.Put> puts() throws IOException {
+    var file = Path.of(rollback.file());
+    var puts = new ArrayList<WriteAudit.Put>();
+    for (var line : Files.isReadable(file) ? Files.readAllLines(file) : List.<String>of()) {
+      if (Json.parse(line) instanceof Map<?, ?> write) {
+        puts.add(new WriteAudit.Put(write.get("key"), write.get("value")));
+      }
+    }
+    return puts;
+  }
+}

@@ -9,6 +9,8 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How many acknowledged writes are not in the end state, and how many took effect more often than
@@ -30,6 +32,18 @@ record WriteAudit(long lost, long duplicated) {
       duplicated += audit.duplicated();
     }
     return new WriteAudit(lost, duplicated);
+  }
+
+  /** A value that was put. */
+  record Put(@Nullable Object key, @Nullable Object value) {}
+
+  /** How many acknowledged writes are lost besides these. No value may be put twice. */
+  static long lostBesides(Set<Put> named, History history) {
+    var rest =
+        history.operations().stream()
+            .filter(each -> !each.mutates() || !named.contains(new Put(each.key(), each.written())))
+            .toList();
+    return of(History.of(rest)).lost();
   }
 
   private static WriteAudit of(List<Operation> operations) {

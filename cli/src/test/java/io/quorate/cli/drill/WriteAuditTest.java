@@ -3,6 +3,7 @@ package io.quorate.cli.drill;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Path;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +50,15 @@ class WriteAuditTest {
   void twoWritesCannotBothHaveTheSameVersion() {
     history.ok("k", "c", 2, "n2", 31, 39).read("k", "b", 2, 40, 50);
     assertEquals(new WriteAudit(1, 0), audit());
+  }
+
+  @Test
+  void onlyTheLostWriteItselfExplainsItsLoss() {
+    history.ok("k", "c", 2, "n2", 31, 39).read("k", "c", 2, 40, 50);
+    var all = history.at(folder.resolve("h.jsonl"));
+    assertEquals(0, WriteAudit.lostBesides(Set.of(new WriteAudit.Put("k", "b")), all));
+    assertEquals(1, WriteAudit.lostBesides(Set.of(new WriteAudit.Put("k", "a")), all));
+    assertEquals(1, WriteAudit.lostBesides(Set.of(new WriteAudit.Put("other", "b")), all));
   }
 
   @Test
