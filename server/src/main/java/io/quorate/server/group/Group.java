@@ -496,7 +496,10 @@ public final class Group implements AutoCloseable {
 
   /** Whether this node, when it leads, answers plain puts before a majority has them. */
   private boolean answersTentatively() {
-    return config.replication().mode() == ReplicationMode.ASYNC && !membersToHold.hasPrimary();
+    GroupSpec epoch = replicator.origin();
+    return (config.replication().autoFailover() || epoch.isElected())
+        && ModeInForce.elected(config.replication(), epoch).isAsync()
+        && !membersToHold.hasPrimary();
   }
 
   private ExecutorService thread(String name) {

@@ -35,6 +35,10 @@ public record ModeInForce(String word, int syncQuorum) {
     return of(config, Optional.ofNullable(epoch.lineage()).map(Lineage::founding));
   }
 
+  boolean isAsync() {
+    return word.equals(ReplicationMode.ASYNC.word());
+  }
+
   boolean isSync() {
     return word.equals(ReplicationMode.SYNC.word());
   }
