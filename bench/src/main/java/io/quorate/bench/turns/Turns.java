@@ -94,7 +94,8 @@ public final class Turns {
 
   private void warmUp(Row row, Callers callers, Store store, Store waiting)
       throws IOException, InterruptedException {
-    var seconds = Math.min(lengths.warmUp(), store.isCompiledLate() ? Integer.MAX_VALUE : CLIENT_SECONDS);
+    var seconds =
+        Math.min(lengths.warmUp(), store.isCompiledLate() ? Integer.MAX_VALUE : CLIENT_SECONDS);
     Say.line("warm-up of %s, %s: %d s", row, store.name(), seconds);
     var _ = callers.measure(0, seconds, store.processes(), waiting.processes());
   }

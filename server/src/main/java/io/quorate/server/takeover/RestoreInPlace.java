@@ -93,23 +93,32 @@ final class RestoreInPlace {
     Set<String> copied = sealed.copied(begins);
     LOG.info(
         "{} go back to entry {} in epoch {}", sealed.names(copied), begins.index(), next.epoch());
-    // All at once: any of them will do. Who has no copy needs one of theirs.
-    steps.awaitServing(
-        next,
-        sealed,
-        Deadline.after(GO_BACK),
-        next.peers().stream()
-            .filter(peer -> copied.contains(peer.id()))
-            .map(member -> steps.enter(member, next))
-            .toList());
-    Answers after = steps.look(Steps.ENTER);
+    Answers after;
+    try {
+      // All at once: any of them will do. Who has no copy needs one of theirs.
+      steps.awaitServing(
+          next,
+          sealed,
+          Deadline.after(GO_BACK),
+          next.peers().stream()
+              .filter(peer -> copied.contains(peer.id()))
+              .map(member -> steps.enter(member, next))
+              .toList());
+      after = steps.look(Steps.ENTER);
+    } catch (RequestException trouble) {
+      throw undecided();
+    }
     Lineage lineage = after.group().lineage();
     if (!after.serves(after.leader()) || lineage == null || !lineage.includes(ballot.id())) {
-      throw RequestException.of(
-          ErrorCode.UNAVAILABLE,
-          Outcome.UNKNOWN,
-          "the cluster may go on from the backup, or with all that it had: see quorate status");
+      throw undecided();
     }
     return TakeOver.done(reply, after, Duration.ofNanos(System.nanoTime() - began), true);
+  }
+
+  private static RequestException undecided() {
+    return RequestException.of(
+        ErrorCode.UNAVAILABLE,
+        Outcome.UNKNOWN,
+        "the cluster may go on from the backup, or with all that it had: see quorate status");
   }
 }
