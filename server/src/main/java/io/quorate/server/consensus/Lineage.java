@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * How an epoch after the first one came about.
@@ -138,18 +139,21 @@ public record Lineage(
    */
   public Optional<TermIndex> split(GroupSpec earlier) {
     Optional<TermIndex> direct = leastFrom(earlier.epochId());
-    if (direct.isPresent() || earlier.lineage() == null) {
+    Lineage theirs = earlier.lineage();
+    if (theirs == null) {
       return direct;
     }
-    Lineage theirs = earlier.lineage();
-    return theirs.ancestors.reversed().stream()
-        .filter(own -> leastFrom(own.id).isPresent())
-        .findFirst()
-        .map(
-            own ->
-                Collections.min(
-                    List.of(
-                        leastFrom(own.id).orElseThrow(), theirs.leastFrom(own.id).orElseThrow())));
+    // Where a history that was left goes on again, the direct way may end before what both have.
+    Stream<TermIndex> shared =
+        theirs.ancestors.stream()
+            .filter(own -> leastFrom(own.id).isPresent())
+            .map(
+                own ->
+                    Collections.min(
+                        List.of(
+                            leastFrom(own.id).orElseThrow(),
+                            theirs.leastFrom(own.id).orElseThrow())));
+    return Stream.concat(direct.stream(), shared).max(Comparator.naturalOrder());
   }
 
   /** Where the first of that epoch and all later ones was cut off. */

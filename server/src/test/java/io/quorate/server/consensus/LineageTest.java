@@ -141,6 +141,15 @@ class LineageTest {
     assertEquals(at(3, 100), fifth.split(fourth));
   }
 
+  /** The founder followed the third epoch, and still had a longer log of the second one. */
+  @Test
+  void whatTwoHistoriesShareStaysWhenOneThatWasLeftGoesOn() {
+    Ancestor first = new Ancestor("first", 1, 3, 100, false);
+    GroupSpec third = epoch("third", 3, first, new Ancestor("second", 2, SECOND, 200, false));
+    List<Ancestor> back = Lineage.upTo(new TermIndex(SECOND, 201), third).orElseThrow();
+    assertEquals(at(SECOND, 200), lineage(4, back.toArray(Ancestor[]::new)).split(third));
+  }
+
   @Test
   void anEntryOfAnUnknownEpochBeginsNone() {
     GroupSpec second = epoch("second", 2, new Ancestor("first", 1, 3, 40, false));
