@@ -10,6 +10,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -74,16 +75,25 @@ class TwoHistoriesIT {
   }
 
   private static void assertStopsAndNames(Cluster cluster, ClusterNode node, String other) {
-    Await.until(
-        node + " halts",
-        Duration.ofSeconds(20),
-        () -> status(node).state().equals("halted"),
-        cluster::describe);
-    var reason = status(node).reason();
+    var reason =
+        Await.value(
+            node + " halts",
+            Cluster.SOON,
+            () -> refusal(node).filter(why -> why.contains(MET)),
+            cluster::describe);
     Report.line("%s: %s", node, reason);
-    assertTrue(reason.contains(MET) && reason.matches(".*\\b" + other + "\\b.*"), reason);
+    assertTrue(reason.matches("(?s).*\\b" + other + "\\b.*"), reason);
     assertThrows(
         StatusRuntimeException.class, () -> node.direct().put("k", "v", Duration.ofSeconds(1)));
+  }
+
+  private static Optional<String> refusal(ClusterNode node) {
+    try {
+      status(node);
+      return Optional.empty();
+    } catch (QuorateException refused) {
+      return Optional.ofNullable(refused.getMessage());
+    }
   }
 
   /** As docs/runbooks.md has it. */

@@ -57,7 +57,7 @@ final class ReplicatedNodes implements AutoCloseable {
   }
 
   QuorateClientBuilder client(String name) {
-    return QuorateClient.builder().endpoints(address(name));
+    return QuorateClient.builder().endpoints(address(name)).timeout(Duration.ofSeconds(30));
   }
 
   void startAll() {
