@@ -78,7 +78,7 @@ class ReturningPrimaryIT {
   }
 
   private static void promote(Cluster cluster) {
-    var promotion = cluster.client().replication().promote("", false);
+    var promotion = cluster.client().replication().withTimeout(Cluster.SOON).promote("", false);
     assertTrue(promotion.done(), promotion::toString);
   }
 
