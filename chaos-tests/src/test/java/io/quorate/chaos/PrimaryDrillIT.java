@@ -6,19 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.CommandLine;
+import io.quorate.chaos.cluster.Shell;
+import io.quorate.chaos.fault.Privileges;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.Replica;
 import io.quorate.client.Rollback;
 import io.quorate.client.ScanOptions;
-import io.quorate.proto.internal.v1.TakeOverRequest;
-import io.quorate.server.link.TakeOverCalls;
-import io.quorate.server.rpc.NodeChannels;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,12 +35,13 @@ class PrimaryDrillIT {
           .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
           .build();
 
-  private void up(String mode) throws IOException {
+  private void up(String mode, String... options) throws IOException {
     Files.createDirectories(folder);
     var line =
         "up --mode primary-replica --base-port %d --timeout 90s --set preset=ci --set"
             + " replication.mode=%s";
-    quorate.run(line.formatted(BASE_PORT, mode).split(" ")).expect(0);
+    var all = line.formatted(BASE_PORT, mode) + " " + String.join(" ", options);
+    quorate.run(all.strip().split(" ", -1)).expect(0);
     Await.until(
         "both replicas follow",
         Cluster.SOON,
@@ -63,7 +63,6 @@ class PrimaryDrillIT {
     assertNothingLost(passed("primary-kill", 1));
   }
 
-  /** The second promotion has one node left, which had to hold each write of the first. */
   @Test
   void twoDeathsLoseNothing() throws IOException {
     up("semi-sync");
@@ -72,28 +71,34 @@ class PrimaryDrillIT {
 
   @Test
   void theTailOfAnAsynchronousPrimaryIsCountedNamedAndReplayed() throws IOException {
-    up("async");
-    JsonNode json;
-    try (var channels = new NodeChannels()) {
-      var calls = new TakeOverCalls(channels::to);
-      var replicas = client.replication().replicas().stream().map(Replica::address).toList();
-      var seal = seal(calls, replicas.getFirst());
-      Runnable cutOff = () -> replicas.forEach(each -> calls.ask(each, seal, Cluster.SOON).join());
-      cutOff.run();
-      var drill =
+    Privileged.require("replicas that are cut off from the log", Privileges.missingForNetworks());
+    // The drill is refused once replicas count as cut off or lagging, which goes by these.
+    up(
+        "async",
+        "--set raft.election_timeout_min=2m",
+        "--set raft.election_timeout_max=3m",
+        "--set replication.lagging_after=2m",
+        "--set replication.max_lag=3m",
+        "--set replication.replica_timeout=4m");
+    nft("add table inet drill");
+    CompletableFuture<JsonNode> drill;
+    try {
+      nft("add chain inet drill raft { type filter hook input priority 0; }");
+      nft(
+          "add rule inet drill raft tcp dport { %d, %d } reject with tcp reset"
+              .formatted(BASE_PORT + 11, BASE_PORT + 21));
+      drill =
           CompletableFuture.supplyAsync(
               () -> passed("primary-kill", 1), Thread.ofPlatform().daemon()::start);
       Await.until(
-          "the drill is over",
+          "the primary is killed",
           Duration.ofMinutes(3),
-          () -> {
-            cutOff.run(); // else they would end their wait; the promotion outbids it
-            Thread.sleep(500);
-            return drill.isDone();
-          },
+          () -> drill.isDone() || !listens(BASE_PORT),
           drill::toString);
-      json = drill.join();
+    } finally {
+      nft("delete table inet drill");
     }
+    var json = drill.join();
     var lost = json.get("acknowledged_lost").asLong();
     var rollback = json.get("rollbacks").get(0);
     assertTrue(lost >= 20 && lost <= rollback.get("operations").asLong(), json::toString);
@@ -102,24 +107,22 @@ class PrimaryDrillIT {
     assertTrue(client.replication().rollbacks().stream().allMatch(Rollback::replayed));
   }
 
-  /** A replica that is sealed takes no more of the log. */
-  private static TakeOverRequest seal(TakeOverCalls calls, String member) {
-    var request = TakeOverRequest.newBuilder();
-    request.getLookBuilder().setBriefly(true);
-    var group = calls.ask(member, request.build(), Cluster.SOON).join().getGroup();
-    request.setClusterId(group.getGroupId());
-    request
-        .getSealBuilder()
-        .getBallotBuilder()
-        .setEpoch(group.getEpoch() + 1)
-        .setId(UUID.randomUUID().toString());
-    return request.build();
+  private static void nft(String command) {
+    Shell.run("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin exec nft '" + command + "'");
+  }
+
+  private static boolean listens(int port) {
+    try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return true;
+    } catch (IOException refused) {
+      return false;
+    }
   }
 
   private JsonNode passed(String drill, int promotions) {
     var before = client.admin().status().epoch();
     var line = "drill run %s -o json --max-gap 60s --seed 11 --timeout 10s --history %s.jsonl";
-    var ended = quorate.run(line.formatted(drill, drill).split(" "));
+    var ended = quorate.run(line.formatted(drill, drill).split(" ", -1));
     Report.line("drill %s: %s", drill, ended.out().strip());
     var json = ended.expect(0).json();
     assertTrue(json.get("passed").asBoolean(), ended::toString);

@@ -12,6 +12,7 @@ import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.WriteConcern;
+import io.quorate.client.WriteLostException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -177,7 +178,7 @@ final class DrillRun {
       Thread.sleep(LINGER);
       undo.run(loadEntry);
       load.readAll();
-      if (before.mode().endsWith(" async")) replay();
+      if (before.replication().filter(rule -> rule.mode().equals("async")).isPresent()) replay();
     } catch (QuorateException e) {
       troubles.add(String.valueOf(e.getMessage()));
     } finally {
@@ -189,6 +190,11 @@ final class DrillRun {
 
   /** What an asynchronous primary had alone: before the drill's keys are deleted. */
   private void replay() {
+    try {
+      var _ = cluster.kv().get(prefix);
+    } catch (WriteLostException e) {
+      // The drill's own lock was in the tail. That is told once.
+    }
     var replication = cluster.replication();
     for (var rollback : replication.rollbacks()) {
       if (!rollback.replayed() && rollback.written().isAfter(began.wall())) {

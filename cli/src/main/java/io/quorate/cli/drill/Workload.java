@@ -8,6 +8,8 @@ import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.SessionExpiredException;
+import io.quorate.client.WriteLostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,6 +210,10 @@ final class Workload {
     for (var id = unknown.poll(); id != null; id = unknown.poll()) {
       try {
         var _ = client.resolve(id);
+      } catch (WriteLostException e) {
+        unknown.add(id); // that is told once, and is about another write
+      } catch (SessionExpiredException e) {
+        // Lost with a primary's tail. No write of a session that is gone takes effect any more.
       } catch (QuorateException e) {
         failed++;
       }
