@@ -37,10 +37,10 @@ class PrimaryDrillIT {
 
   private void up(String mode, String... options) throws IOException {
     Files.createDirectories(folder);
-    var line =
-        "up --mode primary-replica --base-port %d --timeout 90s --set preset=ci --set"
-            + " replication.mode=%s";
-    var all = line.formatted(BASE_PORT, mode) + " " + String.join(" ", options);
+    var all =
+        "up --mode primary-replica --base-port %d --timeout 90s --set preset=ci %s"
+            .formatted(
+                BASE_PORT, "--set replication.mode=" + mode + " " + String.join(" ", options));
     quorate.run(all.strip().split(" ", -1)).expect(0);
     Await.until(
         "both replicas follow",
@@ -121,8 +121,11 @@ class PrimaryDrillIT {
 
   private JsonNode passed(String drill, int promotions) {
     var before = client.admin().status().epoch();
-    var line = "drill run %s -o json --max-gap 60s --seed 11 --timeout 10s --history %s.jsonl";
-    var ended = quorate.run(line.formatted(drill, drill).split(" ", -1));
+    var ended =
+        quorate.run(
+            "drill run %s -o json --max-gap 60s --seed 11 --timeout 10s --history %s.jsonl"
+                .formatted(drill, drill)
+                .split(" ", -1));
     Report.line("drill %s: %s", drill, ended.out().strip());
     var json = ended.expect(0).json();
     assertTrue(json.get("passed").asBoolean(), ended::toString);
