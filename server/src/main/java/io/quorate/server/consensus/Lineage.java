@@ -197,6 +197,23 @@ public record Lineage(
             .anyMatch(Ancestor::forced);
   }
 
+  /**
+   * Whether what the other history has of its own never counted: where they part, this one went on
+   * later and without loss, by members who would have known of it.
+   */
+  public boolean hasOutbid(Lineage other) {
+    Ancestor first = apartFrom(other).min(Comparator.comparingLong(Ancestor::epoch)).orElseThrow();
+    return !first.forced
+        && other.apartFrom(this).allMatch(each -> !each.forced && each.epoch < first.epoch);
+  }
+
+  /** This epoch, and those before it that the other history does not know. */
+  private Stream<Ancestor> apartFrom(Lineage other) {
+    return Stream.concat(
+        ancestors.stream().filter(each -> !other.knows(each)),
+        Stream.of(new Ancestor(id, founding.epoch(), 0, 0, founding.forced())));
+  }
+
   /** Whether it is this epoch, or one before it. */
   public boolean includes(String epochId) {
     return id.equals(epochId) || leastFrom(epochId).isPresent();

@@ -45,7 +45,8 @@ final class TwoHistories {
     return haveParted(mine, theirs)
         && Answers.hasEntries(own)
         && Answers.hasEntries(other)
-        && Objects.requireNonNull(mine.lineage()).isConflict(theirs, Answers.end(other));
+        && Objects.requireNonNull(mine.lineage()).isConflict(theirs, Answers.end(other))
+        && !mine.lineage().hasOutbid(Objects.requireNonNull(theirs.lineage()));
   }
 
   private static String describe(TakeOverReply member) {
