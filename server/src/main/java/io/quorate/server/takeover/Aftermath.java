@@ -12,9 +12,11 @@ final class Aftermath {
    * Blocks for a look at the members.
    *
    * @param wanted name of the member that was to be the primary; empty = none
+   * @param founded the last epoch that a member was told to found; 0 = none
    * @param cost further sentences on what an epoch that was founded has cost
    */
-  static RequestException of(Steps steps, String wanted, String cost, RequestException trouble) {
+  static RequestException of(
+      Steps steps, String wanted, long founded, String cost, RequestException trouble) {
     String why = trouble.error().getMessage();
     if (Thread.currentThread().isInterrupted()) {
       return unknown("the take-over stopped half-way: " + why);
@@ -32,6 +34,11 @@ final class Aftermath {
               + wayOut(now));
     }
     String leader = now.name(now.leader());
+    if (now.group().epoch() < founded) {
+      return unknown(
+          "the take-over stopped half-way: %s. %s takes writes, and so may a member that does not answer and was to found epoch %d: stop one of them"
+              .formatted(why, leader, founded));
+    }
     if (wanted.isEmpty() || wanted.equals(leader) || now.last().elected()) {
       return unknown(
           "the take-over stopped half-way: %s. %s leads now%s".formatted(why, leader, cost));

@@ -84,7 +84,7 @@ final class RestoreInPlace {
       } catch (RequestException later) { // they do it themselves once enough of them are there
         LOG.info("nobody leads until more members answer: {}", later.error().getMessage());
         if (!sealed.byId().isEmpty()) {
-          throw Aftermath.of(steps, "", "", refusal);
+          throw Aftermath.of(steps, "", 0, "", refusal);
         }
       }
       throw refusal;

@@ -173,6 +173,9 @@ public final class TakeOver {
     /** Name of the member that is to be the primary; empty = the members are to elect. */
     String wanted = "";
 
+    /** The last epoch that a member was told to found; 0 = none. */
+    long founded;
+
     /** Id of the target, if the last epoch was founded without it. */
     String unsealed = "";
 
@@ -203,7 +206,7 @@ public final class TakeOver {
       return attempts(request, first, deed);
     } catch (RequestException trouble) {
       throw deed.begun
-          ? Aftermath.of(steps, deed.wanted, deed.lost + deed.lowered, trouble)
+          ? Aftermath.of(steps, deed.wanted, deed.founded, deed.lost + deed.lowered, trouble)
           : trouble;
     }
   }
@@ -506,6 +509,7 @@ public final class TakeOver {
     deed.lost = deed.lost.isEmpty() && !loss.isNone() ? before.lost() : deed.lost;
     deed.lowered = deed.lowered.isEmpty() ? before.lowered(founder, mayElect) : deed.lowered;
     deed.unsealed = sealed.byId().containsKey(target) ? "" : target;
+    deed.founded = epoch;
     GroupSpec.Member member = next.peer(founder).orElseThrow();
     if (Steps.answer(steps.enter(member, next)).isEmpty()) {
       return; // nobody knows whether it has: the next attempt outbids it

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Real seats and take-overs on logs that a test sets by hand. The first member is the primary. */
@@ -30,6 +31,9 @@ final class StagedMembers implements AutoCloseable {
 
   /** Runs when a member has answered another one's seal, before that goes on. */
   volatile Runnable afterSeal = () -> {};
+
+  /** Asked when a member has taken a step for another one. */
+  volatile Predicate<TakeOverRequest> losesAnswer = _ -> false;
 
   StagedMembers(Path folder, int count, String mode) {
     for (int i = 1; i <= count; i++) {
@@ -64,7 +68,9 @@ final class StagedMembers implements AutoCloseable {
     if (request.hasSeal()) {
       afterSeal.run();
     }
-    return CompletableFuture.completedFuture(reply);
+    return losesAnswer.test(request)
+        ? CompletableFuture.failedFuture(RequestException.unavailable("no answer"))
+        : CompletableFuture.completedFuture(reply);
   }
 
   @Override

@@ -54,6 +54,24 @@ class TakeOverTest {
   }
 
   @Test
+  void aFounderWhoseAnswerIsLostMayBeThePrimaryBesideTheOldOne() {
+    try (var members = new StagedMembers(folder, 3, "async")) {
+      members.get(1).up = false;
+      members.losesAnswer =
+          request -> {
+            if (request.hasEnter()) {
+              members.get(2).up = false;
+              members.get(1).up = true;
+            }
+            return request.hasEnter();
+          };
+      Error error =
+          fails(ErrorCode.UNAVAILABLE, "epoch 2", () -> members.get(3).promote("n2", true));
+      assertEquals(Outcome.UNKNOWN, error.getOutcome());
+    }
+  }
+
+  @Test
   void whoHasLeftThePrimarySealedSaysSoAndWhatHelps() {
     try (var members = new StagedMembers(folder, 2, "async")) {
       var n1 = members.get(1);
