@@ -279,6 +279,8 @@ final class FormerEpoch {
                         logged.add(replicas);
                       } else if (command instanceof Command.RegisterNode node) {
                         add(node, members);
+                      } else if (command instanceof Command.ForgetNode forgotten) {
+                        members.remove(forgotten.id());
                       }
                     }));
     List<Set<String>> voters = Inheritance.voters(folder.log());
