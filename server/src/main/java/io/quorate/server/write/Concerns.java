@@ -35,7 +35,10 @@ public final class Concerns {
   private final Predicate<String> toVote;
   private final Predicate<String> witness;
   private final Concern elected;
-  private final boolean forced;
+
+  /** Members were given up, and as many as the mode asks for have not been there since. */
+  private volatile boolean forced;
+
   private volatile @Nullable Held lastHeld;
 
   /**
@@ -100,6 +103,9 @@ public final class Concerns {
       return elected;
     }
     int there = memberIds(replicator.membership()).size();
+    if (there >= elected.getMembers()) {
+      forced = false;
+    }
     return elected.toBuilder().setMembers(Math.min(elected.getMembers(), there)).build();
   }
 
