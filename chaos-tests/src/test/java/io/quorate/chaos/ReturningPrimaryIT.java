@@ -170,6 +170,12 @@ class ReturningPrimaryIT {
               var replicas = cluster.followers();
               try (var client = cluster.clientBuilder().timeout(BRIEFLY).build();
                   var load = Load.start(client, 4)) {
+                Await.until(
+                    "the replicas have the rule on their disks",
+                    Duration.ofSeconds(10), // sooner than they would flush anyway
+                    () ->
+                        replicas.stream().allMatch(node -> cluster.status(node).durableIndex() > 0),
+                    cluster::describe);
                 load.awaitAcknowledged(300);
                 disks.reversed().forEach(LoopDisk::cutPower); // those of the replicas first
                 cluster.nodes().forEach(ClusterNode::kill);

@@ -2,9 +2,9 @@ package io.quorate.command;
 
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
-import java.util.TreeMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -83,12 +83,12 @@ final class ReplicaKeeper implements AutoCloseable {
 
   private void look() {
     Optional<ReplicaSet> now = replicator.replicas();
+    now.ifPresent(this::keep);
     if (!replicator.leadership().ready()
         || !isPrimary()
         || entryVersion.getAsInt() < Entry.REPLICA_SETS) {
       return;
     }
-    now.ifPresent(this::keep);
     Optional<ReplicaSet> next = next(now);
     if (next.isEmpty()
         || now.filter(next.get()::isLike).isPresent()
@@ -108,7 +108,10 @@ final class ReplicaKeeper implements AutoCloseable {
             .whenComplete((placed, failure) -> settled(failure));
   }
 
-  /** After a crash the node must know it, or it might wait for members that do not count. */
+  /**
+   * After a crash each member must know it: a primary might wait for members that do not count, and
+   * replicas could not rule out a loss under an earlier rule.
+   */
   private void keep(ReplicaSet now) {
     if (!now.equals(kept)
         && state.ask(Engine::replicas).filter(Optional.of(now)::equals).isPresent()) {
