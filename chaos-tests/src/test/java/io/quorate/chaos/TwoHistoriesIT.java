@@ -115,7 +115,7 @@ class TwoHistoriesIT {
     givenUp.forEach(ClusterNode::wipe);
     kept.start();
     cluster.metAnew().awaitWritable(Cluster.SOON);
-    givenUp.forEach(ClusterNode::start);
+    givenUp.forEach(node -> node.start("membership.found_after=5m"));
     cluster.awaitAllServing();
     assertEquals(kept, cluster.leader());
     assertEquals(Optional.of("n2"), cluster.client().kv().get("by/n2").valueString());
