@@ -22,14 +22,22 @@ final class FakeNode implements NodeHealth {
   volatile Optional<String> notWritable = Optional.empty();
 
   static HttpConfig config(int port, Access access) {
-    return new HttpConfig("127.0.0.1", port, access, PATIENCE, 1 << 20, "0.0.0.0:7400", 1_000_000);
+    return config(port, access, PATIENCE);
+  }
+
+  static HttpConfig config(int port, Access access, Duration patience) {
+    return new HttpConfig("127.0.0.1", port, access, patience, 1 << 20, "0.0.0.0:7400", 1_000_000);
   }
 
   /** A started one of a healthy node. */
   static HttpEdge edge(Access access, NodeStatus status) {
+    return edge(config(0, access), status);
+  }
+
+  static HttpEdge edge(HttpConfig config, NodeStatus status) {
     HttpEdge edge =
         new HttpEdge(
-            config(0, access),
+            config,
             new StatusMapper("n1"),
             () -> "n1 waits for others",
             new FakeNode(),

@@ -21,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -89,9 +90,10 @@ class HttpEdgeTest {
   @Test
   void manyIdleClientsAreAllAnsweredAgain() throws Exception {
     var idle = new ArrayList<Socket>();
-    try {
+    var config = FakeNode.config(0, FakeNode.EVERYBODY, Duration.ofMinutes(5));
+    try (var patient = FakeNode.edge(config, NodeStatus.getDefaultInstance())) {
       for (int i = 0; i < 250; i++) {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), edge.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), patient.port());
         socket.setSoTimeout(60_000);
         idle.add(socket);
         assertEquals("HTTP/1.1 200 OK", ask(socket));
