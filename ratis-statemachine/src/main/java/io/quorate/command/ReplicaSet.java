@@ -68,11 +68,20 @@ public record ReplicaSet(
 
   /** Members that its mode wants each write on; the rule is less while too few are there. */
   public int wanted() {
+    return wanted(mode, syncQuorum, rule);
+  }
+
+  /**
+   * Members, the primary included, that a mode wants each write on.
+   *
+   * @param otherwise for a mode that does not say: consensus
+   */
+  public static int wanted(String mode, int syncQuorum, int otherwise) {
     return switch (mode) {
       case "async" -> 1;
       case "semi-sync" -> 2;
       case "sync" -> 1 + syncQuorum;
-      default -> rule;
+      default -> otherwise;
     };
   }
 

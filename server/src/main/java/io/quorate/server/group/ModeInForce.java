@@ -45,6 +45,6 @@ public record ModeInForce(String word, int syncQuorum) {
 
   /** The leader included. */
   int members() {
-    return isSync() ? 1 + syncQuorum : word.equals(ReplicationMode.SEMI_SYNC.word()) ? 2 : 1;
+    return ReplicaSet.wanted(word, syncQuorum, 1);
   }
 }
