@@ -218,8 +218,13 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
               ? hasEntries(reply)
               : chosen.lineage().isConflict(member, end(reply)))) {
         throw RequestException.refused(
-            "%s and %s have two histories: epochs %d and %d, one of which began by force. Stop the nodes of the one that you give up, save what you need (quorate kv export), and empty their data folders"
-                .formatted(best().getName(), reply.getName(), chosen.epoch(), member.epoch()));
+            "%s and %s have two histories: epochs %d and %d, one of which began by force. %s"
+                .formatted(
+                    best().getName(),
+                    reply.getName(),
+                    chosen.epoch(),
+                    member.epoch(),
+                    TwoHistories.CHOOSE));
       }
     }
   }
