@@ -53,7 +53,7 @@ record AdminView(Unary unary, Duration timeout, String clientName) implements Ad
 
   @Override
   public Promotion planRecovery() {
-    return new Promotions(unary, timeout).ask(recovery().setPlan(true).setPending(true));
+    return new Promotions(unary, timeout).ask(recovery().setPlan(true));
   }
 
   @Override

@@ -89,7 +89,7 @@ public final class TakeOver {
   public PromotionReply promote(PromotionRequest request) {
     if (request.getPlan()) {
       PromotionReply plan = run(request);
-      return request.getPending() ? plan.toBuilder().setPending(steps.pending()).build() : plan;
+      return request.getRecovery() ? plan.toBuilder().setPending(steps.pending()).build() : plan;
     }
     if (!asked.compareAndSet(false, true)) {
       throw underWay(seat.group().peer(self).map(GroupSpec.Member::name).orElse(self));
