@@ -128,6 +128,16 @@ final class HeldEntries implements AutoCloseable {
     return founder && (now == null || now.epoch() < epoch);
   }
 
+  /**
+   * Whether the epoch's first entry has yet to be logged, as far as entries were offered. Logged
+   * again after a restart it would undo the changes that followed it.
+   */
+  synchronized boolean lacksFounding() {
+    return isFounding()
+        && changes.stream()
+            .noneMatch(each -> Objects.requireNonNull(each.replicas).epoch() == epoch);
+  }
+
   /** Who belongs to the group, as far as it is in force; empty = it decides by majority. */
   Optional<ReplicaSet> replicas() {
     return elected ? Optional.empty() : Optional.ofNullable(replicas);

@@ -713,8 +713,8 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   }
 
   /**
-   * Logs what the log of a new epoch must say first, once in each term that this node leads. Called
-   * again and again, since it may come while the division starts or the gate is still closed.
+   * Logs what the log of a new epoch must say first, unless the log has it. Called again and again,
+   * since it may come while the division starts or the gate is still closed.
    */
   private void found() {
     if (entries.isFounding() && readyTerm == currentTerm()) {
@@ -724,7 +724,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   private void found(long term) {
     RaftServer.Division current = ratisDivision();
-    if (current == null || term == foundedTerm || !entries.isFounding()) {
+    if (current == null || term == foundedTerm || !entries.lacksFounding()) {
       return;
     }
     ReplicaSet founding = Objects.requireNonNull(origin.lineage()).founding();

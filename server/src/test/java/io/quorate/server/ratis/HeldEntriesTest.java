@@ -1,6 +1,7 @@
 package io.quorate.server.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.ReplicaSet;
@@ -186,6 +187,20 @@ class HeldEntriesTest {
       founder.advanced();
       Awaitility.await().until(() -> applied.size() == 2);
       assertEquals(Optional.of(founding(false)), founder.replicas());
+    }
+  }
+
+  @Test
+  void aFounderWhoseLogHasItsFirstEntryDoesNotLogItAgain() {
+    ReplicaSet before = new ReplicaSet("a", Set.of("p", "a", "b"), 2, "sync", 1, false);
+    try (HeldEntries founder =
+        new HeldEntries("p", epoch(founding(false), before), this::holders, () -> {}, () -> {})) {
+      founder.opened(0, Optional.empty());
+      founder.offer(1, before, () -> {});
+      assertTrue(founder.lacksFounding());
+      founder.offer(2, founding(false), () -> {});
+      assertTrue(founder.isFounding());
+      assertFalse(founder.lacksFounding());
     }
   }
 

@@ -668,6 +668,9 @@ final class PlayedCluster implements AutoCloseable {
       match.clear();
       log(null, null, "");
       if (held().isFounding()) {
+        flush(); // a leader is ready once its first entry, and all before it, were offered
+      }
+      if (held().lacksFounding()) {
         log(Objects.requireNonNull(Objects.requireNonNull(epoch).lineage()).founding(), null, "");
       }
     }
