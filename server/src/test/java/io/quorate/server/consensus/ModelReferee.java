@@ -164,7 +164,7 @@ public final class ModelReferee {
         "too few are sealed: " + Long.toBinaryString(sealed) + " for " + inDoubt(base));
     epoch.founding = base.then(epoch.ballot, 0, configuration(lineage.founding(), forced));
     for (Sealed other : epoch.sealed.values()) {
-      allow(!isConflict(other.log, epoch.founding), "one of two histories is passed over unasked");
+      allow(!isConflict(other.log, base), "one of two histories is passed over unasked");
     }
   }
 
