@@ -127,11 +127,6 @@ final class Stage implements Place, AutoCloseable {
   }
 
   @Override
-  public void stay() {
-    current().ifPresent(Group::stay);
-  }
-
-  @Override
   public void seal() {
     Group open = current;
     if (open != null && !open.seal()) {

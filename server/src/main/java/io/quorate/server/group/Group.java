@@ -912,11 +912,6 @@ public final class Group implements AutoCloseable {
         && state.applied().index() >= end;
   }
 
-  /** See {@link Place#stay}. */
-  public void stay() {
-    replicator.resume();
-  }
-
   /** See {@link Place#seal}; false = the group must be closed for it. */
   public boolean seal() {
     return replicator.hasPrimary() && replicator.seal();

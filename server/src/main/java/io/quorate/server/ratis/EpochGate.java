@@ -42,16 +42,6 @@ final class EpochGate implements ServerInterceptor {
     }
   }
 
-  /** Undoes {@link #withhold}. */
-  void resume() {
-    lock.writeLock().lock();
-    try {
-      silent = closed;
-    } finally {
-      lock.writeLock().unlock();
-    }
-  }
-
   /** What was let in before is in the log on return, if not yet on the disk. */
   void close() {
     change(epoch, true);

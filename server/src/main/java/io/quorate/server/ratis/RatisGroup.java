@@ -229,15 +229,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     log.opened();
   }
 
-  /** This primary logs nothing any more, until {@link #resume} or {@link #goOn}. */
+  /** This primary logs nothing any more, until {@link #goOn}. */
   public void withhold() {
     gate.withhold();
-    events.leadershipChanged();
-  }
-
-  /** Undoes {@link #withhold}. */
-  public void resume() {
-    gate.resume();
     events.leadershipChanged();
   }
 

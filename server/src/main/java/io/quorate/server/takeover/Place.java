@@ -56,9 +56,6 @@ public interface Place {
    */
   void yieldTo(String replica, Duration limit);
 
-  /** Undoes {@link #yieldTo}. */
-  void stay();
-
   /**
    * From now on the log stays as it is, and the node neither leads nor follows, until {@link
    * #enter}.

@@ -177,27 +177,30 @@ public final class Seat {
         ErrorCode.WRONG_CLUSTER, Outcome.NOT_APPLIED, "this node is no member of that cluster");
   }
 
-  /** The promise is on disk before the log ends, and that before its end is told. */
+  /**
+   * The promise is on disk before the log ends, and that before its end is told. A primary takes
+   * writes until then.
+   */
   @GuardedBy("step")
   private void seal(Seal seal) {
     Ballot ballot = new Ballot(seal.getBallot().getEpoch(), seal.getBallot().getId());
     checkAccepted(ballot);
+    waitsSince = System.nanoTime();
     try {
-      if (!seal.getSuccessor().isEmpty()) {
-        place.yieldTo(seal.getSuccessor(), LAST_WRITES);
-      }
       directory.promise(ballot);
     } catch (UncheckedIOException e) {
-      place.stay();
       LOG.error("a step of a take-over failed: {}", TakeOverRequest.StepCase.SEAL, e);
       throw RequestException.refused(
           "%s cannot write its promise (%s): mend its disk, or stop it and ask again"
               .formatted(name, e.getCause()));
-    } catch (RuntimeException e) {
-      place.stay();
-      throw e;
     }
-    place.seal();
+    try {
+      if (!seal.getSuccessor().isEmpty()) {
+        place.yieldTo(seal.getSuccessor(), LAST_WRITES);
+      }
+    } finally {
+      place.seal();
+    }
     waitsSince = System.nanoTime();
     LOG.info("{} is sealed for epoch {}", name, ballot.epoch());
   }

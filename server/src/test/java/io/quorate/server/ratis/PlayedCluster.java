@@ -731,11 +731,6 @@ final class PlayedCluster implements AutoCloseable {
     }
 
     @Override
-    public void stay() {
-      silent = false;
-    }
-
-    @Override
     public void seal() {
       if (epoch != null) {
         closed = true;

@@ -141,9 +141,6 @@ final class StagedMembers implements AutoCloseable {
     public void yieldTo(String replica, Duration limit) {}
 
     @Override
-    public void stay() {}
-
-    @Override
     public void seal() {
       sealed = true;
       onSeal.run();
