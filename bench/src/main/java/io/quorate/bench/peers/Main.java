@@ -52,9 +52,7 @@ public final class Main {
     if (machine.isInMemory()) Say.loudly("%s is in memory: an fsync costs nothing there", folder);
     var results = new ArrayList<Result>();
     for (var mode : options.modes()) {
-      for (var name : options.peers()) {
-        results.addAll(compare(mode, name, folder.resolve(mode.word() + "-" + name)));
-      }
+      results.addAll(compare(mode, folder.resolve(mode.word())));
     }
     results.sort(Comparator.comparing(Result::row));
     output.printf("%s%n%s, %s%n%s%n%n", command, machine, began, versions);
@@ -63,17 +61,23 @@ public final class Main {
     return results.stream().anyMatch(Compared.class::isInstance) ? 0 : 1;
   }
 
-  private List<Result> compare(ReplicationMode mode, String name, Path folder)
+  private List<Result> compare(ReplicationMode mode, Path folder)
       throws IOException, InterruptedException {
-    Peer peer;
-    try {
-      peer = StoreLoader.load(name);
-    } catch (IOException | ServiceConfigurationError e) {
-      return Pair.failed(options, mode, name, e.toString());
+    var results = new ArrayList<Result>();
+    try (var pairs = new Pairs(options, mode, versions)) {
+      for (var name : options.peers()) {
+        Peer peer;
+        try {
+          peer = StoreLoader.load(name);
+        } catch (IOException | ServiceConfigurationError e) {
+          results.addAll(Pairs.failed(options, mode, name, e.toString()));
+          continue;
+        }
+        results.addAll(pairs.compare(peer, folder));
+      }
     }
-    var results = new Pair(options, mode, peer, versions).compare(folder);
     if (results.stream().anyMatch(Failed.class::isInstance)) {
-      Say.line("the logs of %s are kept in %s", name, folder);
+      Say.line("the logs are kept in %s", folder);
     } else {
       DurableFiles.deleteTree(folder);
     }

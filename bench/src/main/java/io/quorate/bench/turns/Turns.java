@@ -18,6 +18,7 @@ public final class Turns {
   private final Store second;
   private final Lengths lengths;
   private final Set<Kind> warm = EnumSet.noneOf(Kind.class);
+  private final Set<Kind> firstIsWarm;
 
   /**
    * How much is measured.
@@ -30,9 +31,19 @@ public final class Turns {
 
   /** Of stores that {@link #start} has started. */
   public Turns(Store first, Store second, Lengths lengths) {
+    this(first, second, lengths, EnumSet.noneOf(Kind.class));
+  }
+
+  private Turns(Store first, Store second, Lengths lengths, Set<Kind> firstIsWarm) {
+    this.firstIsWarm = firstIsWarm;
     this.first = first;
     this.second = second;
     this.lengths = lengths;
+  }
+
+  /** The first store, as warm as it is by now, and another one. */
+  public Turns beside(Store other) {
+    return new Turns(first, other, lengths, firstIsWarm);
   }
 
   /** Starts a store, in a folder of its name below {@code folder}, and gives it its keys. */
@@ -88,7 +99,7 @@ public final class Turns {
   private void warmUp(Row row, Callers ours, Callers theirs)
       throws IOException, InterruptedException {
     if (!warm.add(row.work().kind()) || lengths.warmUp() == 0) return;
-    warmUp(row, ours, first, second);
+    if (firstIsWarm.add(row.work().kind())) warmUp(row, ours, first, second);
     warmUp(row, theirs, second, first);
   }
 

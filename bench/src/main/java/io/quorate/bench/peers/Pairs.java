@@ -13,42 +13,51 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** Quorate and one peer, measured in turns while both run and nothing else does. */
-final class Pair {
+/**
+ * One cluster of Quorate, and one peer after the other: two are measured in turns while nothing
+ * else runs.
+ */
+final class Pairs implements AutoCloseable {
   private final Options options;
   private final ReplicationMode mode;
   private final QuoratePeer quorate;
-  private final Peer peer;
   private final Map<String, String> versions;
+  private boolean started;
+
+  /** With the last peer. */
+  private @Nullable Turns last;
 
   /** {@code versions} is told what ran. */
-  Pair(Options options, ReplicationMode mode, Peer peer, Map<String, String> versions) {
+  Pairs(Options options, ReplicationMode mode, Map<String, String> versions) {
     this.options = options;
     this.mode = mode;
     this.quorate = new QuoratePeer(options.compilers(), mode);
-    this.peer = peer;
     this.versions = versions;
   }
 
   /** All rows; their data is in {@code folder}. */
-  List<Result> compare(Path folder) throws IOException, InterruptedException {
+  List<Result> compare(Peer peer, Path folder) throws IOException, InterruptedException {
     // Some libraries look for their classes there, and the threads that they start inherit it.
     Thread.currentThread().setContextClassLoader(peer.getClass().getClassLoader());
-    try (quorate;
-        peer) {
+    try (peer) {
       if (!peer.replicate(mode)) {
-        return options.rows().stream().<Result>map(this::notOffered).toList();
+        return options.rows().stream()
+            .<Result>map(row -> new NotOffered(peer.name(), mode, row))
+            .toList();
       }
-      start(quorate, folder);
+      if (!started) start(quorate, folder);
+      started = true;
       try {
         start(peer, folder);
       } catch (IOException | RuntimeException | AssertionError e) {
         return failed(options, mode, peer.name(), "it could not be started: " + e);
       }
       var results = new ArrayList<Result>();
-      var turns = new Turns(quorate, peer, options.lengths());
-      for (var row : options.rows()) results.add(compare(turns, row));
+      var turns = last == null ? new Turns(quorate, peer, options.lengths()) : last.beside(peer);
+      last = turns;
+      for (var row : options.rows()) results.add(compare(turns, peer, row));
       return List.copyOf(results);
     }
   }
@@ -64,9 +73,9 @@ final class Pair {
     return options.rows().stream().<Result>map(row -> new Failed(peer, mode, row, why)).toList();
   }
 
-  private Result compare(Turns turns, Row row) throws InterruptedException {
+  private Result compare(Turns turns, Peer peer, Row row) throws InterruptedException {
     var meaning = peer.meaning(row);
-    if (meaning.isEmpty()) return notOffered(row);
+    if (meaning.isEmpty()) return new NotOffered(peer.name(), mode, row);
     var term = quorate.term();
     var measured = turns.measure(row);
     var failure = measured.failure();
@@ -82,7 +91,8 @@ final class Pair {
         : new Failed(peer.name(), mode, row, failure);
   }
 
-  private Result notOffered(Row row) {
-    return new NotOffered(peer.name(), mode, row);
+  @Override
+  public void close() {
+    quorate.close();
   }
 }
