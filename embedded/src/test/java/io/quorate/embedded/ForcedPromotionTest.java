@@ -84,7 +84,7 @@ class ForcedPromotionTest {
     try (var nodes = new ReplicatedNodes(folder, mode, 3);
         var channels = new NodeChannels()) {
       nodes.startAll();
-      var calls = new TakeOverCalls(channels::to);
+      var calls = new TakeOverCalls(channels);
       for (int round = 1, forced = 0; forced < rounds; round++) {
         var began = System.nanoTime();
         var replicas = new ArrayList<>(nodes.names());

@@ -329,7 +329,7 @@ public final class Node implements AutoCloseable {
         new TakeOver(
             own,
             profile.address(directory.nodeId()),
-            new TakeOverCalls(channels::to),
+            new TakeOverCalls(channels),
             bootstrap::rejoin);
     seat = own;
     takeOver = promotions;

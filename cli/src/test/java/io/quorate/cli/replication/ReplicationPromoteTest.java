@@ -156,7 +156,7 @@ class ReplicationPromoteTest {
   }
 
   private TakeOverReply ask(String node, TakeOverRequest.Builder request) {
-    return new TakeOverCalls(channels::to).ask(node, request.build(), SOON).join();
+    return new TakeOverCalls(channels).ask(node, request.build(), SOON).join();
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.server.rpc;
 
 import io.grpc.Channel;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -23,6 +24,18 @@ public final class NodeChannels implements AutoCloseable {
     ManagedChannel channel = channels.computeIfAbsent(address, dialer::dial);
     channel.resetConnectBackoff();
     return channel;
+  }
+
+  /**
+   * Before a call that must not miss a node that has just come back. Once a channel has failed to
+   * connect, gRPC fails its calls at once, also while it connects again. After this the next call
+   * waits for an attempt of its own: for up to a second where the host is silent.
+   */
+  public void redial(String address) {
+    ManagedChannel channel = channels.get(address);
+    if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+      channel.enterIdle();
+    }
   }
 
   @Override

@@ -14,4 +14,7 @@ public interface Members {
    * @param address {@code host:port}
    */
   CompletableFuture<TakeOverReply> ask(String address, TakeOverRequest request, Duration timeout);
+
+  /** The next question reaches the member there even if it has come back only now. */
+  default void redial(String address) {}
 }

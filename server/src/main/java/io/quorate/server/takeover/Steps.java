@@ -101,6 +101,11 @@ final class Steps {
     }
   }
 
+  /** So that the next look misses nobody who has just come back. */
+  void redial() {
+    seat.group().peers().forEach(member -> members.redial(member.grpc()));
+  }
+
   /** What the other members of the group say to that, which may be brief. */
   Collection<TakeOverReply> others(GroupSpec group, Look look) {
     return ask(group, Set.of(self.id()), request(look), LOOK).values();

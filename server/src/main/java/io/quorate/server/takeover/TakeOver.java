@@ -125,6 +125,7 @@ public final class TakeOver {
 
   private PromotionReply run(PromotionRequest request) {
     Deed deed = new Deed();
+    steps.redial();
     Answers now = lookWithoutRival(request.getPlan());
     return request.getBackupIndex() > 0 ? restore.run(request) : attempt(request, now, deed);
   }
