@@ -22,6 +22,7 @@ import io.quorate.server.consensus.Role;
 import io.quorate.server.ratis.mend.DurableAppends;
 import io.quorate.server.ratis.mend.ElectionTimeouts;
 import io.quorate.server.ratis.mend.FollowerLog;
+import io.quorate.server.ratis.mend.LowestNextIndex;
 import io.quorate.server.ratis.mend.PeerChannels;
 import io.quorate.server.ratis.mend.PendingCheckpoint;
 import io.quorate.server.state.ApplyTurns;
@@ -170,6 +171,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
             List.of(
                 appends,
                 checkpoint,
+                new LowestNextIndex(),
                 new PromotedLearner(this::ratisDivision),
                 elections.votes(),
                 gate)));
