@@ -9,7 +9,6 @@ import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 
 /** What vanishes with a primary; {@code lab/vanished-writes} plays many rounds. */
-@Drawn
 class VanishedWritesIT {
   @RepeatedTest(2)
   void nobodyHadSeenWhatVanishes(RepetitionInfo round) throws Exception {
