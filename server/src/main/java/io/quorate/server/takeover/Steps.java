@@ -68,6 +68,15 @@ final class Steps {
    * @param patience with members that are just entering an epoch, which may have to copy a state
    */
   Answers look(Duration patience) {
+    return look(patience, LOOK);
+  }
+
+  /** For a member that has just started: it reads all of its log that it has not applied yet. */
+  Answers lookLonger() {
+    return look(BUSY, BUSY);
+  }
+
+  private Answers look(Duration patience, Duration answer) {
     Deadline deadline = Deadline.after(patience);
     TakeOverReply own = seat.answer(request(Look.getDefaultInstance()));
     while (own.getBusy() && !deadline.isPast()) {
@@ -79,7 +88,7 @@ final class Steps {
     GroupSpec group = GroupSpec.of(own.getGroup());
     while (true) {
       Map<String, TakeOverReply> replies =
-          ask(group, Set.of(), request(Look.getDefaultInstance()), LOOK);
+          ask(group, Set.of(), request(Look.getDefaultInstance()), answer);
       if (replies.values().stream().anyMatch(TakeOverReply::getBusy) && !deadline.isPast()) {
         pause(20);
         continue;

@@ -126,16 +126,33 @@ public final class TakeOver {
   private PromotionReply run(PromotionRequest request) {
     Deed deed = new Deed();
     steps.redial();
-    Answers now = lookWithoutRival(request.getPlan());
+    Answers now = lookWithoutRival(request);
     return request.getBackupIndex() > 0 ? restore.run(request) : attempt(request, now, deed);
+  }
+
+  /** Whether a replica has not answered that is the one that is named, or whose silence costs. */
+  private static boolean lacksReplica(Answers now, PromotionRequest request) {
+    return (now.loss().isNone() ? named(now, request.getNode()) : now.group().peers())
+        .stream()
+            .map(GroupSpec.Member::id)
+            .anyMatch(id -> !now.byId().containsKey(id) && !id.equals(now.leader()));
+  }
+
+  private static List<GroupSpec.Member> named(Answers now, String node) {
+    return now.group().peers().stream()
+        .filter(
+            peer -> peer.id().equals(node) || peer.name().equals(node) || peer.grpc().equals(node))
+        .toList();
   }
 
   /**
    * Each node says that it promotes before it looks, so of two at least one sees the other. If both
    * do, the one with the higher id gives way. Safety does not rest on this, but on the ballots.
    */
-  private Answers lookWithoutRival(boolean isPlan) {
+  private Answers lookWithoutRival(PromotionRequest request) {
+    boolean isPlan = request.getPlan();
     Answers now = steps.look(Steps.BUSY);
+    now = lacksReplica(now, request) ? steps.lookLonger() : now;
     Deadline patience = Deadline.after(GIVE_WAY);
     long epoch = now.group().epoch();
     while (true) {
@@ -460,12 +477,7 @@ public final class TakeOver {
           .orElseThrow(() -> RequestException.refused("no replica answers" + Aftermath.wayOut(now)))
           .getNodeId();
     }
-    List<GroupSpec.Member> named =
-        now.group().peers().stream()
-            .filter(
-                peer ->
-                    peer.id().equals(node) || peer.name().equals(node) || peer.grpc().equals(node))
-            .toList();
+    List<GroupSpec.Member> named = named(now, node);
     if (named.size() != 1) {
       throw RequestException.invalid(
           (named.isEmpty() ? "no member is called " + node : "several members are called " + node)

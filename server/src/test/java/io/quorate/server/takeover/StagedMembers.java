@@ -59,9 +59,10 @@ final class StagedMembers implements AutoCloseable {
     return all.stream().anyMatch(member -> member.up && member.sealed);
   }
 
-  private CompletableFuture<TakeOverReply> ask(String address, TakeOverRequest request) {
+  private CompletableFuture<TakeOverReply> ask(
+      String address, TakeOverRequest request, Duration patience) {
     Member asked = all.stream().filter(each -> each.address.grpc().equals(address)).findAny().get();
-    if (!asked.up) {
+    if (!asked.up || asked.isSlowerThan(patience)) {
       return CompletableFuture.failedFuture(RequestException.unavailable("no answer"));
     }
     TakeOverReply reply = asked.seat.answer(request);
@@ -83,6 +84,10 @@ final class StagedMembers implements AutoCloseable {
     final PeerAddress address;
     final DataDirectory directory;
     volatile boolean up = true;
+
+    /** What its next answer takes. */
+    volatile Duration takes = Duration.ZERO;
+
     volatile Runnable onSeal = () -> {};
     volatile TermIndex end = new TermIndex(1, 10);
     volatile GroupSpec group;
@@ -95,7 +100,15 @@ final class StagedMembers implements AutoCloseable {
       directory = DataDirectory.open(folder, "staged", name);
       address = new PeerAddress(directory.nodeId(), name, name + ":1", name + ":2", name + ":3");
       seat = new Seat(name, directory, this);
-      takeOver = new TakeOver(seat, address, (to, request, _) -> ask(to, request), same -> same);
+      takeOver = new TakeOver(seat, address, StagedMembers.this::ask, same -> same);
+    }
+
+    private boolean isSlowerThan(Duration patience) {
+      if (takes.compareTo(patience) > 0) {
+        return true;
+      }
+      takes = Duration.ZERO;
+      return false;
     }
 
     /** Its log says that these are the members. */

@@ -15,6 +15,7 @@ import io.quorate.server.consensus.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +51,19 @@ class TakeOverTest {
               () -> members.get(3).promote("n2", false));
       assertSays(members.serving().getFirst() + " is the primary now", error.getMessage());
       assertFalse(members.isAnySealed());
+    }
+  }
+
+  /** As one does that has just started, and replays its log on a busy machine. */
+  @Test
+  void aReplicaThatIsSlowToAnswerIsWaitedForWhereItIsNeeded() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      members.get(2).takes = Duration.ofSeconds(2);
+      assertEquals("n2", members.get(1).promote("n2", false).getTo());
+
+      members.get(2).up = false;
+      members.get(3).takes = Duration.ofSeconds(2);
+      assertEquals("n1", members.get(1).promote("n1", false).getTo());
     }
   }
 
