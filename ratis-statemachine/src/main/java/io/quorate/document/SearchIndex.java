@@ -76,6 +76,11 @@ public interface SearchIndex {
 
   /** Finds near vectors. */
   interface Vectors extends Part {
+    /** That a search considers at least: the more dimensions, the more it needs for one recall. */
+    static int candidates(int dimension) {
+      return 64 + dimension / 8;
+    }
+
     /**
      * The nearest of the {@link DistinctVectors}, nearest first, and those after them that may be
      * as near but for a rounding. Some nearer ones may be missing, and some may be of vectors that

@@ -146,7 +146,8 @@ final class VectorSearch {
             .nearest(
                 similarity.essence(),
                 most,
-                candidates(),
+                Math.max(
+                    3 * most, SearchIndex.Vectors.candidates(collection.options().getDimension())),
                 isFiltered || !nearby.left().isEmpty() ? new Wanted(nearby.left()) : null);
     for (int i = 0; i < all.size(); i += AT_ONCE) {
       compare(all.subList(i, Math.min(all.size(), i + AT_ONCE)));
@@ -182,11 +183,6 @@ final class VectorSearch {
       Space space, LongFunction<Bytes> prefix, List<Bytes> documents) {
     Bytes all = prefix.apply(collection.number());
     return state.getAll(space, documents.stream().map(all::plus).toList());
-  }
-
-  /** That an index considers at least: the more dimensions, the more it needs for one recall. */
-  private int candidates() {
-    return Math.max(3 * most, 64 + collection.options().getDimension() / 8);
   }
 
   /** So few documents match that it is quicker to compare all vectors. */

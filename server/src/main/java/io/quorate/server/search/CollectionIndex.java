@@ -40,6 +40,8 @@ import org.apache.lucene.util.Bits;
 import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An index of one kind of content of a collection, by key. Written by one thread.
@@ -53,6 +55,8 @@ import org.jspecify.annotations.Nullable;
  * @param <C> what searches need beside what Lucene has
  */
 abstract class CollectionIndex<C> implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(CollectionIndex.class);
+
   /** Field of each key, as a term and as a value. */
   static final String KEY = "key";
 
@@ -104,10 +108,11 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private volatile Progress progress = new Progress(0, Duration.ZERO);
 
   private long refreshedNanos = System.nanoTime();
+  private long floodedNanos = System.nanoTime() - REST_NANOS;
   private long committedNanos = System.nanoTime();
 
-  /** Few documents wait, and nothing is left to improve. */
   private boolean isComplete;
+  private boolean hasRoom = true;
 
   private volatile @Nullable Published<C> now;
   private volatile @Nullable Published<C> before;
@@ -149,6 +154,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   abstract C companion(DirectoryReader of);
 
+  /** May begin merges for which there was no time while documents poured in. */
+  void compact(DirectoryReader reader) throws IOException {}
+
   /** Makes searches better, for a while; true when nothing is left to do. */
   boolean improve(DirectoryReader reader, long nanos) throws IOException {
     return true;
@@ -177,6 +185,11 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   /** How many the collection has, more or less. */
   final void documents(long count) {
     documents = count;
+  }
+
+  /** Whether the disk has any, for what need not be written. */
+  final void room(boolean hasRoom) {
+    this.hasRoom = hasRoom;
   }
 
   private Progress measure() {
@@ -246,6 +259,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   /** Looks at all keys, as nobody knows which have changed. */
   private void sweep(View view) throws IOException {
+    LOG.info("all documents are looked at for the index in {}", folder);
     withdraw();
     hasGap = false;
     touched.clear();
@@ -277,13 +291,18 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       return true;
     }
     boolean isRested = System.nanoTime() - refreshedNanos > REST_NANOS;
-    if (touched.size() >= TOGETHER || (!touched.isEmpty() && isRested)) {
+    if (touched.size() >= TOGETHER) {
+      putIn(view);
+      floodedNanos = System.nanoTime();
+    } else if (!touched.isEmpty() && isRested) {
       putIn(view);
     } else if (isRested && !reader.isCurrent()) {
       refresh(mark.at(view, read)); // with what has been merged
     }
     progress = measure();
-    isComplete = touched.size() < TOGETHER && improve(reader, REST_NANOS / 10);
+    // What is improved of a segment is lost when it is merged away.
+    boolean isCalm = System.nanoTime() - floodedNanos > REST_NANOS && isMerged();
+    isComplete = improve(reader, REST_NANOS / (isCalm ? 10 : 1_000)) && isCalm;
     Published<C> last = now;
     C companion = companion(reader);
     if (last == null
@@ -299,17 +318,24 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       commit();
     }
     commitIfDue();
-    return !isComplete;
+    return isCalm ? !isComplete : touched.size() >= TOGETHER;
+  }
+
+  private boolean isMerged() throws IOException {
+    if (hasRoom && writer.getMergingSegments().isEmpty() && reader.isCurrent()) {
+      compact(reader);
+    }
+    return writer.getMergingSegments().isEmpty() && reader.isCurrent();
+  }
+
+  /** Whether few documents wait, and nothing is left to improve. */
+  final boolean isComplete() {
+    return isComplete;
   }
 
   /** Whether nothing is left to do before the next change. */
   boolean isIdle() throws IOException {
-    return !isSweeping
-        && isComplete
-        && touched.isEmpty()
-        && !writer.hasUncommittedChanges()
-        && reader.isCurrent()
-        && writer.getMergingSegments().isEmpty();
+    return !isSweeping && isComplete && touched.isEmpty() && !writer.hasUncommittedChanges();
   }
 
   /** The next keys of the state, and those of the index that lie between them. */

@@ -1,6 +1,6 @@
 package io.quorate.server.search;
 
-import io.quorate.store.Hash128;
+import io.quorate.document.SearchIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,34 +10,30 @@ import java.util.Map;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.FloatVectorValues;
 import org.apache.lucene.index.LeafReaderContext;
-import org.apache.lucene.search.AcceptDocs;
-import org.apache.lucene.search.ScoreDoc;
-import org.apache.lucene.search.TopKnnCollector;
+import org.apache.lucene.index.VectorSimilarityFunction;
 import org.apache.lucene.util.Bits;
 
 /**
- * Vectors that their graph does not lead to: a few that are near each other and far from all others
- * may have no link from these. So each vector of a graph is searched for once, and those that are
- * not found are remembered, to be compared in every search. By one thread.
+ * Vectors that their graph does not lead to: a cluster that is far from all others may have no link
+ * from these. So each vector of a graph is searched for once, and one that is not found becomes a
+ * further way into the graph ({@link GraphSearch}), by which its neighbours are found as well. By
+ * one thread.
  */
 final class LoneVectors {
-  /** Searches consider at least as many, so that these find what was found here. */
-  static final int CANDIDATES = 30;
-
   /** More would take longer than they are worth. */
   private static final int MOST = 5_000;
 
-  /** One of them, with its numbers as they are in the index. */
+  /** One of them, with its numbers as they are in the index. It stays when it is deleted. */
   static final class Lone {
-    final Hash128 hash;
+    /** Its place among the vectors of its segment. */
+    final int ordinal;
+
+    final int document;
     final float[] numbers;
 
-    /** Its place in the segment. */
-    private final int document;
-
-    private Lone(int document, Hash128 hash, float[] numbers) {
+    private Lone(int ordinal, int document, float[] numbers) {
+      this.ordinal = ordinal;
       this.document = document;
-      this.hash = hash;
       this.numbers = numbers;
     }
   }
@@ -49,6 +45,19 @@ final class LoneVectors {
   }
 
   private final Map<Object, Segment> segments = new HashMap<>();
+  private final VectorSimilarityFunction similarity;
+
+  LoneVectors(VectorSimilarityFunction similarity) {
+    this.similarity = similarity;
+  }
+
+  /**
+   * Searches of the segment consider at least as many, so that they find what was found here. With
+   * too few for its size, thousands would count as lone.
+   */
+  static int candidates(LeafReaderContext leaf, int dimension) {
+    return Math.clamp(leaf.reader().maxDoc() / 300, 30, SearchIndex.Vectors.candidates(dimension));
+  }
 
   /** Searches for the vectors that are new, for a while; true when none is left. */
   boolean goOn(DirectoryReader reader, long nanos) throws IOException {
@@ -75,7 +84,7 @@ final class LoneVectors {
     return leaf.reader().getCoreCacheHelper().getKey();
   }
 
-  private static void check(LeafReaderContext leaf, FloatVectorValues vectors, Segment segment)
+  private void check(LeafReaderContext leaf, FloatVectorValues vectors, Segment segment)
       throws IOException {
     int document = vectors.ordToDoc(segment.next);
     Bits live = leaf.reader().getLiveDocs();
@@ -83,33 +92,18 @@ final class LoneVectors {
       return;
     }
     float[] numbers = vectors.vectorValue(segment.next).clone();
-    var collector = new TopKnnCollector(CANDIDATES, Integer.MAX_VALUE);
-    leaf.reader()
-        .searchNearestVectors(
-            VectorIndex.VECTOR,
-            numbers,
-            collector,
-            AcceptDocs.fromLiveDocs(live, leaf.reader().maxDoc()));
-    for (ScoreDoc found : collector.topDocs().scoreDocs) {
-      if (found.doc == document) {
-        return;
-      }
+    var search =
+        new GraphSearch(leaf, similarity, segment.lone, numbers, candidates(leaf, numbers.length));
+    if (!search.leadsTo(document)) {
+      segment.lone.add(new Lone(segment.next, document, numbers));
     }
-    segment.lone.add(new Lone(document, VectorIndex.hash(new Keys(leaf).of(document)), numbers));
   }
 
-  /** As far as they are known; without those that are deleted. */
-  List<Lone> all(DirectoryReader reader) {
-    var all = new ArrayList<Lone>();
-    for (LeafReaderContext leaf : reader.leaves()) {
-      Segment segment = segments.get(key(leaf));
-      Bits live = leaf.reader().getLiveDocs();
-      if (segment != null) {
-        segment.lone.stream()
-            .filter(each -> live == null || live.get(each.document))
-            .forEach(all::add);
-      }
-    }
-    return all;
+  /** Of each segment of the reader, as far as they are known, by their ordinals. */
+  List<List<Lone>> all(DirectoryReader reader) {
+    return reader.leaves().stream()
+        .map(leaf -> segments.get(key(leaf)))
+        .map(segment -> segment == null ? List.<Lone>of() : List.copyOf(segment.lone))
+        .toList();
   }
 }

@@ -18,7 +18,6 @@ import org.apache.lucene.index.VectorSimilarityFunction;
 import org.apache.lucene.search.AcceptDocs;
 import org.apache.lucene.search.DocIdSetIterator;
 import org.apache.lucene.search.ScoreDoc;
-import org.apache.lucene.search.TopKnnCollector;
 import org.apache.lucene.util.Bits;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,7 @@ final class NearVectors implements SearchIndex.Vectors {
   /** Lucene's own searches have the same margin. */
   private static final int DEVIATIONS = 16;
 
-  private final Published<List<LoneVectors.Lone>> index;
+  private final Published<List<List<LoneVectors.Lone>>> index;
   private final VectorSimilarityFunction similarity;
   private final Runnable damaged;
 
@@ -38,7 +37,7 @@ final class NearVectors implements SearchIndex.Vectors {
    * @param damaged told when it could not be read
    */
   NearVectors(
-      Published<List<LoneVectors.Lone>> index,
+      Published<List<List<LoneVectors.Lone>>> index,
       VectorSimilarityFunction similarity,
       Runnable damaged) {
     this.index = index;
@@ -53,26 +52,18 @@ final class NearVectors implements SearchIndex.Vectors {
       float[] scaled = scaled(wanted, index.mark().scale());
       var all = new ArrayList<ScoreDoc>();
       for (LeafReaderContext segment : index.reader().leaves()) {
-        var collector =
-            new TopKnnCollector(candidates(segment, most, candidates), Integer.MAX_VALUE);
-        Bits live = segment.reader().getLiveDocs();
-        segment
-            .reader()
-            .searchNearestVectors(
-                VectorIndex.VECTOR,
+        int least = most + LoneVectors.candidates(segment, wanted.length);
+        var search =
+            new GraphSearch(
+                segment,
+                similarity,
+                index.companion().get(segment.ord),
                 scaled,
-                collector,
-                accepts == null
-                    ? AcceptDocs.fromLiveDocs(live, segment.reader().maxDoc())
-                    : new Accepted(segment, accepts));
-        for (ScoreDoc each : collector.topDocs().scoreDocs) {
+                candidates(segment, least, candidates));
+        for (ScoreDoc each :
+            search.nearest(
+                most, accepts == null ? search.live() : new Accepted(segment, accepts))) {
           all.add(new ScoreDoc(each.doc + segment.docBase, each.score));
-        }
-      }
-      List<LoneVectors.Lone> lone = index.companion();
-      for (int i = 0; i < lone.size(); i++) {
-        if (accepts == null || accepts.test(lone.get(i).hash)) {
-          all.add(new ScoreDoc(-1 - i, similarity.compare(scaled, lone.get(i).numbers)));
         }
       }
       all.sort((one, other) -> Float.compare(other.score, one.score));
@@ -82,7 +73,7 @@ final class NearVectors implements SearchIndex.Vectors {
         if (near.size() >= most && each.score < last * (1 - ROUNDING)) {
           break;
         }
-        Near next = each.doc < 0 ? new Near(lone.get(-1 - each.doc).hash, null) : near(each.doc);
+        Near next = near(each.doc);
         near.putIfAbsent(next.vector(), next);
         last = near.size() <= most ? each.score : last;
       }
@@ -97,11 +88,11 @@ final class NearVectors implements SearchIndex.Vectors {
    * Of each segment only as many as it may have among all, with a margin: a search then costs
    * little more than one of a single segment. But also a small one may have all of the nearest.
    */
-  private int candidates(LeafReaderContext segment, int most, int ofAll) {
+  private int candidates(LeafReaderContext segment, int least, int ofAll) {
     double share = segment.reader().numDocs() / (double) Math.max(1, index.reader().numDocs());
     double expected = share * ofAll;
     double margin = DEVIATIONS * Math.sqrt(expected * (1 - share));
-    return (int) Math.min(ofAll, Math.max(LoneVectors.CANDIDATES + most, expected + margin));
+    return (int) Math.min(ofAll, Math.max(least, expected + margin));
   }
 
   private Near near(int document) throws IOException {

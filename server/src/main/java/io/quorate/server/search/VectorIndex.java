@@ -22,7 +22,7 @@ import org.apache.lucene.util.BytesRef;
 import org.jspecify.annotations.Nullable;
 
 /** Each distinct vector once, by its hash. */
-final class VectorIndex extends CollectionIndex<List<LoneVectors.Lone>> {
+final class VectorIndex extends CollectionIndex<List<List<LoneVectors.Lone>>> {
   static final String VECTOR = "vector";
 
   /**
@@ -37,19 +37,26 @@ final class VectorIndex extends CollectionIndex<List<LoneVectors.Lone>> {
   /** Heap for each vector while a merge makes a graph. */
   private static final int GRAPH_BYTES = 400;
 
+  /** Of one segment. */
+  private static final long MOST_VECTORS = Runtime.getRuntime().maxMemory() / 8 / GRAPH_BYTES;
+
+  /** The share of all vectors that may lie in small segments: each merge writes all anew. */
+  private static final double SCATTERED = 0.2;
+
   private final DistinctVectors vectors;
-  private final LoneVectors lone = new LoneVectors();
+  private final LoneVectors lone;
 
   VectorIndex(DistinctVectors vectors, Path folder) throws IOException {
     super(folder, config(vectors.dimension()));
     this.vectors = vectors;
+    this.lone = new LoneVectors(similarity());
   }
 
   private static IndexWriterConfig config(int dimension) {
     // Each segment has a graph of its own that a search must walk.
     var policy = new TieredMergePolicy().setSegmentsPerTier(3);
-    double most = Runtime.getRuntime().maxMemory() / 8.0 / GRAPH_BYTES;
-    policy.setMaxMergedSegmentMB(Math.max(1, most * Float.BYTES * dimension / (1 << 20)));
+    policy.setMaxMergedSegmentMB(
+        Math.max(1, (double) MOST_VECTORS * Float.BYTES * dimension / (1 << 20)));
     return new IndexWriterConfig().setCodec(new WideCodec()).setMergePolicy(policy);
   }
 
@@ -60,7 +67,7 @@ final class VectorIndex extends CollectionIndex<List<LoneVectors.Lone>> {
 
   /** See {@link #open}. */
   SearchIndex.@Nullable Vectors part(long generation, long changes) {
-    Published<List<LoneVectors.Lone>> found = open(generation, changes);
+    Published<List<List<LoneVectors.Lone>>> found = open(generation, changes);
     return found == null ? null : new NearVectors(found, similarity(), this::damaged);
   }
 
@@ -141,13 +148,22 @@ final class VectorIndex extends CollectionIndex<List<LoneVectors.Lone>> {
   }
 
   @Override
+  void compact(DirectoryReader reader) throws IOException {
+    int all = reader.numDocs();
+    int largest =
+        reader.leaves().stream().mapToInt(leaf -> leaf.reader().numDocs()).max().orElse(0);
+    if (all <= MOST_VECTORS && all - largest > SCATTERED * all) {
+      writer.forceMerge(1, false);
+    }
+  }
+
+  @Override
   boolean improve(DirectoryReader reader, long nanos) throws IOException {
     return lone.goOn(reader, nanos);
   }
 
-  /** To be compared in each search. */
   @Override
-  List<LoneVectors.Lone> companion(DirectoryReader of) {
+  List<List<LoneVectors.Lone>> companion(DirectoryReader of) {
     return lone.all(of);
   }
 }

@@ -11,6 +11,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
+import io.quorate.command.Limits;
 import io.quorate.command.Precondition;
 import io.quorate.command.Proposed;
 import io.quorate.document.DistinctVectors;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
@@ -55,9 +57,13 @@ class IndexedVectorsTest {
   }
 
   private Engine open(String name) {
+    return open(name, DIMENSION);
+  }
+
+  private Engine open(String name, int dimension) {
     var engine = Engine.open(folder.resolve(name), StoreOptions.SMALL);
     var options =
-        Collection.newBuilder().setName(NAME).setDimension(DIMENSION).setMetric(Metric.EUCLIDEAN);
+        Collection.newBuilder().setName(NAME).setDimension(dimension).setMetric(Metric.EUCLIDEAN);
     apply(engine, new DocumentOperation.CreateCollection(options.build()));
     return engine;
   }
@@ -86,7 +92,7 @@ class IndexedVectorsTest {
       if (index.wanted() > 0 && index.wanted() <= view.operations()) {
         index.see(view.changes(index.wanted(), 10_000));
       }
-    } while (index.goOn(view));
+    } while (index.goOn(view) || !index.isComplete());
   }
 
   private static float[] draw(Random random, float center, float spread) {
@@ -95,6 +101,23 @@ class IndexedVectorsTest {
       vector[i] = center + spread * (float) random.nextGaussian();
     }
     return vector;
+  }
+
+  /** Lucene by itself takes 1,024 dimensions. */
+  @Test
+  void theWidestVectorsAreTaken() throws IOException {
+    var vector = new float[Limits.DIMENSION];
+    vector[Limits.DIMENSION - 1] = 1;
+    try (var engine = open("state", vector.length)) {
+      put(engine, List.of(document("wide", vector)));
+      try (var view = engine.view();
+          var index = index(view)) {
+        follow(index, view);
+        try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
+          assertEquals(1, part.nearest(vector, 1, 10, null).size());
+        }
+      }
+    }
   }
 
   /** The index was closed in the middle of a step, and then the state lost the entry. */
@@ -127,9 +150,31 @@ class IndexedVectorsTest {
     }
   }
 
+  @Test
+  void anIndexAtRestIsOneGraph() throws IOException {
+    var random = new Random(7);
+    try (var engine = open("state")) {
+      for (var round = 0; round < 2; round++) {
+        var from = 500 * round;
+        put(
+            engine,
+            IntStream.range(from, from + 500)
+                .mapToObj(i -> document("d" + i, draw(random, 0, 1)))
+                .toList());
+        try (var view = engine.view();
+            var index = index(view)) {
+          follow(index, view);
+          var now = Objects.requireNonNull(index.open(1, view.operations()));
+          assertEquals(1, now.reader().leaves().size());
+          now.reader().decRef();
+        }
+      }
+    }
+  }
+
   /** Else each search near them would find too little, and compare all vectors instead. */
   @Test
-  void deletedVectorsThatNoGraphLeadsToAreNotCompared() throws IOException {
+  void deletedVectorsThatNoGraphLeadsToAreNoHits() throws IOException {
     var random = new Random(7);
     try (var engine = open("state")) {
       var crowd = new ArrayList<Document>();
@@ -156,7 +201,11 @@ class IndexedVectorsTest {
                 NAME, ids.toList(), Precondition.NONE, Fields.getDefaultInstance()));
         try (var view = engine.view()) {
           follow(index, view);
-          assertEquals(0, lone(index, view).size());
+          try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
+            for (var near : part.nearest(draw(random, 50, 1e-4f), 10, 64, null)) {
+              assertTrue(Objects.requireNonNull(near.holder()).utf8().startsWith("crowd"));
+            }
+          }
         }
       }
     }
@@ -213,7 +262,7 @@ class IndexedVectorsTest {
   private static List<LoneVectors.Lone> lone(VectorIndex index, View view) throws IOException {
     var now = Objects.requireNonNull(index.open(1, view.operations()));
     now.reader().decRef();
-    return now.companion();
+    return now.companion().stream().flatMap(List::stream).toList();
   }
 
   @Test
