@@ -107,6 +107,7 @@ final class EngineAlone {
     return new SearchIndexes(
         folder,
         replica,
+        () -> false,
         damage -> {
           throw damage;
         });

@@ -381,6 +381,7 @@ public final class Group implements AutoCloseable {
             new SearchIndexes(
                 directory.folder(group.groupId()).root(),
                 state,
+                diskIsFull,
                 damage -> state.halt(corrupt(damage))));
     state.indexes(indexes::of);
     this.reader =

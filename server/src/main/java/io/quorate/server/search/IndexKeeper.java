@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
   private static final int CHANGES = 10_000;
   private static final Duration LOOK = Duration.ofMillis(50);
   private static final long LIST_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long HURRY_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int LONGEST_PAUSE_S = 60;
   private static final int PATIENCE_S = 10;
 
@@ -58,7 +60,7 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
    *
    * @param name for threads and messages
    * @param least documents for which an index is worth it
-   * @param isPatient others get the processors first, as searches need not wait for the index
+   * @param isPatient others get the processors first, until searches {@linkplain #miss miss} it
    */
   record Kind<T, I>(
       String name, Class<T> content, int least, boolean isPatient, Opener<T, I> opener) {}
@@ -67,6 +69,7 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
   private final Path folder;
   private final ReceivedIndexes received;
   private final Replica state;
+  private final BooleanSupplier diskIsFull;
   private final Map<Long, I> indexes = new ConcurrentHashMap<>();
   private final Consumer<CorruptStateException> corrupt;
 
@@ -76,10 +79,15 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
   /** Does the work, with what others leave of the processors. */
   private final ExecutorService worker;
 
+  /** Does it instead while searches miss an index: a thread cannot get its priority back. */
+  private final ExecutorService hurrier;
+
   private volatile boolean closing;
+  private volatile long hurriesUntilNanos = System.nanoTime();
 
   // Only touched by one thread at a time.
   private Seen seen = new Seen(TermIndex.NONE, -1);
+  private boolean isLowered;
   private long listedNanos = System.nanoTime() - LIST_NANOS;
   private final Map<Long, Failure> failures = new HashMap<>();
 
@@ -100,23 +108,42 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
 
   /**
    * @param group its folder, in which one is this keeper's
+   * @param diskIsFull then no index is made anew, as it would take the room that is kept for the
+   *     log
    * @param corrupt told when the state is found to be damaged
    */
-  IndexKeeper(Kind<T, I> kind, Path group, Replica state, Consumer<CorruptStateException> corrupt) {
+  IndexKeeper(
+      Kind<T, I> kind,
+      Path group,
+      Replica state,
+      BooleanSupplier diskIsFull,
+      Consumer<CorruptStateException> corrupt) {
     this.kind = kind;
     this.folder = group.resolve(kind.name);
     this.received = new ReceivedIndexes(group, kind.name);
     this.state = state;
+    this.diskIsFull = diskIsFull;
     this.corrupt = corrupt;
-    this.worker =
-        Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().daemon().name("quorate-" + kind.name + "-work").factory());
+    this.worker = executor("quorate-" + kind.name + "-work");
+    this.hurrier = executor("quorate-" + kind.name + "-hurry");
     this.thread = new Periodic("quorate-" + kind.name, LOOK, this::look);
+  }
+
+  private static ExecutorService executor(String name) {
+    return Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name(name).factory());
   }
 
   /** Of a collection, by its number. Any thread. */
   @Nullable I get(long collection) {
     return indexes.get(collection);
+  }
+
+  /**
+   * A search has done much of an index's work itself. Many such would leave nothing of the
+   * processors to the worker, and so go on for ever. Any thread.
+   */
+  void miss() {
+    hurriesUntilNanos = System.nanoTime() + HURRY_NANOS;
   }
 
   /** Of a collection; empty = there is no index. Any thread. */
@@ -158,11 +185,16 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
     if ((current.equals(seen) && !isDamaged) || (indexes.isEmpty() && !isToList)) {
       return;
     }
+    if (kind.isPatient && !isLowered && !indexes.isEmpty()) { // most nodes never have an index
+      worker.execute(Niceness::lower);
+      isLowered = true;
+    }
     try (View view = state.view()) {
       if (state.generation() != current.generation) {
         return; // nobody knows of which one the view is
       }
-      boolean isDone = worker.submit(() -> follow(view, current.generation, isToList)).get();
+      ExecutorService chosen = System.nanoTime() - hurriesUntilNanos < 0 ? hurrier : worker;
+      boolean isDone = chosen.submit(() -> follow(view, current.generation, isToList)).get();
       if (isDone) {
         seen = current;
       }
@@ -190,14 +222,16 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
         });
     read(view, met.values());
     boolean isBusy = false;
-    boolean isSweeping = false;
+    boolean hasRoom = !diskIsFull.getAsBoolean();
+    boolean maySweep = hasRoom;
     for (var each : met.entrySet()) {
       I index = each.getValue();
       if (closing) {
         return true;
       }
-      if (!isSweeping || !index.isSweeping()) { // one after the other: it takes memory
-        isSweeping |= index.isSweeping();
+      index.room(hasRoom);
+      if (maySweep || !index.isSweeping()) { // one after the other: it takes memory
+        maySweep &= !index.isSweeping();
         isBusy |= tries(each.getKey(), () -> index.goOn(view));
       }
       isDone &= tries(each.getKey(), index::isIdle);
@@ -321,9 +355,6 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
   }
 
   private void open(T content, boolean anew) throws IOException {
-    if (kind.isPatient) {
-      Niceness.lower(); // of the worker; here, as most nodes never have an index
-    }
     Path files = folder.resolve(content.label());
     if (anew) {
       DurableFiles.deleteTree(files);
@@ -361,8 +392,10 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
     closing = true;
     thread.close();
     worker.shutdown();
+    hurrier.shutdown();
     try {
-      if (worker.awaitTermination(PATIENCE_S, TimeUnit.SECONDS)) {
+      if (worker.awaitTermination(PATIENCE_S, TimeUnit.SECONDS)
+          && hurrier.awaitTermination(PATIENCE_S, TimeUnit.SECONDS)) {
         List.copyOf(indexes.keySet()).forEach(this::close);
       } else {
         LOG.warn("indexes of {} are still being written and are made anew", kind.name);

@@ -9,6 +9,7 @@ import io.quorate.store.CorruptStateException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ public final class SearchIndexes implements AutoCloseable {
   /** With fewer documents all vectors are compared as quickly. */
   private static final int LEAST_VECTORS = 2_000;
 
+  /** Changes of any kind that a search reads in its stead before an index is hurried. */
+  private static final int UNREAD = 10_000;
+
   /** It takes long to read words. */
   private static final int LEAST_WORDS = 1;
 
@@ -30,21 +34,28 @@ public final class SearchIndexes implements AutoCloseable {
 
   /**
    * @param folder of the group
+   * @param diskIsFull while it is, no index is made anew
    * @param corrupt told when the state is found to be damaged
    */
-  public SearchIndexes(Path folder, Replica state, Consumer<CorruptStateException> corrupt) {
+  public SearchIndexes(
+      Path folder,
+      Replica state,
+      BooleanSupplier diskIsFull,
+      Consumer<CorruptStateException> corrupt) {
     this.vectors =
         new IndexKeeper<>(
             new IndexKeeper.Kind<>(
                 "vectors", DistinctVectors.class, LEAST_VECTORS, true, VectorIndex::new),
             folder,
             state,
+            diskIsFull,
             corrupt);
     this.words =
         new IndexKeeper<>(
             new IndexKeeper.Kind<>("words", TextFields.class, LEAST_WORDS, false, WordIndex::new),
             folder,
             state,
+            diskIsFull,
             corrupt);
   }
 
@@ -58,7 +69,16 @@ public final class SearchIndexes implements AutoCloseable {
       @Override
       public @Nullable Vectors vectors(long collection, long changes) {
         VectorIndex index = vectors.get(collection);
-        return index == null ? null : index.part(generation, changes);
+        if (index == null) {
+          return null;
+        }
+        Vectors part = index.part(generation, changes);
+        if (part == null
+            || part.touched().size() > LEAST_VECTORS
+            || changes - part.changes() > UNREAD) {
+          vectors.miss();
+        }
+        return part;
       }
 
       @Override

@@ -283,6 +283,7 @@ class IndexedVectorsTest {
         new IndexKeeper.Kind<>("vectors", DistinctVectors.class, 1, false, VectorIndex::new),
         folder,
         new EngineReplica(engine),
+        () -> false,
         damage -> {
           throw damage;
         });

@@ -1,0 +1,151 @@
+package io.quorate.server.search;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.Precondition;
+import io.quorate.command.Proposed;
+import io.quorate.engine.Engine;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Metric;
+import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.SearchResult;
+import io.quorate.server.read.EngineReplica;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When, and with what share of the machine, an index is made. */
+class SearchIndexesTest {
+  private static final String NAME = "documents";
+  private static final Duration SOON = Duration.ofSeconds(60);
+
+  private final Path folder;
+  private final Engine engine;
+  private final AtomicInteger steps = new AtomicInteger();
+  private volatile boolean isFull;
+
+  /** Of the thread that was last about to go on with the index. */
+  private volatile int niceness = niceness();
+
+  SearchIndexesTest(@TempDir Path folder) {
+    this.folder = folder;
+    this.engine = Engine.open(folder.resolve("state"), StoreOptions.SMALL);
+    var options = Collection.newBuilder().setName(NAME).setDimension(2).setMetric(Metric.EUCLIDEAN);
+    apply(new DocumentOperation.CreateCollection(options.build()));
+    var random = new Random(1);
+    for (var from = 0; from < 2_000; from += 1_000) {
+      var some =
+          IntStream.range(from, from + 1_000)
+              .mapToObj(
+                  i ->
+                      Document.newBuilder()
+                          .setId("d" + i)
+                          .addVector(random.nextFloat())
+                          .addVector(random.nextFloat())
+                          .build())
+              .toList();
+      apply(new DocumentOperation.Put(NAME, some, Precondition.NONE));
+    }
+    engine.flush();
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private void apply(Command command) {
+    long index = Math.max(0, engine.applied().index()) + 1;
+    var _ = engine.apply(1, index, new Entry(index, index, List.of(Proposed.of(command))));
+  }
+
+  private SearchIndexes open() {
+    return new SearchIndexes(
+        folder,
+        new EngineReplica(engine),
+        () -> {
+          niceness = niceness();
+          steps.incrementAndGet();
+          return isFull;
+        },
+        damage -> {
+          throw damage;
+        });
+  }
+
+  private static int niceness() {
+    try {
+      if (!OS.LINUX.isCurrentOs()) {
+        return 0;
+      }
+      var stat = Files.readString(Path.of("/proc/thread-self/stat"));
+      return Integer.parseInt(stat.substring(stat.lastIndexOf(')')).split(" ", -1)[17]);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private SearchResult search(SearchIndexes indexes) {
+    var request =
+        SearchDocuments.newBuilder().setCollection(NAME).setK(10).addVector(0).addVector(0);
+    try (var view = engine.view()) {
+      var result = view.search(request.build(), indexes.of(1), () -> {});
+      assertEquals(10, result.getHitsCount());
+      return result;
+    }
+  }
+
+  @Test
+  void noIndexIsMadeOfTheRoomThatIsKeptForTheLog() {
+    isFull = true;
+    try (var indexes = open()) {
+      await().atMost(SOON).until(() -> steps.get() > 20);
+      assertTrue(search(indexes).getExact());
+      isFull = false;
+      await().atMost(SOON).until(() -> !search(indexes).getExact());
+    }
+  }
+
+  @Test
+  void anIndexThatIsThereIsOpenedOnAFullDiskAndNotMadeAgain() {
+    try (var indexes = open()) {
+      await().atMost(SOON).until(() -> !search(indexes).getExact());
+    }
+    isFull = true;
+    try (var indexes = open()) {
+      await().atMost(SOON).until(() -> !search(indexes).getExact());
+    }
+  }
+
+  /** Searches that compare all vectors would else keep the processors from what ends that. */
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void anIndexThatSearchesMissIsMadeWithTheirPriority() {
+    var usual = niceness;
+    assumeTrue(usual < 10, "the whole build has a low priority");
+    isFull = true;
+    try (var indexes = open()) {
+      await().atMost(SOON).until(() -> niceness > usual);
+      await().atMost(SOON).until(() -> search(indexes).getExact() && niceness == usual);
+    }
+  }
+}
