@@ -183,6 +183,16 @@ class DocumentsTest {
   }
 
   @Test
+  void thereMayBeHundredsOfCollections() {
+    var many = IntStream.range(0, 300).mapToObj(i -> client.collection("many" + i)).toList();
+    var before = client.collections().size();
+    many.parallelStream().forEach(each -> each.create(CollectionOptions.vectors(4096, Metric.DOT)));
+    assertEquals(before + 300, client.collections().size());
+    many.parallelStream().forEach(Collection::drop);
+    assertEquals(before, client.collections().size());
+  }
+
+  @Test
   void whatDoesNotFitSaysWhy() {
     assertRefused("3", () -> documents.insert("a", new float[] {1}, Map.of()));
     assertRefused("zero", () -> documents.insert("a", new float[3], Map.of()));

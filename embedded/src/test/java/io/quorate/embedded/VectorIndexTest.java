@@ -22,10 +22,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A collection with so many vectors that its node keeps an index of them. */
 @Timeout(120)
@@ -63,22 +69,44 @@ class VectorIndexTest {
 
   /** Draws documents whose field "n" is their number. */
   private void fill(Metric metric) {
+    fill(metric, DOCUMENTS, _ -> draw());
+  }
+
+  private void fill(Metric metric, int count, IntFunction<float[]> vectors) {
     documents.create(CollectionOptions.vectors(DIMENSION, metric));
-    for (var from = 0; from < DOCUMENTS; from += 500) {
+    for (var from = 0; from < count; from += 500) {
       var some = new ArrayList<Document>();
       for (var i = from; i < from + 500; i++) {
-        some.add(Document.of("d" + i, draw(), Map.of("n", i)));
+        some.add(Document.of("d" + i, vectors.apply(i), metadata(i)));
       }
       documents.insert(some);
     }
     awaitIndex();
   }
 
+  private static Map<String, Object> metadata(int number) {
+    return number % 3 == 0
+        ? Map.of("n", number, "colour", "c" + number % 7, "tags", tags(number))
+        : Map.of("n", number, "colour", "c" + number % 7);
+  }
+
+  private static List<Integer> tags(int number) {
+    return List.of(number % 2, number % 5);
+  }
+
   /** Draws nothing: how often it asks must not decide what a test searches for. */
   private void awaitIndex() {
     var any = new float[DIMENSION];
     any[0] = 1;
-    await().atMost(Duration.ofMinutes(1)).until(() -> !documents.search(any, 10).exact());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !documents.search(any, 10).exact() && isIndexed());
+  }
+
+  private boolean isIndexed() {
+    var collection = documents.describe().orElseThrow();
+    var index = collection.indexing().getFirst();
+    return index.documents() == collection.documents() && index.remaining().isZero();
   }
 
   private static List<String> ids(SearchResult found) {
@@ -153,11 +181,100 @@ class VectorIndexTest {
 
   @Test
   void filtersThatMatchFewOrManyFindAsManyAsThereAre() {
-    fill(Metric.EUCLIDEAN);
-    for (var matching : new int[] {1, 50, 1_250, 2_450}) {
+    fill(Metric.EUCLIDEAN, 10_000, _ -> draw());
+    for (var matching : new int[] {1, 100, 1_000, 5_000, 9_900}) {
       assertTrue(
           recall(10, Filter.lt("n", matching)) * 10 >= Math.min(matching, 10) * 0.95,
           "of " + matching);
+    }
+  }
+
+  /** A filter, and the same in Java, of a document's number. */
+  private record Condition(Filter filter, IntPredicate test) {}
+
+  private Condition condition() {
+    var n = random.nextInt(DOCUMENTS);
+    var colour = random.nextInt(7);
+    return switch (random.nextInt(7)) {
+      case 0 -> new Condition(Filter.lt("n", n), i -> i < n);
+      case 1 -> new Condition(Filter.gte("n", n), i -> i >= n);
+      case 2 -> new Condition(Filter.eq("colour", "c" + colour), i -> i % 7 == colour);
+      case 3 -> new Condition(Filter.ne("colour", "c" + colour), i -> i % 7 != colour);
+      case 4 ->
+          new Condition(
+              Filter.in("colour", "c0", "c" + colour), i -> i % 7 == 0 || i % 7 == colour);
+      case 5 -> new Condition(Filter.exists("tags"), i -> i % 3 == 0);
+      default ->
+          new Condition(
+              Filter.hasAll("tags", 1, colour),
+              i -> i % 3 == 0 && Stream.of(1, colour).allMatch(tags(i)::contains));
+    };
+  }
+
+  private Condition join(Condition one, Condition other) {
+    return switch (random.nextInt(4)) {
+      case 0 -> new Condition(one.filter.or(other.filter), one.test.or(other.test));
+      case 1 ->
+          new Condition(one.filter.and(other.filter.not()), one.test.and(other.test.negate()));
+      default -> new Condition(one.filter.and(other.filter), one.test.and(other.test));
+    };
+  }
+
+  @Test
+  void filtersOfSeveralConditionsFindWhatAnotherEvaluatorWould() {
+    fill(Metric.EUCLIDEAN);
+    var found = 0;
+    var wanted = 0;
+    for (var i = 0; i < 300; i++) {
+      var condition =
+          Stream.generate(this::condition).limit(1 + i % 5).reduce(this::join).orElseThrow();
+      var matching =
+          IntStream.range(0, DOCUMENTS).filter(condition.test).mapToObj(n -> "d" + n).toList();
+      var vector = draw();
+      var near = ids(documents.search(vector, 10, condition.filter));
+      assertEquals(Math.min(10, matching.size()), near.size(), condition.filter::toString);
+      assertTrue(matching.containsAll(near), condition.filter::toString);
+      found += (int) exact(vector, 10, condition.filter).stream().filter(near::contains).count();
+      wanted += near.size();
+    }
+    assertTrue(found >= 0.95 * wanted, found + " of " + wanted);
+  }
+
+  /** A graph that takes them for vectors of length 1 leads to the long ones. */
+  @Test
+  void lengthsDoNotMatterToCosine() {
+    fill(
+        Metric.COSINE,
+        DOCUMENTS,
+        i -> {
+          var vector = draw();
+          for (var j = 0; j < DIMENSION; j++) {
+            vector[j] *= 1 + i % 10;
+          }
+          return vector;
+        });
+    assertTrue(recall(10, Filter.all()) > 0.97);
+  }
+
+  @Test
+  void deletedNeighboursCostNoHits() {
+    fill(Metric.COSINE, 10_000, _ -> draw());
+    var vector = draw();
+    var nearest = exact(vector, 90, Filter.all());
+    documents.delete(nearest.subList(0, 87));
+    assertEquals(nearest.subList(87, 90), ids(documents.search(vector, 3)));
+    awaitIndex();
+    assertEquals(nearest.subList(87, 90), ids(documents.search(vector, 3)), "once the index knows");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {250, 2_500})
+  void documentsBesideManyEqualOnesAreFoundByTheirOwnVectors(int equal) {
+    var common = draw();
+    var all = Stream.generate(this::draw).limit(5_000).toList();
+    fill(Metric.COSINE, all.size(), i -> i < equal ? common : all.get(i));
+    for (var i = equal; i < all.size(); i++) {
+      assertEquals(List.of("d" + i), ids(documents.search(all.get(i), 1)));
     }
   }
 

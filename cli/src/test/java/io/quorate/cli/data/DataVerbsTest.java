@@ -15,9 +15,12 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Request;
 import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -223,6 +226,30 @@ class DataVerbsTest {
             .get("deleted"));
     assertEquals(2L, json(done("collection", "drop", "c", "--yes", "-o", "json")).get("documents"));
     assertEquals("", done("collection", "list", "-o", "json").out().replaceAll("[\\[\\]\\s]", ""));
+  }
+
+  @Test
+  void filesOfVectorsAreImportedUpToWhereTheyEnd() {
+    var fvecs = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
+    fvecs.putInt(2).putFloat(1).putFloat(2).putInt(2).putFloat(3).putFloat(200);
+    var idx =
+        ByteBuffer.allocate(16)
+            .putInt(0x802)
+            .putInt(2)
+            .putInt(2)
+            .put(new byte[] {1, 2, 3, (byte) 200});
+    Map.of("fvecs", fvecs.array(), "idx", idx.array())
+        .forEach(
+            (format, whole) -> {
+              done("collection", "create", format, "--dimension", "2");
+              var words = new String[] {"doc", "import", format, "-", "--format", format};
+              var cut = cluster.run(Arrays.copyOf(whole, whole.length - 1), words);
+              assertEquals(ExitCode.USAGE, cut.code(), cut::toString);
+              assertTrue(cut.err().contains("ends within a vector"), cut::toString);
+              assertEquals(ExitCode.DONE, cluster.run(whole, words).code());
+              var second = done("doc", "get", format, "1");
+              assertTrue(second.out().contains("\"vector\":[3.0,200.0]"), second::toString);
+            });
   }
 
   /** The files were written by pyarrow, compressed with Snappy and Zstandard. */
