@@ -58,13 +58,19 @@ class Needle {
         var results = documents.search(query, 10);
         System.out.printf("Found: %s%n", results.hits().getFirst().document().id());
 
-        // Read Preferences; several nodes of one preference take turns
+        // Read Preferences
         for (var preference :
             new ReadPreference[] {
               ReadPreference.PRIMARY, ReadPreference.NEAREST, ReadPreference.SECONDARY
             }) {
           results = documents.withPreference(preference).search(query, 10);
           System.out.println(results.evidence().node());
+        }
+
+        // LoadBalancer: round-robin reads of the replicas
+        var balanced = documents.withPreference(ReadPreference.SECONDARY);
+        for (var i = 0; i < 2; i++) {
+          System.out.println(balanced.search(query, 10).evidence().node());
         }
 
         // Write Concerns
