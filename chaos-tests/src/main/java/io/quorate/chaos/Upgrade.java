@@ -4,8 +4,11 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.ServerProgram;
 import io.quorate.chaos.load.Load;
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.Metric;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Map;
 
 /**
  * Three nodes of an earlier build become nodes of this one, one after the other and the leader
@@ -40,6 +43,12 @@ public final class Upgrade {
         load.awaitAcknowledged(WRITES_BETWEEN);
         Report.line("upgrade: %s runs this build; %s", node, load.ledger());
       }
+    }
+    var documents = cluster.client().collection("after-the-upgrade");
+    documents.create(CollectionOptions.vectors(1, Metric.DOT));
+    documents.insert("a", new float[] {1}, Map.of());
+    if (documents.search(new float[] {1}, 1).hits().isEmpty()) {
+      throw new AssertionError("a document is not found after the upgrade");
     }
     load.verify(cluster);
     Report.line("upgrade: longest time without a write %d ms", load.silence().longest().toMillis());

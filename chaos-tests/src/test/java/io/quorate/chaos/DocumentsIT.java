@@ -2,6 +2,7 @@ package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
@@ -14,10 +15,13 @@ import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
 import io.quorate.client.Document;
 import io.quorate.client.Filter;
+import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Metric;
+import io.quorate.client.NotFoundException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.Resync;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.Token;
@@ -27,14 +31,20 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /**
  * A document is found on every node as soon as its write is acknowledged, and never after its
@@ -51,8 +61,14 @@ class DocumentsIT {
   /** Of words, and of words and vectors, on each node in the end. */
   private static final int QUESTIONS = Scale.of(50, 1_000);
 
-  /** How often documents were looked for on another node, and found or not. */
-  private final AtomicInteger looked = new AtomicInteger();
+  /** Of each kind of look, at least. */
+  private static final int LOOKS = Scale.of(50, 10_000);
+
+  /** How often a linearizable search on another node has found what was just written. */
+  private final AtomicInteger found = new AtomicInteger();
+
+  /** How often a search there has not found what was just deleted. */
+  private final AtomicInteger gone = new AtomicInteger();
 
   private volatile boolean stopped;
 
@@ -67,34 +83,62 @@ class DocumentsIT {
                       .withIndexes("by")
                       .withTexts("text"));
               var random = Seed.random("documents");
-              fill(documents, random);
               var writers = new Writer[THREADS];
               try (var kills =
-                  Recurring.start(cluster, Duration.ofSeconds(1), Fault.killedLeader())) {
+                  Recurring.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
+                while (kills.strikes() == 0) { // so the first leader dies during an import
+                  upsertOthers(documents.withTimeout(Cluster.SOON), random);
+                }
+                fill(documents.withTimeout(Cluster.SOON), random);
                 for (var i = 0; i < THREADS; i++) {
                   writers[i] = new Writer(documents, i, random.split());
                   writers[i].start();
                 }
                 Await.until(
-                    "leaders died",
+                    "leaders died, and enough was looked for",
                     Duration.ofSeconds(60L * KILLS),
-                    () -> kills.strikes() >= KILLS,
-                    cluster::describe);
+                    () ->
+                        Stream.of(writers).anyMatch(writer -> writer.failure != null)
+                            || (kills.strikes() >= KILLS
+                                && found.get() >= LOOKS
+                                && gone.get() >= LOOKS),
+                    () -> found + " found, " + gone + " gone; " + cluster.describe());
                 stopped = true;
                 for (var writer : writers) {
                   writer.join();
                 }
-                Report.line("%d looks at other nodes, %d kills", looked.get(), kills.strikes());
+                Report.line(
+                    "%d written ones found, %d deleted ones gone, %d kills",
+                    found.get(), gone.get(), kills.strikes());
               }
               for (var writer : writers) {
                 writer.rethrow();
               }
-              assertTrue(looked.get() > 100 * KILLS, "too few answers to show anything");
               cluster.awaitAllServing();
               cluster.awaitEqualDigests();
               assertEqualAnswers(cluster, writers);
               assertEqualRanks(cluster, random);
+              assertEqualRefusals(cluster);
             });
+  }
+
+  /** After the second kill, and each tenth from then on, a follower takes the leader's state. */
+  private static Fault killsAndFullSyncs() {
+    var kills = new AtomicInteger();
+    return cluster -> {
+      Fault.killedLeader().strikeAndMend(cluster);
+      if (kills.incrementAndGet() % 10 == 2) {
+        var admin = cluster.client().admin();
+        var node = cluster.followers().getFirst().name();
+        var _ = admin.beginResync(node);
+        Await.until(
+            node + " has the leader's data",
+            Cluster.SOON,
+            () -> admin.resync(node).state() == Resync.State.DONE,
+            () -> admin.resync(node) + "; " + cluster.describe());
+        cluster.awaitAllServing();
+      }
+    };
   }
 
   /** To make them anew takes minutes where there are many vectors. */
@@ -161,7 +205,7 @@ class DocumentsIT {
     }
   }
 
-  private static void fill(Collection documents, SplittableRandom random) {
+  private static void upsertOthers(Collection documents, SplittableRandom random) {
     for (var from = 0; from < OTHERS; from += 500) {
       var some = new ArrayList<Document>();
       for (var i = from; i < from + 500; i++) {
@@ -173,6 +217,10 @@ class DocumentsIT {
       }
       documents.upsert(some);
     }
+  }
+
+  private static void fill(Collection documents, SplittableRandom random) {
+    upsertOthers(documents, random);
     Await.until(
         "there is an index",
         Cluster.SOON,
@@ -194,7 +242,7 @@ class DocumentsIT {
     private final Collection documents;
     private final int number;
     private final SplittableRandom random;
-    private final Set<String> there = new HashSet<>();
+    private final Map<String, float[]> there = new HashMap<>();
     private final Set<String> unknown = new HashSet<>();
     private volatile @Nullable Throwable failure;
 
@@ -227,7 +275,7 @@ class DocumentsIT {
       vector[0] = number;
       vector[1] = step;
       vector[2] = 1;
-      var isDelete = there.contains(id) && random.nextInt(3) == 0;
+      var isDelete = there.containsKey(id) && random.nextInt(4) > 0;
       Token token;
       try {
         token =
@@ -253,11 +301,11 @@ class DocumentsIT {
       }
       unknown.remove(id);
       if (isDelete) {
-        there.remove(id);
+        look(token, id, true, Objects.requireNonNull(there.remove(id)));
       } else {
-        there.add(id);
+        there.put(id, vector);
+        look(token, id, false, vector);
       }
-      look(token, id, isDelete, vector);
     }
 
     private static String onlyWordOf(float[] vector) {
@@ -266,23 +314,22 @@ class DocumentsIT {
 
     private void look(Token token, String id, boolean isDelete, float[] vector) {
       var elsewhere = documents.withPreference(ReadPreference.SECONDARY_PREFERRED);
+      var isLinearizable = random.nextInt(4) > 0;
       var view =
-          random.nextBoolean()
+          isLinearizable
               ? elsewhere.withConsistency(Consistency.LINEARIZABLE)
               : elsewhere.withConsistency(Consistency.atLeast(token));
       try {
         var isByWords = random.nextBoolean();
-        var found =
-            isByWords
-                ? view.search(isDelete ? "word1 word2" : onlyWordOf(vector), isDelete ? 1000 : 1)
-                : view.search(vector, isDelete ? 100 : 1);
-        looked.incrementAndGet();
-        var ids = found.hits().stream().map(hit -> hit.document().id()).toList();
+        var result = isByWords ? view.search(onlyWordOf(vector), 1) : view.search(vector, 1);
+        var ids = result.hits().stream().map(hit -> hit.document().id()).toList();
         if (isDelete) {
-          assertTrue(!ids.contains(id), () -> id + " is deleted: " + found.evidence());
+          assertFalse(ids.contains(id), () -> id + " is deleted: " + result.evidence());
+          gone.incrementAndGet();
         } else {
-          assertEquals(List.of(id), ids, () -> "not found: " + found.evidence());
-          assertTrue(isByWords || found.hits().getFirst().distance() == 0);
+          assertEquals(List.of(id), ids, () -> "not found: " + result.evidence());
+          assertTrue(isByWords || result.hits().getFirst().distance() == 0);
+          found.addAndGet(isLinearizable ? 1 : 0);
         }
       } catch (QuorateException refused) {
         // Always allowed; there must only be enough answers.
@@ -305,11 +352,72 @@ class DocumentsIT {
     var ids = new HashSet<String>();
     answers.getFirst().forEach(hit -> ids.add(hit.document().id()));
     for (var writer : writers) {
-      assertTrue(ids.containsAll(writer.there), () -> "lost: " + writer.there);
-      ids.removeAll(writer.there);
+      assertTrue(ids.containsAll(writer.there.keySet()), () -> "lost: " + writer.there.keySet());
+      ids.removeAll(writer.there.keySet());
       ids.removeAll(writer.unknown);
     }
     assertEquals(Set.of(), ids, "deleted, or never written");
+  }
+
+  private static void assertEqualRefusals(Cluster cluster) {
+    cluster
+        .client()
+        .collection("cosine")
+        .create(CollectionOptions.vectors(2, Metric.COSINE).withTexts("text"));
+    var answers = new HashSet<List<String>>();
+    for (ClusterNode node : cluster.nodes()) {
+      try (var alone = QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
+        var refusals =
+            badInput(alone).map(call -> assertThrows(QuorateException.class, call)).toList();
+        refusals.forEach(
+            each ->
+                assertTrue(
+                    each instanceof InvalidArgumentException || each instanceof NotFoundException,
+                    each::toString));
+        answers.add(refusals.stream().map(Throwable::getMessage).toList());
+      }
+    }
+    assertEquals(1, answers.size(), answers::toString);
+    answers.iterator().next().stream().distinct().forEach(each -> Report.line("refused: %s", each));
+    cluster.awaitAllServing();
+  }
+
+  private static Stream<Executable> badInput(QuorateClient client) {
+    var cosine = client.collection("cosine");
+    var good = new float[] {1, 0};
+    var vectors =
+        Stream.of(
+            new float[3],
+            new float[2],
+            new float[] {1e-30f, 0},
+            new float[] {Float.NaN, 1},
+            new float[] {Float.POSITIVE_INFINITY, 1});
+    return Stream.concat(
+        vectors.flatMap(
+            bad ->
+                Stream.<Executable>of(
+                    () -> cosine.insert("a", bad, Map.of()), () -> cosine.search(bad, 1))),
+        Stream.<Executable>of(
+            () -> client.collection("none").search(good, 1),
+            () -> client.collection("wide").create(CollectionOptions.vectors(4097, Metric.DOT)),
+            () -> cosine.search(good, 0),
+            () -> cosine.search(good, 10_000_000),
+            () ->
+                cosine.search(
+                    IntStream.range(0, 5_000)
+                        .mapToObj(i -> "w" + i)
+                        .collect(Collectors.joining(" ")),
+                    1),
+            () ->
+                cosine.search(
+                    good,
+                    1,
+                    Stream.iterate(Filter.eq("a", 1), Filter::not)
+                        .skip(1_000)
+                        .findFirst()
+                        .orElseThrow()),
+            () -> cosine.insert("a", good, Map.of("nested", Map.of("a", 1))),
+            () -> cosine.insert("a", good, Map.of("large", "x".repeat(1 << 20)))));
   }
 
   /** Though each node has other segments, with other deleted documents in them. */
@@ -326,11 +434,15 @@ class DocumentsIT {
         var options = SearchOptions.nearest(10).exactly();
         var first = clients.getFirst().collection("documents");
         var byWords = first.search(text, options).hits();
+        var byVector = first.search(vector, options).hits();
         var byBoth = first.search(vector, text, options).hits();
         for (var client : clients) {
           var documents = client.collection("documents");
           assertEquals(byWords, documents.search(text, options).hits(), text);
+          assertEquals(byVector, documents.search(vector, options).hits());
           assertEquals(byBoth, documents.search(vector, text, options).hits(), text);
+          var quickly = documents.search(vector, text, SearchOptions.nearest(10));
+          assertTrue(!quickly.exact() || quickly.hits().equals(byBoth), text);
         }
       }
     } finally {
