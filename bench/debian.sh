@@ -7,10 +7,11 @@ fetch() {
   apt-get -qq -y --no-install-recommends --download-only -o Debug::NoLocking=true -o Dir::Cache::archives="$debian/archives" \
     install "$1" >&2
 }
-unpacked() { # PROGRAM PACKAGE
-  command -v "$1" >/dev/null && return
-  echo "bench/${0##*/}: fetching Debian's $2 ..." >&2
-  fetch "$2" || { apt-get -qq update >&2 && fetch "$2"; } || return
+unpack() { # PACKAGE
+  echo "bench/${0##*/}: fetching Debian's $1 ..." >&2
+  fetch "$1" || { apt-get -qq update >&2 && fetch "$1"; } || return
   for package in "$debian"/archives/*.deb; do dpkg-deb -x "$package" "$debian" || return; done
-  command -v "$1" >/dev/null
+}
+unpacked() { # PROGRAM PACKAGE
+  command -v "$1" >/dev/null || { unpack "$2" && command -v "$1" >/dev/null; }
 }

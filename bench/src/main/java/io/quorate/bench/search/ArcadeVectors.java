@@ -19,13 +19,22 @@ import java.util.Map;
 /** One server of ArcadeDB, by HTTP, as its documentation has it. */
 final class ArcadeVectors implements Vectors {
   private static final int TOGETHER = 5_000;
+  private static final List<Integer> CANDIDATES = List.of(20, 40, 60, 80, 120, 160, 240, 320);
+
+  /** By so much its recall may be lower, and count as equal. */
+  private static final double NEARLY = 0.003;
+
   private static final int PORT = 17_480;
   private static final String PASSWORD = "only-for-this-run";
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final HttpClient http = HttpClient.newHttpClient();
+  /** A connection for each caller. */
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
   private final Servers servers = new Servers();
   private final int dimension;
+  private volatile int candidates;
   private String authorization =
       "Basic "
           + Base64.getEncoder()
@@ -38,7 +47,7 @@ final class ArcadeVectors implements Vectors {
     servers.start(
         List.of(
             ProcessHandle.current().info().command().orElseThrow(),
-            "-Xmx1g",
+            "-Xmx4g",
             "--add-modules",
             "jdk.incubator.vector",
             "--enable-native-access=ALL-UNNAMED",
@@ -46,6 +55,8 @@ final class ArcadeVectors implements Vectors {
             "-Darcadedb.server.rootPath=" + folder,
             "-Darcadedb.server.rootPassword=" + PASSWORD,
             "-Darcadedb.server.mode=production",
+            "-Darcadedb.network.socketTimeout=3600000", // ms; the call that makes an index is long
+            "-Darcadedb.vectorIndex.graphBuildCacheSize=1000000",
             "-Darcadedb.server.httpIncomingHost=127.0.0.1",
             "-Darcadedb.server.httpIncomingPort=" + PORT,
             "-cp",
@@ -127,17 +138,39 @@ final class ArcadeVectors implements Vectors {
     index("Loaded"); // with the index made first, the first search would wait for the whole graph
   }
 
+  /**
+   * From now on it searches with the fewest candidates by which it nearly has that recall, or
+   * beyond which it hardly finds more.
+   */
+  void matchRecall(Corpus corpus, double wanted) throws Exception {
+    var reached = 0.0;
+    var enough = 0;
+    for (var each : CANDIDATES) {
+      candidates = each;
+      var recall = corpus.recall(this::nearest);
+      if (recall < reached + NEARLY / 2) {
+        break;
+      }
+      reached = recall;
+      enough = each;
+      if (recall >= wanted - NEARLY) {
+        break;
+      }
+    }
+    candidates = enough;
+    System.out.printf("arcadedb   recall@%d %.3f with %d candidates%n", Corpus.K, reached, enough);
+  }
+
   @Override
-  public List<Integer> nearest(float[] vector, int k) throws Exception {
+  public List<Integer> nearest(float[] vector) throws Exception {
     var body =
         JSON.writeValueAsString(
             Map.of(
                 "language",
                 "sql",
                 "command",
-                "SELECT id, distance FROM (SELECT expand(vectorNeighbors('Loaded[v]', :q, "
-                    + k
-                    + ", 40)))",
+                "SELECT id, distance FROM (SELECT expand(vectorNeighbors('Loaded[v]', :q, %d, %d)))"
+                    .formatted(Corpus.K, candidates),
                 "params",
                 Map.of("q", vector)));
     var numbers = new ArrayList<Integer>();

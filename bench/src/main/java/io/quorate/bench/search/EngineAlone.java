@@ -10,6 +10,7 @@ import io.quorate.command.Entry;
 import io.quorate.command.Precondition;
 import io.quorate.command.Proposed;
 import io.quorate.document.Indexed;
+import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
@@ -22,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.lucene.index.DirectoryReader;
@@ -50,16 +50,18 @@ final class EngineAlone {
 
   private final Path folder;
   private final int dimension;
-  private final int k;
+  private final Corpus corpus;
 
-  EngineAlone(Path folder, int dimension, int k) {
+  EngineAlone(Path folder, Corpus corpus) {
     this.folder = folder;
-    this.dimension = dimension;
-    this.k = k;
+    this.dimension = corpus.dimension();
+    this.corpus = corpus;
   }
 
   /** Prints both, and answers whether the ratio is reached. */
-  boolean isReached(List<float[]> vectors, List<float[]> questions) throws Exception {
+  boolean isReached() throws Exception {
+    var vectors = corpus.vectors;
+    var questions = corpus.questions;
     try (var engine = Engine.open(folder.resolve("state"), ServerDefaults.store())) {
       load(engine, vectors);
       engine.flush();
@@ -73,7 +75,8 @@ final class EngineAlone {
           var reader = DirectoryReader.open(files)) {
         await(engine, indexes, vectors.size());
         System.out.printf(
-            "engine     recall@%d %.3f%n", k, recall(engine, indexes, vectors, questions));
+            "engine     recall@%d %.3f%n",
+            Corpus.K, corpus.recall(each -> search(engine, indexes, each)));
         var times = new long[2][ROUNDS];
         var lucene = new IndexSearcher(reader);
         for (var round = -WARM_UP; round < ROUNDS; round++) {
@@ -158,10 +161,11 @@ final class EngineAlone {
           }
         },
         () -> "");
+    Idle.await(() -> ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos());
   }
 
   private List<Integer> search(Engine engine, SearchIndexes indexes, float[] question) {
-    var request = SearchDocuments.newBuilder().setCollection(NAME).setK(k);
+    var request = SearchDocuments.newBuilder().setCollection(NAME).setK(Corpus.K);
     for (var each : question) {
       request.addVector(each);
     }
@@ -174,7 +178,10 @@ final class EngineAlone {
 
   /** With as many candidates; then only the keys of the best ones are looked up. */
   private int search(IndexSearcher lucene, float[] question) throws IOException {
-    var found = lucene.search(new KnnFloatVectorQuery("vector", question, 64 + dimension / 8), k);
+    var found =
+        lucene.search(
+            new KnnFloatVectorQuery("vector", question, SearchIndex.Vectors.candidates(dimension)),
+            Corpus.K);
     var keys = MultiDocValues.getBinaryValues(lucene.getIndexReader(), "key");
     var documents = Arrays.stream(found.scoreDocs).mapToInt(each -> each.doc).sorted().toArray();
     var bytes = 0;
@@ -182,17 +189,6 @@ final class EngineAlone {
       bytes += keys.advanceExact(document) ? keys.binaryValue().length : 0;
     }
     return bytes;
-  }
-
-  private double recall(
-      Engine engine, SearchIndexes indexes, List<float[]> vectors, List<float[]> questions) {
-    var found = 0;
-    for (var question : questions) {
-      var nearest = new HashSet<>(Mixture.nearest(vectors, question, k));
-      nearest.retainAll(search(engine, indexes, question));
-      found += nearest.size();
-    }
-    return found / (double) (k * questions.size());
   }
 
   /** Of this thread's processor time, for all questions. */

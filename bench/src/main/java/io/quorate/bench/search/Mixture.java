@@ -1,10 +1,8 @@
 package io.quorate.bench.search;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.IntStream;
 
 /**
  * Vectors of length 1 as embeddings have them: clusters of very different sizes, each spread in a
@@ -73,15 +71,5 @@ final class Mixture {
       sum += (double) one[i] * other[i];
     }
     return sum;
-  }
-
-  /** Numbers of the vectors that are nearest, by comparing all. */
-  static List<Integer> nearest(List<float[]> all, float[] wanted, int k) {
-    var scores = all.stream().mapToDouble(each -> dot(each, wanted)).toArray();
-    return IntStream.range(0, scores.length)
-        .boxed()
-        .sorted(Comparator.comparingDouble(i -> -scores[i]))
-        .limit(k)
-        .toList();
   }
 }

@@ -2,19 +2,24 @@ package io.quorate.bench.search;
 
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Document;
 import io.quorate.client.Metric;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** Three nodes as servers are started: with both compilers. */
 final class QuorateVectors implements Vectors {
   private static final int TOGETHER = 250;
+  private static final int HEAP_MIB = 512;
 
   private final Cluster cluster;
   private final Collection documents;
@@ -28,7 +33,7 @@ final class QuorateVectors implements Vectors {
                 List.of(
                     "-XX:TieredStopAtLevel=4",
                     "-XX:ReservedCodeCacheSize=128m",
-                    "-Xmx1g",
+                    "-Xmx" + HEAP_MIB + "m",
                     "--add-modules=jdk.incubator.vector"))
             .in(folder)
             .start();
@@ -53,19 +58,11 @@ final class QuorateVectors implements Vectors {
       }
       documents.withTimeout(Duration.ofMinutes(1)).insert(some);
     }
-    Await.until(
-        "all vectors are in an index",
-        Duration.ofMinutes(30),
-        () ->
-            documents.describe().orElseThrow().indexing().stream()
-                .anyMatch(
-                    index -> index.remaining().isZero() && index.documents() == vectors.size()),
-        () -> "" + documents.describe());
   }
 
   @Override
-  public List<Integer> nearest(float[] vector, int k) {
-    return documents.search(vector, k).hits().stream()
+  public List<Integer> nearest(float[] vector) {
+    return documents.search(vector, Corpus.K).hits().stream()
         .map(hit -> Integer.valueOf(hit.document().id()))
         .toList();
   }
@@ -73,6 +70,62 @@ final class QuorateVectors implements Vectors {
   @Override
   public void insert(int number, float[] vector) {
     inserted.insert(Integer.toString(number), vector, Map.of());
+  }
+
+  void put(String key, byte[] value) {
+    var _ = cluster.client().kv().put(key, value);
+  }
+
+  /** Of the node that has most. Files that are mapped do not count: the kernel takes them back. */
+  void printMemory() throws IOException {
+    var most = 0L;
+    for (var node : cluster.nodes()) {
+      for (var line : Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"))) {
+        if (line.startsWith("RssAnon:")) {
+          most = Math.max(most, Long.parseLong(line.replaceAll("\\D", "")) >> 10);
+        }
+      }
+    }
+    System.out.printf("quorate    %,d MiB of memory a node, with a heap of %d%n", most, HEAP_MIB);
+  }
+
+  /** Whether the nodes go on with their indexes after a stop, and after {@code kill -9}. */
+  boolean keepsItsIndexes(Corpus corpus) throws Exception {
+    inserted.drop();
+    var afterStop = keepsItsIndexes(corpus, "a stop", ClusterNode::terminate);
+    return keepsItsIndexes(corpus, "kill -9", ClusterNode::kill) && afterStop;
+  }
+
+  private boolean keepsItsIndexes(Corpus corpus, String after, Consumer<ClusterNode> end)
+      throws Exception {
+    cluster.nodes().forEach(end);
+    var before = rebuilds();
+    cluster.nodes().forEach(ClusterNode::start);
+    cluster.awaitWritable(Duration.ofMinutes(5));
+    var began = System.nanoTime();
+    var patient = documents.withTimeout(Duration.ofMinutes(1));
+    var first = patient.search(corpus.questions.getFirst(), Corpus.K);
+    var firstMs = (System.nanoTime() - began) / 1_000_000;
+    Await.until(
+        "searches use an index",
+        Duration.ofMinutes(30),
+        () -> !patient.search(corpus.questions.getFirst(), Corpus.K).exact(),
+        () -> "" + documents.describe());
+    var indexMs = (System.nanoTime() - began) / 1_000_000;
+    var isAnew = rebuilds() > before;
+    System.out.printf(
+        "quorate    after %s: %d hits %,d ms after the first key, by the index after %,d ms; %s%n",
+        after, first.hits().size(), firstMs, indexMs, isAnew ? "it was made anew" : "it was kept");
+    return first.hits().size() == Corpus.K && !isAnew && indexMs < Cluster.SOON.toMillis();
+  }
+
+  private long rebuilds() throws IOException {
+    var count = 0L;
+    for (var node : cluster.nodes()) {
+      var log = Files.readAllLines(node.data().resolveSibling("node.log"));
+      count += log.stream().filter(line -> line.contains("all documents are looked at")).count();
+    }
+    return count;
   }
 
   @Override

@@ -54,7 +54,7 @@ public final class Arguments {
     return number("--warm-up", value, 0, MOST_SECONDS);
   }
 
-  private static int number(String option, String value, int least, int most) {
+  public static int number(String option, String value, int least, int most) {
     try {
       var number = Integer.parseInt(value);
       if (number >= least && number <= most) return number;
@@ -63,6 +63,14 @@ public final class Arguments {
     }
     throw new IllegalArgumentException(
         "%s is %,d to %,d; found \"%s\"".formatted(option, least, most, value));
+  }
+
+  public static Path file(String option, String value) {
+    var file = CALLER.resolve(value).toAbsolutePath();
+    if (!Files.isRegularFile(file)) {
+      throw new IllegalArgumentException(option + " is a file that exists; found " + file);
+    }
+    return file;
   }
 
   /** Its folder must be there: nobody wants to learn of that after an hour. */

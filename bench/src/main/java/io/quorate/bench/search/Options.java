@@ -1,0 +1,48 @@
+package io.quorate.bench.search;
+
+import io.quorate.bench.turns.Arguments;
+import io.quorate.command.Limits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What {@code bench/search} is told. */
+final class Options {
+  /** With fewer there would be no index. */
+  static final int LEAST_DOCUMENTS = 2_000;
+
+  private static final List<String> PARTS = List.of("engine", "stores");
+
+  int documents = 20_000;
+  int dimension = 128;
+
+  /** Instead of both. */
+  @Nullable Path from;
+
+  List<String> parts = PARTS;
+  int rounds = 5;
+  Duration round = Duration.ofSeconds(5);
+  Duration warmUp = Duration.ofSeconds(60);
+
+  /** Throws IllegalArgumentException, whose message is for whoever typed them. */
+  Options(List<String> arguments) {
+    for (var i = 0; i < arguments.size(); i += 2) {
+      var name = arguments.get(i);
+      var value = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
+      switch (name) {
+        case "--documents" -> documents = Arguments.number(name, value, LEAST_DOCUMENTS, 1_000_000);
+        case "--dimension" -> dimension = Arguments.number(name, value, 2, Limits.DIMENSION);
+        case "--from" -> from = Arguments.file(name, value);
+        case "--parts" -> parts = Arguments.words(value);
+        case "--rounds" -> rounds = Arguments.rounds(value);
+        case "--seconds" -> round = Duration.ofSeconds(Arguments.seconds(value));
+        case "--warm-up" -> warmUp = Duration.ofSeconds(Arguments.warmUp(value));
+        default -> throw new IllegalArgumentException("there is no option " + name);
+      }
+    }
+    if (!PARTS.containsAll(parts)) {
+      throw new IllegalArgumentException("--parts are of " + PARTS + "; found " + parts);
+    }
+  }
+}
