@@ -68,7 +68,7 @@ final class GraphSearch {
     return all;
   }
 
-  /** Whether {@link #nearest} finds it; in a small part of the time. */
+  /** Whether {@link #nearest} with as many candidates finds it; in a part of the time. */
   boolean leadsTo(int document) throws IOException {
     var first = new UntilFound(document, collector(FROM_ENTRY));
     ScoreDoc[] found = walk(first, live());

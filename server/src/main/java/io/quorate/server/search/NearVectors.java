@@ -8,8 +8,10 @@ import io.quorate.store.Hash128;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.lucene.index.BinaryDocValues;
 import org.apache.lucene.index.LeafReaderContext;
@@ -144,6 +146,9 @@ final class NearVectors implements SearchIndex.Vectors {
     private final LeafReaderContext leaf;
     private final Predicate<Hash128> accepts;
 
+    /** For the second walk. */
+    private final Map<Integer, Boolean> answers = new HashMap<>();
+
     Accepted(LeafReaderContext leaf, Predicate<Hash128> accepts) {
       this.leaf = leaf;
       this.live = leaf.reader().getLiveDocs();
@@ -159,8 +164,14 @@ final class NearVectors implements SearchIndex.Vectors {
     @Override
     public boolean get(int document) {
       try {
-        return (live == null || live.get(document))
-            && accepts.test(VectorIndex.hash(keys.of(document)));
+        Boolean known = answers.get(document);
+        if (known == null) {
+          known =
+              (live == null || live.get(document))
+                  && accepts.test(VectorIndex.hash(keys.of(document)));
+          answers.put(document, known);
+        }
+        return known;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
