@@ -90,6 +90,7 @@ class DocumentsIT {
                   upsertOthers(documents.withTimeout(Cluster.SOON), random);
                 }
                 fill(documents.withTimeout(Cluster.SOON), random);
+                var enough = kills.strikes() + KILLS;
                 for (var i = 0; i < THREADS; i++) {
                   writers[i] = new Writer(documents, i, random.split());
                   writers[i].start();
@@ -99,7 +100,7 @@ class DocumentsIT {
                     Duration.ofSeconds(60L * KILLS),
                     () ->
                         Stream.of(writers).anyMatch(writer -> writer.failure != null)
-                            || (kills.strikes() >= KILLS
+                            || (kills.strikes() >= enough
                                 && found.get() >= LOOKS
                                 && gone.get() >= LOOKS),
                     () -> found + " found, " + gone + " gone; " + cluster.describe());

@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,10 @@ import org.junit.jupiter.api.Test;
 class ExactSearchIT {
   private static final int DOCUMENTS = 10_000;
   private static final int QUESTIONS = Scale.of(200, 100_000);
+
+  /** Questions go on at least for so many. */
+  private static final int CHANGES = 40;
+
   private static final int THREADS = 4;
   private static final int DIMENSION = 8;
   private static final int K = 10;
@@ -51,6 +56,8 @@ class ExactSearchIT {
 
   /** By index; a document without a vector is deleted. */
   private final NavigableMap<Long, List<Document>> writes = new TreeMap<>();
+
+  private final AtomicInteger changes = new AtomicInteger();
 
   @Test
   void everyNodeFindsWhatTheLogHasUpToItsIndex() throws Exception {
@@ -74,9 +81,14 @@ class ExactSearchIT {
                   var own = random.split();
                   asking.add(threads.submit(() -> ask(nodes, own)));
                 }
-                while (!asking.stream().allMatch(Future::isDone)) {
-                  change(documents, random);
-                  LockSupport.parkNanos(BETWEEN_WRITES.toNanos());
+                try {
+                  while (!asking.stream().allMatch(Future::isDone)) {
+                    changes.incrementAndGet();
+                    change(documents, random);
+                    LockSupport.parkNanos(BETWEEN_WRITES.toNanos());
+                  }
+                } finally {
+                  changes.set(CHANGES); // so that all end when a write has failed
                 }
                 for (var each : asking) {
                   answers.addAll(each.get());
@@ -126,9 +138,9 @@ class ExactSearchIT {
     writes.put(documents.upsert(some).write().token().index(), some);
   }
 
-  private static List<Answer> ask(List<Collection> nodes, SplittableRandom random) {
+  private List<Answer> ask(List<Collection> nodes, SplittableRandom random) {
     var answers = new ArrayList<Answer>();
-    for (var i = 0; i < QUESTIONS / THREADS; i++) {
+    for (var i = 0; i < QUESTIONS / THREADS || changes.get() < CHANGES; i++) {
       var question = random.nextLong();
       for (var node : nodes) {
         var found = node.search(vector(question), SearchOptions.nearest(K).exactly());

@@ -35,8 +35,9 @@ public final class Recurring implements AutoCloseable {
     }
   }
 
-  /** How often it has struck and was mended. */
+  /** How often it has struck and was mended; AssertionError when it has failed, and so ended. */
   public int strikes() {
+    requireNoFailure();
     return strikes.get();
   }
 
@@ -50,6 +51,10 @@ public final class Recurring implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while the last fault is mended", e);
     }
+    requireNoFailure();
+  }
+
+  private void requireNoFailure() {
     var failed = failure.get();
     if (failed != null) {
       throw new AssertionError("the fault could not be made or mended", failed);
