@@ -309,14 +309,16 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
           T now = wanted.get(collection);
           if (now == null || !index.content().label().equals(now.label())) {
             close(collection);
-          } else {
-            index.documents(now.documents());
           }
         });
     for (T each : wanted.values()) {
       Failure failure = failures.get(each.collection());
       if (!indexes.containsKey(each.collection()) && (failure == null || failure.isOver())) {
         open(each, failure != null);
+      }
+      I index = indexes.get(each.collection());
+      if (index != null) {
+        index.documents(each.documents());
       }
     }
     deleteAllBut(wanted.values().stream().map(each -> folder.resolve(each.label())).toList());

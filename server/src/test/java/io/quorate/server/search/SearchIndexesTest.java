@@ -10,6 +10,7 @@ import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.Precondition;
 import io.quorate.command.Proposed;
+import io.quorate.document.Indexed;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
@@ -131,8 +132,11 @@ class SearchIndexesTest {
       await().atMost(SOON).until(() -> !search(indexes).getExact());
     }
     isFull = true;
-    try (var indexes = open()) {
+    try (var indexes = open();
+        var view = engine.view()) {
       await().atMost(SOON).until(() -> !search(indexes).getExact());
+      var collection = view.read(Indexed::all).getFirst().collection();
+      await().until(() -> indexes.of(1).progress(collection).getFirst().getDocuments() == 2_000);
     }
   }
 
