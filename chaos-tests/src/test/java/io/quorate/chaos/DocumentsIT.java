@@ -25,6 +25,7 @@ import io.quorate.client.Resync;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.Token;
+import io.quorate.client.TooLargeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -38,12 +39,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 
 /**
@@ -73,6 +76,7 @@ class DocumentsIT {
   private volatile boolean stopped;
 
   @Test
+  @Timeout(value = 1, unit = TimeUnit.HOURS) // for the full count
   void everyNodeFindsWhatIsThereAndNothingElse() throws Exception {
     Cluster.named("documents")
         .run(
@@ -369,11 +373,14 @@ class DocumentsIT {
     for (ClusterNode node : cluster.nodes()) {
       try (var alone = QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
         var refusals =
-            badInput(alone).map(call -> assertThrows(QuorateException.class, call)).toList();
+            badInput(alone).map(call -> assertThrows(RuntimeException.class, call)).toList();
         refusals.forEach(
             each ->
                 assertTrue(
-                    each instanceof InvalidArgumentException || each instanceof NotFoundException,
+                    each instanceof IllegalArgumentException // by the client itself
+                        || each instanceof InvalidArgumentException
+                        || each instanceof TooLargeException
+                        || each instanceof NotFoundException,
                     each::toString));
         answers.add(refusals.stream().map(Throwable::getMessage).toList());
       }

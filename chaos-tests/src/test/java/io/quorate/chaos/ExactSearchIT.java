@@ -23,10 +23,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * What an exact search finds depends on the index of the log alone. Each is sent to all nodes while
@@ -44,7 +46,9 @@ class ExactSearchIT {
   private static final int THREADS = 4;
   private static final int DIMENSION = 8;
   private static final int K = 10;
-  private static final Duration BETWEEN_WRITES = Duration.ofMillis(50);
+
+  /** A scan steps over each version that was overwritten, until RocksDB has compacted it away. */
+  private static final Duration BETWEEN_WRITES = Duration.ofMillis(Scale.of(50, 1_000));
 
   private record Hit(String id, double distance) {}
 
@@ -60,6 +64,7 @@ class ExactSearchIT {
   private final AtomicInteger changes = new AtomicInteger();
 
   @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS) // for the full count
   void everyNodeFindsWhatTheLogHasUpToItsIndex() throws Exception {
     Cluster.named("exact-search")
         .jvm(List.of("-XX:TieredStopAtLevel=" + Scale.of(1, 4)))
