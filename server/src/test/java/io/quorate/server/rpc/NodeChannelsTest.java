@@ -1,9 +1,12 @@
 package io.quorate.server.rpc;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.Channel;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -26,6 +29,9 @@ class NodeChannelsTest {
       String address = "127.0.0.1:" + port;
       node.shutdownNow().awaitTermination();
       assertEquals(Status.Code.UNAVAILABLE, call(channels.to(address)));
+      // gRPC fails the call first, and changes the state afterwards.
+      var channel = (ManagedChannel) channels.to(address);
+      await().until(() -> channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE);
 
       node = listen(port);
       try {
