@@ -55,6 +55,11 @@ public interface Consensus {
     return Optional.empty();
   }
 
+  /** The first change of {@link #replicas} that is not in force yet: all behind it waits for it. */
+  default Optional<ReplicaSet> nextReplicas() {
+    return Optional.empty();
+  }
+
   /** Whether one primary leads it, which nobody elects; as far as is known. */
   default boolean hasPrimary() {
     return replicas().isPresent() || (origin().lineage() != null && !origin().isElected());

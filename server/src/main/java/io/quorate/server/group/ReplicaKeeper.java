@@ -216,7 +216,7 @@ final class ReplicaKeeper implements AutoCloseable {
                   replicas == 0 ? "none has joined" : "only " + replicas + " have joined",
                   mode.syncQuorum() - replicas));
     }
-    return known.flatMap(this::missing);
+    return known.flatMap(this::missing).or(() -> replicator.nextReplicas().flatMap(this::missing));
   }
 
   private Optional<String> missing(ReplicaSet now) {

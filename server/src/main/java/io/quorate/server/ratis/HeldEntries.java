@@ -70,6 +70,9 @@ final class HeldEntries implements AutoCloseable {
   private volatile boolean anyWaits;
   private volatile @Nullable ReplicaSet replicas;
 
+  /** The first of {@link #changes}. */
+  private volatile @Nullable ReplicaSet nextReplicas;
+
   /** What may have counted when this node founded the epoch. */
   private volatile List<ReplicaSet> before = List.of();
 
@@ -141,6 +144,11 @@ final class HeldEntries implements AutoCloseable {
   /** Who belongs to the group, as far as it is in force; empty = it decides by majority. */
   Optional<ReplicaSet> replicas() {
     return elected ? Optional.empty() : Optional.ofNullable(replicas);
+  }
+
+  /** The first change that is not in force yet. */
+  Optional<ReplicaSet> nextReplicas() {
+    return elected ? Optional.empty() : Optional.ofNullable(nextReplicas);
   }
 
   /** Of the last entry that was applied, or is being applied. */
@@ -251,6 +259,7 @@ final class HeldEntries implements AutoCloseable {
       replicas = next.replicas;
       changed.run();
     }
+    nextReplicas = changes.isEmpty() ? null : changes.getFirst().replicas;
   }
 
   /** Whether nobody can take over by one of the earlier changes, which some may have applied. */
@@ -294,6 +303,7 @@ final class HeldEntries implements AutoCloseable {
     open = false;
     waiting.clear();
     changes.clear();
+    nextReplicas = null;
     anyWaits = false;
     notifyAll();
     boolean interrupted = false;

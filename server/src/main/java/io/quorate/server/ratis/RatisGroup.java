@@ -657,6 +657,11 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   }
 
   @Override
+  public Optional<ReplicaSet> nextReplicas() {
+    return entries.nextReplicas();
+  }
+
+  @Override
   public void applied(TermIndex position) {
     local.state().applied(position);
   }

@@ -94,6 +94,18 @@ class HeldEntriesTest {
   }
 
   @Test
+  void itIsKnownForWhichChangeAllWait() {
+    entries.opened(0, Optional.of(rule(1, "p")));
+    var forced = new ReplicaSet("p", Set.of("p", "a"), 2, "sync", 1, true);
+    offer(1, forced);
+    offer(2, rule(2, "p", "a", "b"));
+    assertEquals(Optional.of(forced), entries.nextReplicas());
+    has("a", 2);
+    awaitApplied(2);
+    assertEquals(Optional.empty(), entries.nextReplicas());
+  }
+
+  @Test
   void aLowerRuleFreesWhatWaitsBeforeIt() {
     entries.opened(0, Optional.of(rule(3, "p", "a", "b")));
     offer(1);

@@ -60,6 +60,8 @@ public final class FakeReplicator implements Replicator {
   /** Of a group with a primary. */
   public volatile @Nullable ReplicaSet replicas;
 
+  public volatile @Nullable ReplicaSet nextReplicas;
+
   private volatile Leadership leadership = new Leadership(Role.FOLLOWER, 1, "", false);
   private volatile Membership membership = new Membership(Set.of(), Set.of(), Set.of(), List.of());
 
@@ -86,6 +88,11 @@ public final class FakeReplicator implements Replicator {
   @Override
   public Optional<ReplicaSet> replicas() {
     return Optional.ofNullable(replicas);
+  }
+
+  @Override
+  public Optional<ReplicaSet> nextReplicas() {
+    return Optional.ofNullable(nextReplicas);
   }
 
   public FakeReplicator members(List<PeerAddress> voters, List<PeerAddress> learners) {
