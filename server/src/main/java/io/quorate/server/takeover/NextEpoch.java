@@ -102,7 +102,10 @@ final class NextEpoch {
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
     for (GroupSpec group : List.of(last, sealed.group())) { // who closed its group knows less
       for (GroupSpec.Member peer : group.peers()) {
-        peers.put(peer.id(), GroupSpec.Member.of(peer.address(), founding.hasVote(peer.id())));
+        boolean votes = founding.hasVote(peer.id());
+        if (votes || sealed.byId().containsKey(peer.id()) || !isReplaced(peer, last)) {
+          peers.put(peer.id(), GroupSpec.Member.of(peer.address(), votes));
+        }
       }
     }
     return new GroupSpec(
@@ -110,6 +113,14 @@ final class NextEpoch {
         ballot.epoch(),
         List.copyOf(peers.values()),
         new Lineage(ballot.id(), ancestors(begins, last), founding, sealed.inDoubt(), restored));
+  }
+
+  /** Whether the longest log has another member in its place: it was wiped. */
+  private static boolean isReplaced(GroupSpec.Member peer, GroupSpec last) {
+    return last.peer(peer.id()).isEmpty()
+        && last.peers().stream()
+            .anyMatch(
+                other -> other.name().equals(peer.name()) || other.grpc().equals(peer.grpc()));
   }
 
   private static List<Lineage.Ancestor> ancestors(TermIndex begins, GroupSpec last) {

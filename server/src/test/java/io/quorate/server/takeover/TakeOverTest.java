@@ -12,6 +12,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.GroupSpec;
+import io.quorate.server.consensus.PeerAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -191,6 +192,28 @@ class TakeOverTest {
       fails(ErrorCode.ABANDONED, "n2 could not be sealed", () -> n1.promote("n2", false));
       assertEquals(List.of("n1"), members.serving());
       assertEquals(3, n1.group.epoch());
+    }
+  }
+
+  @Test
+  void aWipedReplicaThatIsReplacedJustBeforeTheSealDoesNotComeBack() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      var n1 = members.get(1);
+      var n2 = members.get(2);
+      var wiped = members.get(3).address;
+      members.get(3).up = false;
+      var anew = new PeerAddress("anew", "anew", wiped.grpc(), wiped.raft(), wiped.http());
+      var others = n1.group.peers().stream().filter(peer -> !peer.id().equals(wiped.id())).toList();
+      var replaced = n1.group.with(others).withLearner(anew);
+      n1.onSeal = () -> n1.group = replaced;
+
+      assertEquals("n2", n1.promote("n2", false).getTo());
+      assertEquals(
+          List.of("anew"),
+          n2.group.peers().stream()
+              .filter(peer -> peer.grpc().equals(wiped.grpc()))
+              .map(GroupSpec.Member::id)
+              .toList());
     }
   }
 }
