@@ -5,6 +5,7 @@ import io.quorate.proto.v1.Metric;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -21,11 +22,12 @@ final class Similarity {
   private final double[] wanted;
   private final double length;
 
-  Similarity(Metric metric, List<Float> vector) {
+  Similarity(Metric metric, float[] vector) {
     this.metric = metric;
-    this.vector = numbers(vector);
-    this.wanted = vector.stream().mapToDouble(Float::doubleValue).toArray();
-    this.length = Math.sqrt(squares(this.vector));
+    this.vector = vector;
+    this.wanted = new double[vector.length];
+    Arrays.setAll(wanted, i -> vector[i]);
+    this.length = Math.sqrt(squares(vector));
   }
 
   static float[] numbers(List<Float> vector) {
@@ -74,8 +76,13 @@ final class Similarity {
   }
 
   /** So short that its direction is noise. */
-  static boolean isNearlyZero(List<Float> vector) {
-    return squares(numbers(vector)) < Float.MIN_NORMAL;
+  static boolean isNearlyZero(float[] vector) {
+    return squares(vector) < Float.MIN_NORMAL;
+  }
+
+  /** Whether all of its numbers are: their squares are far too small to overflow a double. */
+  static boolean isFinite(float[] vector) {
+    return Double.isFinite(squares(vector));
   }
 
   private static double squares(float[] vector) {

@@ -90,7 +90,8 @@ record StoredCollection(long number, Collection options) {
               options.getName(),
               options.getDimension() == 0 ? "no vectors" : options.getDimension());
     }
-    return options.getMetric() == Metric.COSINE && Similarity.isNearlyZero(document.getVectorList())
+    return options.getMetric() == Metric.COSINE
+            && Similarity.isNearlyZero(Similarity.numbers(document.getVectorList()))
         ? "the vector of document \"%s\" is zero, or nearly so: it has no direction, which cosine compares"
             .formatted(document.getId())
         : null;

@@ -58,10 +58,11 @@ final class VectorSearch {
       SearchDocuments request,
       Indexes indexes,
       Runnable pause) {
-    check(collection, request);
+    float[] vector = Similarity.numbers(request.getVectorList());
+    check(collection, vector);
     this.state = state;
     this.collection = collection;
-    this.similarity = new Similarity(collection.options().getMetric(), request.getVectorList());
+    this.similarity = new Similarity(collection.options().getMetric(), vector);
     this.filter = Filter.of(request.getFilter());
     this.isFiltered = request.getFilter().getFieldsCount() > 0;
     this.mustBeExact = request.getExact();
@@ -69,25 +70,24 @@ final class VectorSearch {
     this.indexes = indexes;
   }
 
-  private static void check(StoredCollection collection, SearchDocuments request) {
+  private static void check(StoredCollection collection, float[] vector) {
     int dimension = collection.options().getDimension();
     if (dimension == 0) {
       throw new InvalidCommandException(
           "collection " + collection.options().getName() + " has no vectors to search");
     }
-    if (request.getVectorCount() == 0) {
+    if (vector.length == 0) {
       throw new InvalidCommandException("give a vector to search for, or a text");
     }
-    if (request.getVectorCount() != dimension) {
+    if (vector.length != dimension) {
       throw new InvalidCommandException(
           "the vector has %d dimensions; collection %s has %d"
-              .formatted(request.getVectorCount(), collection.options().getName(), dimension));
+              .formatted(vector.length, collection.options().getName(), dimension));
     }
-    if (!request.getVectorList().stream().allMatch(Float::isFinite)) {
+    if (!Similarity.isFinite(vector)) {
       throw new InvalidCommandException("the vector must hold finite numbers");
     }
-    if (collection.options().getMetric() == Metric.COSINE
-        && Similarity.isNearlyZero(request.getVectorList())) {
+    if (collection.options().getMetric() == Metric.COSINE && Similarity.isNearlyZero(vector)) {
       throw new InvalidCommandException(
           "the vector is zero, or nearly so: it has no direction, which cosine compares");
     }
