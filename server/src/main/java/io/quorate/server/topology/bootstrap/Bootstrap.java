@@ -93,6 +93,12 @@ public final class Bootstrap {
     while (profile.foundsAlone()
         && standing.host().isEmpty()
         && System.nanoTime() - listensUntil < 0) {
+      if (listensUntil - System.nanoTime()
+          > HELLO_TIMEOUT.toNanos()) { // else it is not worth a word
+        explain(
+            "its folder is empty, and it waits for members that know its address; when"
+                + " membership.found_after is over, it founds a cluster of its own");
+      }
       Thread.sleep(10);
     }
     while (true) {

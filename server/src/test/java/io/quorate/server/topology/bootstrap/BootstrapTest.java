@@ -327,6 +327,7 @@ class BootstrapTest {
     n1.bootstrap.listening(Duration.ofSeconds(20));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<GroupSpec> started = threads.submit(n1.bootstrap::run);
+      await().until(() -> n1.bootstrap.reason().contains("membership.found_after"));
       n1.standing.dialledBy("group", "n2:0");
       assertEquals("group", started.get(20, TimeUnit.SECONDS).groupId());
     }
