@@ -361,6 +361,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     if (next.isEmpty()) {
       isSweeping = false;
       refresh(mark.at(view, touched.isEmpty() ? read : touched.getFirst().change() - 1));
+      commit(); // also when it has lacked nothing: else each start would sweep it again
     } else {
       swept = next.getLast();
       seen += next.size();

@@ -2,6 +2,7 @@ package io.quorate.server.search;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -14,10 +15,12 @@ import io.quorate.document.Indexed;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.server.read.EngineReplica;
+import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,6 +31,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.apache.lucene.index.IndexWriter;
+import org.apache.lucene.index.IndexWriterConfig;
+import org.apache.lucene.store.FSDirectory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -106,8 +112,12 @@ class SearchIndexesTest {
   }
 
   private SearchResult search(SearchIndexes indexes) {
+    return search(indexes, 0, 0);
+  }
+
+  private SearchResult search(SearchIndexes indexes, float x, float y) {
     var request =
-        SearchDocuments.newBuilder().setCollection(NAME).setK(10).addVector(0).addVector(0);
+        SearchDocuments.newBuilder().setCollection(NAME).setK(10).addVector(x).addVector(y);
     try (var view = engine.view()) {
       var result = view.search(request.build(), indexes.of(1), () -> {});
       assertEquals(10, result.getHitsCount());
@@ -128,9 +138,7 @@ class SearchIndexesTest {
 
   @Test
   void anIndexThatIsThereIsOpenedOnAFullDiskAndNotMadeAgain() {
-    try (var indexes = open()) {
-      await().atMost(SOON).until(() -> !search(indexes).getExact());
-    }
+    awaitIndex();
     isFull = true;
     try (var indexes = open();
         var view = engine.view()) {
@@ -150,6 +158,87 @@ class SearchIndexesTest {
     try (var indexes = open()) {
       await().atMost(SOON).until(() -> niceness > usual);
       await().atMost(SOON).until(() -> search(indexes).getExact() && niceness == usual);
+    }
+  }
+
+  private static List<String> ids(SearchResult found) {
+    return found.getHitsList().stream().map(hit -> hit.getDocument().getId()).toList();
+  }
+
+  /**
+   * Writes an index, and then changes the state without it. As many documents stay, as fewer would
+   * get no index.
+   *
+   * @return the id of a deleted one: far from those that are written, or a search for these would
+   *     find too few in an index that has it, and compare all vectors
+   */
+  private String leaveAnIndexBehind() {
+    String deleted;
+    try (var indexes = open()) {
+      await().atMost(SOON).until(() -> !search(indexes).getExact());
+      deleted = ids(search(indexes, 1, 1)).getFirst();
+    }
+    var added = Document.newBuilder().setId("new").addVector(0).addVector(0).build();
+    var moved = Document.newBuilder().setId("d0").addVector(1e-4f).addVector(0).build();
+    apply(new DocumentOperation.Put(NAME, List.of(added, moved), Precondition.NONE));
+    apply(
+        new DocumentOperation.Delete(
+            NAME, List.of(deleted), Precondition.NONE, Fields.getDefaultInstance()));
+    return deleted;
+  }
+
+  /** From the first search on, until one is by the index. */
+  private void assertNothingIsHidden(String deleted) {
+    isFull = true; // so it is not one that was made anew
+    try (var indexes = open()) {
+      await()
+          .atMost(SOON)
+          .until(
+              () -> {
+                var found = search(indexes);
+                assertEquals(List.of("new", "d0"), ids(found).subList(0, 2));
+                assertFalse(ids(search(indexes, 1, 1)).contains(deleted), "it is deleted");
+                return !found.getExact();
+              });
+    }
+  }
+
+  /** A killed node has the index of its last commit, and the state of its whole log. */
+  @Test
+  void anIndexThatACrashLeftBehindHidesNothing() {
+    assertNothingIsHidden(leaveAnIndexBehind());
+  }
+
+  /** A full sync brings the files of the sender's last commit. */
+  @Test
+  void anIndexThatComesWithANewerStateHidesNothing() throws IOException {
+    var sent = Files.createDirectory(folder.resolve("sent"));
+    var deleted = leaveAnIndexBehind();
+    try (var indexes = open()) {
+      await().atMost(SOON).until(() -> !indexes.link(sent).isEmpty());
+    }
+    DurableFiles.deleteTree(folder.resolve("vectors"));
+    SearchIndexes.receive(sent, folder);
+    assertNothingIsHidden(deleted);
+  }
+
+  /** As after a commit that fell just before the last step of making it. */
+  @Test
+  void anIndexThatLackedNothingIsNotLookedThroughAtEachStart() throws IOException {
+    awaitIndex();
+    try (var found = Files.list(folder.resolve("vectors"));
+        var files = FSDirectory.open(found.findFirst().orElseThrow());
+        var writer = new IndexWriter(files, new IndexWriterConfig())) {
+      Mark.of(writer).unknown().write(writer);
+    }
+    awaitIndex();
+    isFull = true;
+    awaitIndex();
+  }
+
+  private void awaitIndex() {
+    try (var indexes = open()) {
+      await().atMost(SOON).until(() -> !search(indexes).getExact());
     }
   }
 }
