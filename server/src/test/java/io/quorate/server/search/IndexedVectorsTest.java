@@ -22,11 +22,13 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Metric;
+import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.read.EngineReplica;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -322,6 +324,62 @@ class IndexedVectorsTest {
           await().until(() -> !Files.exists(received));
         }
         assertEquals(before, commit(own));
+      }
+    }
+  }
+
+  private static float[] drawWide(Random random) {
+    var vector = new float[128];
+    for (var i = 0; i < vector.length; i++) {
+      vector[i] = (float) random.nextGaussian();
+    }
+    return vector;
+  }
+
+  private static SearchDocuments search(float[] vector, boolean exact) {
+    return SearchDocuments.newBuilder()
+        .setCollection(NAME)
+        .setK(10)
+        .addAllVector(document("wanted", vector).getVectorList())
+        .setExact(exact)
+        .build();
+  }
+
+  /** In so many dimensions a graph misses some. Other tests measure recall by the exact search. */
+  @Test
+  void anExactSearchMissesNoneAboveItsLastScore() {
+    var random = new Random(7);
+    var any = drawWide(random);
+    try (var engine = open("state", any.length)) {
+      var all =
+          IntStream.range(0, 4_000).mapToObj(i -> document("d" + i, drawWide(random))).toList();
+      for (var i = 0; i < all.size(); i += 500) {
+        put(engine, all.subList(i, i + 500));
+      }
+      try (var indexes =
+              new SearchIndexes(
+                  folder,
+                  new EngineReplica(engine),
+                  () -> false,
+                  damage -> {
+                    throw damage;
+                  });
+          var view = engine.view()) {
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .pollInSameThread()
+            .until(() -> !view.search(search(any, false), indexes.of(1), () -> {}).getExact());
+        for (var i = 0; i < 50; i++) {
+          var wanted = drawWide(random);
+          var hits = view.search(search(wanted, true), indexes.of(1), () -> {}).getHitsList();
+          var least = hits.getLast().getScore() - 1e-9;
+          assertEquals(
+              all.stream()
+                  .filter(each -> -Math.sqrt(distance(each, wanted)) >= least)
+                  .map(Document::getId)
+                  .collect(Collectors.toSet()),
+              hits.stream().map(hit -> hit.getDocument().getId()).collect(Collectors.toSet()));
+        }
       }
     }
   }
