@@ -1,6 +1,7 @@
 package io.quorate.bench.peers;
 
 import io.quorate.bench.turns.Arguments;
+import io.quorate.bench.turns.Compilers;
 import io.quorate.bench.turns.Row;
 import io.quorate.bench.turns.Turns;
 import io.quorate.server.config.ReplicationMode;

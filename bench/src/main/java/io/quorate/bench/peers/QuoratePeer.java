@@ -1,6 +1,7 @@
 package io.quorate.bench.peers;
 
 import io.quorate.bench.turns.Clients;
+import io.quorate.bench.turns.Compilers;
 import io.quorate.bench.turns.QuorateClients;
 import io.quorate.bench.turns.Row;
 import io.quorate.chaos.cluster.Cluster;

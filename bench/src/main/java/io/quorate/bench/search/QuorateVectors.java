@@ -1,5 +1,6 @@
 package io.quorate.bench.search;
 
+import io.quorate.bench.turns.Compilers;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -26,17 +27,9 @@ final class QuorateVectors implements Vectors {
   private final Collection inserted;
 
   QuorateVectors(Path folder, int dimension) {
-    this.cluster =
-        Cluster.named("quorate")
-            .preset("lan")
-            .jvm(
-                List.of(
-                    "-XX:TieredStopAtLevel=4",
-                    "-XX:ReservedCodeCacheSize=128m",
-                    "-Xmx" + HEAP_MIB + "m",
-                    "--add-modules=jdk.incubator.vector"))
-            .in(folder)
-            .start();
+    var flags = new ArrayList<>(Compilers.BOTH.flags());
+    flags.addAll(List.of("-Xmx" + HEAP_MIB + "m", "--add-modules=jdk.incubator.vector"));
+    this.cluster = Cluster.named("quorate").preset("lan").jvm(flags).in(folder).start();
     this.documents = cluster.client().collection("documents");
     this.inserted = cluster.client().collection("inserted");
     var options = CollectionOptions.vectors(dimension, Metric.COSINE);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.bench.turns.Compilers;
 import io.quorate.bench.turns.Row;
 import io.quorate.server.config.ReplicationMode;
 import java.nio.file.Path;

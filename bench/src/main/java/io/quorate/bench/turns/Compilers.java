@@ -1,9 +1,9 @@
-package io.quorate.bench.peers;
+package io.quorate.bench.turns;
 
 import java.util.List;
 
 /** Which of the JVM's two compilers the nodes of Quorate use: see {@code docs/design/009}. */
-enum Compilers {
+public enum Compilers {
   /** As {@code quorate up} starts them. */
   FIRST,
 
@@ -11,7 +11,7 @@ enum Compilers {
   BOTH;
 
   /** Of the JVM, after those of {@code quorate up}. */
-  List<String> flags() {
+  public List<String> flags() {
     return switch (this) {
       case FIRST -> List.of();
       case BOTH ->
