@@ -14,6 +14,7 @@ import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.Document;
 import io.quorate.client.Kv;
 import io.quorate.client.LostKey;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RefusedException;
@@ -385,5 +386,26 @@ class PromotionTest {
     node.close();
     DurableFiles.deleteTree(data);
     Files.move(killed, data);
+  }
+
+  @Test
+  void aReplicaThatWasRemovedStaysOutAfterAPromotion() {
+    var n1 = primary("semi-sync");
+    var n2 = replica("n2", n1);
+    replica("n3", n1);
+    var fourth = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freeRange());
+    var gone = start("n4", fourth);
+    awaitReplicas(3);
+    gone.close(); // its folder has it as a member
+    nodes.remove(gone);
+    n1.client().admin().removeNode("n4", true);
+    assertTrue(n2.promoteToPrimary().done());
+    n2.client().kv().withConcern(WriteConcern.parse("all:applied")).put("after", "1");
+
+    var failure = assertThrows(RuntimeException.class, () -> start("n4", fourth));
+    assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
+    assertEquals(
+        List.of("n1", "n2", "n3"),
+        n2.clusterStatus().nodes().stream().map(NodeStatus::id).sorted().toList());
   }
 }

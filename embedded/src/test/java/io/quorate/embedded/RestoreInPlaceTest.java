@@ -251,15 +251,20 @@ class RestoreInPlaceTest {
     try (var client = clientOf(nodes.subList(0, 3))) {
       awaitVoters(client, "n1", "n2", "n3", "n4");
       var backup = backupBeforeTheLastWrite(client);
-      client.admin().removeNode("n4");
-      gone.close();
+      gone.close(); // its folder has it as a member
       nodes.remove(gone);
+      client.admin().removeNode("n4", true);
       start("n5", Quorate.embedded().join(nodes.getFirst().address()));
       awaitVoters(client, "n1", "n2", "n3", "n5");
       restore(client, backup);
       awaitOldValue(client);
       awaitVoters(client, "n1", "n2", "n3", "n5");
       client.kv().withConcern(ALL).put("next", "2");
+
+      var again = Quorate.embedded().join(nodes.getFirst().address());
+      var failure = assertThrows(RuntimeException.class, () -> start("n4", again));
+      assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
+      awaitVoters(client, "n1", "n2", "n3", "n5");
     }
   }
 
