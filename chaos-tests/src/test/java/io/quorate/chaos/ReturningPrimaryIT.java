@@ -273,4 +273,102 @@ class ReturningPrimaryIT {
       return refused.toString().contains(why);
     }
   }
+
+  @Test
+  void oneThatRestartsWithATailTwoEpochsLateAcknowledgesNothingToClientsThatKnowThat()
+      throws Exception {
+    Cluster.named("restarted-async")
+        .primary("async")
+        .run(
+            cluster -> {
+              var former = cluster.leader();
+              var others = cluster.followers();
+              cluster.client().kv().withConcern(WriteConcern.parse("all")).put("key", "old");
+              others.forEach(ClusterNode::kill);
+              former.direct().put("tail", "lost", Cluster.SOON);
+              former.kill();
+              others.forEach(ClusterNode::start);
+              others.forEach(node -> awaitPlan(cluster, node));
+              for (var next : others) {
+                awaitPlan(cluster, next);
+                var replication = cluster.client().replication().withTimeout(Cluster.SOON);
+                assertEquals(next.name(), replication.promote(next.name(), true).to());
+              }
+              try (var client = cluster.clientBuilder().build()) {
+                client.kv().withTimeout(Cluster.SOON).put("key", "new");
+                others.forEach(ClusterNode::pause);
+                former.start();
+                Await.until(
+                    "the former primary acknowledges",
+                    Cluster.SOON,
+                    () -> former.direct().put("alone", "lost", BRIEFLY) != null,
+                    () -> former.log().tail(10));
+                assertGetsNothing(client);
+                others.forEach(ClusterNode::resume);
+                awaitFollows(cluster, former, others.getLast());
+                assertEquals(Optional.empty(), client.kv().get("tail").value());
+                var writtenDown = new ArrayList<String>();
+                for (var rollback : client.replication().rollbacks()) {
+                  client
+                      .replication()
+                      .lost(rollback, each -> writtenDown.add(((LostKey) each).key().utf8()));
+                }
+                assertEquals(List.of("alone", "tail"), writtenDown.stream().sorted().toList());
+              }
+            });
+  }
+
+  @Test
+  void aWipedOneThatReachesNobodyAcknowledgesNothingAndFollowsLater() throws Exception {
+    Cluster.named("wiped-alone")
+        .primary("semi-sync")
+        .run(
+            cluster -> {
+              var others = cluster.followers();
+              var former = killed(cluster);
+              promote(cluster);
+              var primary = cluster.leader();
+              try (var client = cluster.clientBuilder().build()) {
+                client.kv().withTimeout(Cluster.SOON).put("key", "new");
+                others.forEach(ClusterNode::pause);
+                former.wipe();
+                former.start("membership.found_after=5m"); // as docs/runbooks.md has it
+                Await.until(
+                    "the former primary says what it waits for",
+                    Cluster.SOON,
+                    () -> former.log().contains("waits for members that know its address"),
+                    () -> former.log().tail(10));
+                assertGetsNothing(client);
+                others.forEach(ClusterNode::resume);
+                awaitFollows(cluster, former, primary);
+              }
+            });
+  }
+
+  /** The node may still be starting, or entering an epoch. */
+  private static void awaitPlan(Cluster cluster, ClusterNode node) {
+    Await.until(
+        node + " can be promoted",
+        Cluster.SOON,
+        () -> !cluster.client().replication().planPromotion(node.name()).done(),
+        cluster::describe);
+  }
+
+  private static void assertGetsNothing(QuorateClient client) {
+    var kv = client.kv().withTimeout(BRIEFLY);
+    assertThrows(QuorateException.class, () -> kv.put("unanswered", "?"));
+    assertThrows(QuorateException.class, () -> kv.get("key"));
+  }
+
+  private static void awaitFollows(Cluster cluster, ClusterNode former, ClusterNode primary) {
+    Await.until(
+        "the former primary follows",
+        Cluster.SOON,
+        () -> cluster.status(former).leader().equals(primary.name()),
+        cluster::describe);
+    cluster.awaitAllServing();
+    cluster.awaitEqualDigests();
+    assertEquals(
+        Optional.of("new"), former.direct().get("key", Consistency.EVENTUAL, BRIEFLY).value());
+  }
 }

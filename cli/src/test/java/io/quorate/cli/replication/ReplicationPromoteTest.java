@@ -63,6 +63,10 @@ class ReplicationPromoteTest {
 
       assertEnds(ExitCode.USAGE, "no member is called n9; there are n1, n2, n3", promote(n1, "n9"));
       assertEnds(ExitCode.USAGE, "no member is called " + stranger, promote(n1, stranger));
+      for (var member : List.of("n2", n2)) {
+        assertEnds(ExitCode.USAGE, "no member is called " + member, promote(stranger, member));
+      }
+      assertUnchanged(1, List.of(stranger));
       assertEnds(ExitCode.REFUSED, "n1 is the primary already", promote(n2, "n1"));
       if (Files.getFileStore(folder).getUsableSpace() < 1L << 40) { // no more can be demanded
         assertEnds(
