@@ -4,7 +4,7 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 quorate() { "$root/quorate" --timeout 60s "$@"; } # a search of words waits for their index
-jdk() { "${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp "$root/cli/target/quorate.jar" "$root/examples/search-the-jdk/SearchTheJdk.java" "$@"; }
+jdk() { "${JAVA_HOME:+$JAVA_HOME/bin/}java" --enable-native-access=ALL-UNNAMED -cp "$root/cli/target/quorate.jar" "$root/examples/search-the-jdk/SearchTheJdk.java" "$@"; }
 types=$(mktemp)
 trap 'rm -f "$types"' EXIT
 
