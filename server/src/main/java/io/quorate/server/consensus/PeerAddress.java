@@ -9,4 +9,12 @@ package io.quorate.server.consensus;
  * @param raft host:port of Ratis
  * @param http host:port, may be empty
  */
-public record PeerAddress(String id, String name, String grpc, String raft, String http) {}
+public record PeerAddress(String id, String name, String grpc, String raft, String http) {
+  /**
+   * Whether only one of both can be a member: they have one name, or one address. A primary that
+   * lacks replicas may not know the name of one yet.
+   */
+  public boolean hasPlaceOf(PeerAddress other) {
+    return name.equals(other.name) || grpc.equals(other.grpc);
+  }
+}

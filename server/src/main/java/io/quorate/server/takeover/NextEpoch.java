@@ -118,9 +118,7 @@ final class NextEpoch {
   /** Whether the longest log has another member in its place: it was wiped. */
   private static boolean isReplaced(GroupSpec.Member peer, GroupSpec last) {
     return last.peer(peer.id()).isEmpty()
-        && last.peers().stream()
-            .anyMatch(
-                other -> other.name().equals(peer.name()) || other.grpc().equals(peer.grpc()));
+        && last.peers().stream().anyMatch(other -> other.address().hasPlaceOf(peer.address()));
   }
 
   private static List<Lineage.Ancestor> ancestors(TermIndex begins, GroupSpec last) {

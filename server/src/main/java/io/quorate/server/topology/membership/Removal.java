@@ -39,8 +39,7 @@ final class Removal {
     Set<String> gone = new HashSet<>();
     for (PeerAddress other : membership.peers()) {
       if (membership.learners().contains(other.id())
-          // A primary that lacks replicas may not know the name of one yet.
-          && (other.name().equals(peer.name()) || other.grpc().equals(peer.grpc()))
+          && peer.hasPlaceOf(other)
           && health.keepsPlace(other).isEmpty()) {
         gone.add(other.id());
       }
