@@ -37,9 +37,13 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- JVM arguments of the tests, besides the first compiler only; the Java 17 modules empty it, 17 does not know the second one. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
-    <!-- true (or CI_REQUIRE_JDK17=true): a missing JDK 17 fails the build instead of testing proto and client on 25. -->
-    <require.jdk17>false</require.jdk17>
     <skipTests>false</skipTests>
+    <!-- JUnit tag expressions that select the *Test and *IT classes of a tier. The profiles below override them. -->
+    <unit.tags>none()</unit.tags>
+    <it.tags>smoke</it.tags>
+    <unit.skip>${skipTests}</unit.skip>
+    <!-- The seed of all randomized tests. -Dquorate.seed=random picks a new one, which the tests print. -->
+    <quorate.seed>1</quorate.seed>
     <!-- check | apply. To repair: mvn -N process-sources -Dformat.mode=apply -->
     <format.mode>check</format.mode>
     <format.skip>false</format.skip>
@@ -402,65 +406,6 @@
             </execution>
           </executions>
         </plugin>
-        <!-- Named by proto and client: sets testJvm, which surefire uses as <jvm>, to a JDK 17, else loudly to the 25.
-             A second select-jdk-toolchain would do it too, but fails where there is no JDK 17. The script runs inside
-             Maven (no JVM start) and reads the list that the toolchains plugin left when it discovered the JDKs. -->
-        <plugin>
-          <groupId>org.codehaus.mojo</groupId>
-          <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.1</version>
-          <executions>
-            <execution>
-              <id>find-jdk-17</id>
-              <phase>process-test-classes</phase>
-              <goals>
-                <goal>bsh-property</goal>
-              </goals>
-              <configuration>
-                <properties>
-                  <property>testJvm</property>
-                </properties>
-                <source><![CDATA[
-                  cache = new File(System.getProperty("user.home"), ".m2/discovered-jdk-toolchains-cache.xml");
-                  homes = new ArrayList();
-                  if (System.getenv("JAVA17_HOME") != null) homes.add(System.getenv("JAVA17_HOME"));
-                  if (cache.exists()) {
-                    tags = java.util.regex.Pattern.compile("<jdkHome>(.*?)</jdkHome>").matcher(
-                        new String(java.nio.file.Files.readAllBytes(cache.toPath()), "UTF-8"));
-                    while (tags.find()) homes.add(tags.group(1));
-                  }
-                  // The java of that feature release, or null. The cache may name a JDK that is gone, so look at its files.
-                  String find(String version) {
-                    for (home : homes) {
-                      program = new File(home, "bin/java");
-                      release = new File(home, "release");
-                      if (!program.exists() || !release.exists()) continue;
-                      text = new String(java.nio.file.Files.readAllBytes(release.toPath()), "UTF-8");
-                      if (text.contains("JAVA_VERSION=\"" + version + ".") || text.contains("JAVA_VERSION=\"" + version + "\"")) {
-                        return program.getPath();
-                      }
-                    }
-                    return null;
-                  }
-                  found = find("17");
-                  if (found == null && !${skipTests}) {
-                    message = "NO JDK 17 FOUND in JAVA17_HOME or " + homes;
-                    if ("true".equals(System.getenv("CI_REQUIRE_JDK17")) || ${require.jdk17}) {
-                      throw new IllegalStateException(message + ", and require.jdk17 or CI_REQUIRE_JDK17 asks for one");
-                    }
-                    found = find("25");
-                    // As errors, which mvn -q shows too.
-                    log.error("************************************************************************");
-                    log.error(message);
-                    log.error("THE TESTS OF ${project.artifactId} RUN ON " + found + ", NOT ON JAVA 17");
-                    log.error("************************************************************************");
-                  }
-                  testJvm = found;
-                ]]></source>
-              </configuration>
-            </execution>
-          </executions>
-        </plugin>
       </plugins>
     </pluginManagement>
 
@@ -621,24 +566,72 @@
           <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
           <!-- Half of the time they wait for time-outs of their nodes. -->
           <forkCount>2</forkCount>
+          <groups>${unit.tags}</groups>
+          <skip>${unit.skip}</skip>
+          <systemPropertyVariables>
+            <quorate.seed>${quorate.seed}</quorate.seed>
+          </systemPropertyVariables>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.6.1</version>
-        <configuration>
-          <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
+
+  <!-- The test tiers; see docs/testing.md. No test belongs to two of them. -->
+  <profiles>
+    <profile>
+      <id>integration</id>
+      <properties>
+        <unit.tags>integration</unit.tags>
+        <it.tags>none()</it.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>chaos</id>
+      <properties>
+        <!-- -Dpart=NAME runs one part. -->
+        <part>consensus | primary | storage | nemesis</part>
+        <unit.skip>true</unit.skip>
+        <it.tags>${part}</it.tags>
+      </properties>
+    </profile>
+    <!-- Every test of every tier at its full count, with a random seed. Takes hours. -->
+    <profile>
+      <id>soak</id>
+      <activation>
+        <property>
+          <name>quorate.full</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <unit.tags>any() | none()</unit.tags>
+        <it.tags>any() | none()</it.tags>
+        <quorate.seed>random</quorate.seed>
+      </properties>
+    </profile>
+    <!-- A test that is named with -Dtest or -Dit.test runs whatever its tier. -->
+    <profile>
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <unit.tags>any() | none()</unit.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>named-it</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <unit.skip>true</unit.skip>
+        <it.tags>any() | none()</it.tags>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -12,11 +12,6 @@
   <name>Quorate: chaos-tests</name>
   <description>Real processes, faults, recorded histories, checkers</description>
 
-  <properties>
-    <!-- true: the full counts of every test, for a run by hand. -->
-    <quorate.full>false</quorate.full>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -70,10 +65,11 @@
 
   <build>
     <plugins>
-      <!-- Where a JDK 25 is, for lab/bin/java: as in the root for JDK 17. -->
+      <!-- Finds the JDK 25 for lab/bin/java in the list that the toolchains plugin discovered. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
+        <version>3.6.1</version>
         <executions>
           <execution>
             <id>find-jdk-25</id>
@@ -107,13 +103,27 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <version>3.6.1</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+          </execution>
+        </executions>
         <configuration>
+          <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
+          <groups>${it.tags}</groups>
+          <skipITs>${skipTests}</skipITs>
+          <!-- A misspelled -Dpart must not pass. -->
+          <failIfNoTests>true</failIfNoTests>
           <jvm>${project.basedir}/lab/bin/java</jvm>
           <environmentVariables>
             <LAB_JAVA>${labJava}</LAB_JAVA>
           </environmentVariables>
           <systemPropertyVariables>
-            <quorate.full>${quorate.full}</quorate.full>
+            <quorate.seed>${quorate.seed}</quorate.seed>
           </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
         </configuration>

@@ -3,10 +3,7 @@ package io.quorate;
 import java.util.Random;
 import java.util.SplittableRandom;
 
-/**
- * Runs a property with new seeds each time; a failure names its seed, {@code -Dquorate.seed=…}
- * repeats it.
- */
+/** Runs a property with consecutive seeds, starting at {@code -Dquorate.seed} or at random. */
 public final class Seeds {
   private Seeds() {}
 
@@ -16,20 +13,15 @@ public final class Seeds {
   }
 
   public static void check(int runs, Property property) {
-    Long fixed = Long.getLong("quorate.seed");
-    if (fixed != null) {
-      run(fixed, property);
-      return;
-    }
-    var seeds = new SplittableRandom();
+    long first = Long.getLong("quorate.seed", System.nanoTime());
     for (int i = 0; i < Integer.getInteger("quorate.runs", runs); i++) {
-      run(seeds.nextLong(1_000_000_000L), property);
+      run(first + i, property);
     }
   }
 
   private static void run(long seed, Property property) {
     try {
-      property.check(new Random(seed));
+      property.check(new Random(new SplittableRandom(seed).nextLong()));
     } catch (Throwable e) {
       throw new AssertionError("repeat with -Dquorate.seed=" + seed + ": " + e, e);
     }

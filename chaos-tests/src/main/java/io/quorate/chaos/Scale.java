@@ -6,6 +6,10 @@ public final class Scale {
 
   private Scale() {}
 
+  public static boolean isFull() {
+    return FULL;
+  }
+
   public static int of(int usual, int full) {
     return FULL ? full : usual;
   }

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Timeout;
  * The worst day, as docs/runbooks.md has it: all machines are gone, and backups are left, which
  * were made under load while their sources were killed.
  */
-@Drawn
 class BackupIT {
   private static final int ROUNDS = Scale.of(1, 34);
   private static final int WRITERS = 4;

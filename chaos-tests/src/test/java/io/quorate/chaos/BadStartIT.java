@@ -13,7 +13,6 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A node that can never work says why, and ends at once. */
-@Drawn
 class BadStartIT {
   private static final Duration AT_ONCE = Duration.ofSeconds(15);
 

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 
 /** The test kit, as a user's test would be written with it. */
 @QuorateCluster(nodes = 3, settings = "preset=ci")
-@Drawn(tests = 4)
 class ClusterControlIT {
   private final QuorateClient client;
   private final ClusterControl cluster;

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
  * A node whose files were damaged serves none of them, says which and what to do, and the others go
  * on.
  */
-@Drawn
 class DamagedFileIT {
   private static final int VALUE_BYTES = 16 << 10;
   private static final int WRITES = 600;

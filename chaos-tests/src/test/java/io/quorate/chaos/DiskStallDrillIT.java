@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The drill that needs file systems of their own, prepared as its refusal says. */
-@Drawn
+@Tag(Tier.STORAGE)
 class DiskStallDrillIT {
   private static final List<String> UP = List.of("up", "--base-port", "16500", "--timeout", "90s");
   private static final List<String> DRILL =

@@ -54,7 +54,6 @@ import org.junit.jupiter.api.function.Executable;
  * delete is, whatever dies meanwhile; and all nodes find the same, by vectors and by words. There
  * are so many that each node has an index of both.
  */
-@Drawn
 class DocumentsIT {
   private static final int THREADS = 4;
   private static final int KILLS = Scale.of(2, 30);

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  * of the nodes are changed in the middle: two clusters would take longer to start than the drills.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Drawn(tests = 1)
+@Tag(Tier.CONSENSUS)
 class DrillIT {
   /** Far beyond any promise: timing on a shared machine proves nothing else. */
   private static final String ABSURD = "20s";

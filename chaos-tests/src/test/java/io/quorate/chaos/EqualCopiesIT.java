@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Test;
  * Nodes whose data was changed behind their back: a key on a replica, a byte of a replica's file, a
  * key on the leader. Each is found while writes go on, halts, and is healed by a resync.
  */
-@Drawn
 class EqualCopiesIT {
   private static final String KEY = "tampered";
   private static final Pattern TABLE = Pattern.compile(".*\\.sst");

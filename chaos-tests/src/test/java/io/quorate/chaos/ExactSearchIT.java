@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
  * documents change, and each answer is compared with what the writes up to its index have left.
  * Vectors are of whole numbers, so that distances have no rounding, and many are equal.
  */
-@Drawn
+@Tag(Tier.STORAGE)
 class ExactSearchIT {
   private static final int DOCUMENTS = 10_000;
   private static final int QUESTIONS = Scale.of(200, 100_000);

@@ -19,13 +19,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Leaders are replaced for five different reasons, of which the nodes are told nothing, and what
  * they record names the reason.
  */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class ExplainedElectionIT {
   private static final int EACH = Scale.of(2, 20);
   private static final double PROMISED = 0.95;

@@ -9,13 +9,14 @@ import io.quorate.chaos.fault.Network;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.load.Load;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * To others the leader's process looks gone, because a firewall refuses them at its gRPC port, and
  * it lives and leads.
  */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class FalseAlarmIT {
   private static final Duration LASTS = Duration.ofSeconds(7);
 

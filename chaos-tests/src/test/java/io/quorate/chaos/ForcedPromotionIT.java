@@ -20,16 +20,16 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * An asynchronous primary is killed with writes that no replica has, again and again: what it wrote
  * down on its return is exactly what the cluster went on without.
  */
-@EnabledIfSystemProperty(named = "quorate.full", matches = "true")
+@Tag(Tier.PRIMARY)
 class ForcedPromotionIT {
-  private static final int ROUNDS = Integer.getInteger("quorate.rounds", 100);
+  private static final int ROUNDS = Integer.getInteger("quorate.rounds", Scale.of(2, 100));
 
   private final Random random = new Random(Seed.random("forced-promotion").nextLong());
 

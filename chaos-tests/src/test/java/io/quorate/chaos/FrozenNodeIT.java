@@ -10,11 +10,12 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** One node freezes: its connections live, and nothing is answered. */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class FrozenNodeIT {
   private static final int CALLS = Scale.of(3_000, 20_000);
   private static final int THREADS = 4;

@@ -18,10 +18,11 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader's disk fills up, and is freed later. */
-@Drawn
+@Tag(Tier.STORAGE)
 class FullDiskIT {
   /** What a node logs whose disk fills up faster than it looks. */
   private static final String[] FULL = {

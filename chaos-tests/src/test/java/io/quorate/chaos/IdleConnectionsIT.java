@@ -15,10 +15,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Strangers connect to nodes that may open few files, and say nothing. */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class IdleConnectionsIT {
   private static final int STRANGERS = 160;
   private static final int FILES_LEFT = 70;

@@ -17,7 +17,6 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** The leader is cut off from both others, and clients still reach it. */
-@Drawn
 class IsolatedLeaderIT {
   /** Of calls to the isolated node: short, so that a call that waits is no refusal. */
   private static final Duration CALL = Duration.ofMillis(100);

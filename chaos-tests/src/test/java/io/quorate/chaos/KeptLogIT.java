@@ -6,10 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.Load;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The log is short while nobody needs it, and long while somebody is away. */
-@Drawn
+@Tag(Tier.STORAGE)
 class KeptLogIT {
   private static final int VALUE_BYTES = 64 << 10;
   private static final int SPARED_BYTES = 32 << 20;

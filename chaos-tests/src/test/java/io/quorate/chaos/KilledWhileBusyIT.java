@@ -12,10 +12,11 @@ import io.quorate.chaos.load.Increments;
 import io.quorate.chaos.load.Load;
 import java.time.Duration;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node dies while it makes its state durable, or sends or receives it. */
-@Drawn(tests = 1)
+@Tag(Tier.STORAGE)
 class KilledWhileBusyIT {
   private static final int KILLS = Scale.of(3, 40);
   private static final int TRANSFERS = Scale.of(1, 12);

@@ -15,13 +15,14 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A replica to which little gets through, and then nothing: what it is called, on the leader and by
  * itself, and who is given reads.
  */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class LaggingReplicaIT {
   private static final int SLOW_KILOBITS = 1_000;
   private static final int READS = 20;

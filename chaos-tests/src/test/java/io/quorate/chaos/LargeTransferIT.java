@@ -9,10 +9,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Much more state than heap comes to a new node. */
-@Drawn
+@Tag(Tier.STORAGE)
 class LargeTransferIT {
   private static final long STATE_BYTES = Scale.of(64L << 20, 2L << 30);
   private static final int VALUE_BYTES = 64 << 10;

@@ -18,17 +18,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Another node begins to lead, holders of locks are cut off, others wait for the locks: each holder
  * is told by {@code LeaseKeeper.ended()} before anybody else can have its lock. One process and one
- * clock see it all. Half of it happens after a minute without writes, so no usual build runs it.
+ * clock see it all. Every second round of 100 leases follows a minute without writes.
  */
-@EnabledIfSystemProperty(named = "quorate.full", matches = "true")
+@Tag(Tier.CONSENSUS)
 class LockHandoverIT {
-  private static final int LEASES = Integer.getInteger("quorate.leases", 1_000);
+  private static final int LEASES = Integer.getInteger("quorate.leases", Scale.of(100, 1_000));
   private static final int AT_ONCE = Math.min(LEASES, 100);
   private static final Duration TTL = Duration.ofSeconds(4);
   private static final Duration IDLE = Duration.ofSeconds(60);

@@ -25,7 +25,6 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The verbs {@code recover} and {@code rollback}, on a cluster in consensus mode. */
-@Drawn
 class LostMajorityIT {
   /** The clock of the log may be a little behind or ahead of the test's. */
   private static final Duration SLACK = Duration.ofSeconds(1);

@@ -8,11 +8,12 @@ import io.quorate.client.WriteConcern;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes return with their data and another address. */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class MovedNodesIT {
   /** On a machine at rest it is 5 s. */
   private static final Duration BOUND = Duration.ofSeconds(50);

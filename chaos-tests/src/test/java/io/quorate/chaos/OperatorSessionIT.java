@@ -1,15 +1,14 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.operator.OperatorSession;
-import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
-/** Ordinary mistakes of an operator; {@code lab/operators} runs many and longer sessions. */
+/** Makes each operator error once; {@code lab/operators} runs many sessions in other orders. */
+@Tag(Tier.CONSENSUS)
 class OperatorSessionIT {
-  private static final int STEPS = Scale.of(2, 8);
-
-  @RepeatedTest(2)
-  void losesNothingAndIsToldWhatToDo(RepetitionInfo session) throws Exception {
-    OperatorSession.drawn(Seed.value() + session.getCurrentRepetition(), STEPS).run();
+  @Test
+  void losesNothingAndIsToldWhatToDo() throws Exception {
+    OperatorSession.everyStep(Seed.value()).run();
   }
 }

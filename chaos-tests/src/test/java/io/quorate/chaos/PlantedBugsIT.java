@@ -15,10 +15,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Servers with a bug, on which the checkers must not find nothing. */
-@Drawn(tests = 2)
+@Tag(Tier.NEMESIS)
 class PlantedBugsIT {
   private static final int NODES = 3;
 

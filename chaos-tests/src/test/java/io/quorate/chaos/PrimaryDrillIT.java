@@ -20,10 +20,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The drills for one primary, by the command line on a local cluster of real processes. */
-@Drawn(tests = 1)
+@Tag(Tier.PRIMARY)
 class PrimaryDrillIT {
   private static final int BASE_PORT = 16_700;
 

@@ -23,7 +23,6 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** What a write waits for in each mode, and what becomes of it while the replicas are away. */
-@Drawn
 class PrimaryReplicaIT {
   private static final Duration SHORT = Duration.ofSeconds(1);
 

@@ -1,24 +1,22 @@
 package io.quorate.chaos;
 
 import java.util.Optional;
-import org.junit.jupiter.api.Assumptions;
 
-/**
- * Skips, aloud, what this machine does not allow; where QUORATE_REQUIRE_PRIVILEGED=true it fails
- * instead.
- */
+/** Fails a test whose prerequisites are missing. Skipping it would hide a gap in a green build. */
 final class Privileged {
   private Privileged() {}
 
+  /**
+   * Checks one prerequisite.
+   *
+   * @param what the fault or feature under test
+   * @param missing why it cannot be tested on this machine; empty if it can
+   */
   static void require(String what, Optional<String> missing) {
-    if (missing.isEmpty()) {
-      return;
+    if (missing.isPresent()) {
+      throw new AssertionError(
+          "cannot test %s: %s; see the prerequisites in docs/testing.md"
+              .formatted(what, missing.get()));
     }
-    var message = "NOT TESTED: " + what + ", because: " + missing.get();
-    if ("true".equals(System.getenv("QUORATE_REQUIRE_PRIVILEGED"))) {
-      throw new AssertionError(message);
-    }
-    Report.line("%s", message);
-    Assumptions.abort(message);
   }
 }

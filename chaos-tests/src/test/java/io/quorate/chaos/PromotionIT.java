@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Replicas become the primary under load, after its death and while it lives. */
+@Tag(Tier.SMOKE)
 class PromotionIT {
   @Test
   void nothingThatWasAcknowledgedIsLostAndEveryFormerPrimaryFollows() throws Exception {

@@ -12,10 +12,11 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Once a node that was restarted says that it is ready, another one may go. */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class ReadyNodeIT {
   /** On a machine at rest it is 1 s. */
   private static final Duration BOUND = Duration.ofSeconds(10);

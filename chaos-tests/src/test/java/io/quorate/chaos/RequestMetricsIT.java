@@ -20,7 +20,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** What clients asked of any node is counted once, where it came in, though another did it. */
-@Drawn
 class RequestMetricsIT {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final int EACH = 500;

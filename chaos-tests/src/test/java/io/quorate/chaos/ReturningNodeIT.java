@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A follower was away, and comes back by the cheapest way that is safe. */
-@Drawn
 class ReturningNodeIT {
   private static final int VALUE_BYTES = 32 << 10;
 

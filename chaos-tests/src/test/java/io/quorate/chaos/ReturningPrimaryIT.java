@@ -26,10 +26,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A primary comes back after others have taken over, in whatever state it is. */
-@Drawn(tests = 1)
+@Tag(Tier.PRIMARY)
 class ReturningPrimaryIT {
   /** More than the nodes keep of their logs. */
   private static final int MEGABYTES = 24;

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 /** Every node is stopped in turn, politely, under load: what an upgrade does. */
-@Drawn
 class RollingStopIT {
   private static final int WRITERS = 4;
 

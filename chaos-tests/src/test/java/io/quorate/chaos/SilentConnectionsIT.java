@@ -8,10 +8,11 @@ import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.fault.SilentConnections;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connections between nodes go silent without a reset, and new ones work. */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class SilentConnectionsIT {
   /** On a machine at rest: 3 s to a leader, 5 s to all members. */
   private static final Duration BOUND = Duration.ofSeconds(30);

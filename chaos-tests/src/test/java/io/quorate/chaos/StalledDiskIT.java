@@ -15,10 +15,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node's disk hangs: no write or fsync returns, and the process lives on. */
-@Drawn
+@Tag(Tier.STORAGE)
 class StalledDiskIT {
   private static final int MEGABYTES = 256;
 

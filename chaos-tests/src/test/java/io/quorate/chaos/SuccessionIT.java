@@ -7,10 +7,11 @@ import io.quorate.client.Election;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Status names who leads next, and when the leader dies that node is elected. */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class SuccessionIT {
   private static final int KILLS = 3;
 

@@ -23,10 +23,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Mode async with elections: plain puts are answered from the leader's disk. */
-@Drawn
+@Tag(Tier.PRIMARY)
 class TentativePutsIT {
   private static final int AHEAD_ENTRIES = 128;
 

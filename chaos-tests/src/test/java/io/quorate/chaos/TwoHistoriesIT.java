@@ -14,10 +14,11 @@ import io.quorate.client.QuorateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two replicas are promoted by force without knowing of each other, and meet. */
-@Drawn(tests = 1)
+@Tag(Tier.PRIMARY)
 class TwoHistoriesIT {
   private static final String MET = "two histories";
 

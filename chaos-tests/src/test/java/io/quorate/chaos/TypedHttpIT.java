@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * The lines with curl of the guides of Nexus, Synap, Vectorizer and the platform. Only hosts and
  * ports are ours.
  */
-@Drawn
 class TypedHttpIT {
   @RegisterExtension
   static final SharedCluster SHARED = new SharedCluster(Cluster.named("typed-http"));

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * A primary and replicas, started by the lines and files of the guides of Nexus, Synap and
  * Vectorizer. Only hosts, ports and the prefix of variables are ours.
  */
-@Drawn(tests = 2)
 class TypedStartIT {
   private static final Duration SOON = Duration.ofMinutes(3);
 

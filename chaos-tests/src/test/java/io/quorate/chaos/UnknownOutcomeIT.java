@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A call whose fate is unknown can be settled, for ever. */
-@Drawn
 class UnknownOutcomeIT {
   private static final int ROUNDS = Scale.of(2, 10);
   private static final int WRITERS = 16;

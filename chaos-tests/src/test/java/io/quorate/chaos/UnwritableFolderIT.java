@@ -11,14 +11,13 @@ import io.quorate.chaos.load.Load;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Random;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A folder of one node, or of all, takes no writes for a time. No process is restarted. */
-@Drawn
+@Tag(Tier.STORAGE)
 class UnwritableFolderIT {
   private static final Duration FAULT = Duration.ofSeconds(Scale.of(3, 15));
 
@@ -74,8 +73,13 @@ class UnwritableFolderIT {
         all.add(new Cell(part, (bits & 1) > 0, (bits & 2) > 0, (bits & 4) > 0));
       }
     }
-    Collections.shuffle(all, new Random(Seed.random("unwritable").nextLong()));
-    return all.subList(0, Scale.of(2, all.size()));
+    var sample =
+        List.of(
+            new Cell(Part.VOTE, false, true, true),
+            new Cell(Part.LOG, true, false, true),
+            new Cell(Part.STATE, true, false, false),
+            new Cell(Part.EVERYTHING, true, true, false));
+    return Scale.isFull() ? all : sample;
   }
 
   private static void strike(Cluster cluster, Cell cell) throws Exception {

@@ -12,10 +12,11 @@ import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The wall clock of the leader jumps two days ahead, past every time to live. */
-@Drawn
+@Tag(Tier.CONSENSUS)
 class WallClockJumpIT {
   private static final Duration JUMP = Duration.ofDays(2);
   private static final Duration TTL = Duration.ofMinutes(10);

@@ -18,7 +18,6 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Two nodes with data and a witness, which votes and keeps the log. */
-@Drawn
 class WitnessIT {
   /** More than the nodes keep of their logs. */
   private static final int MEGABYTES = 24;

@@ -21,6 +21,11 @@ public record OperatorSession(long seed, int members, int others, List<Step> ste
     steps = List.copyOf(steps);
   }
 
+  /** Returns a session that takes every step once, in an order that the seed decides. */
+  public static OperatorSession everyStep(long seed) {
+    return drawn(seed, Steps.all().size());
+  }
+
   /** A session of {@code count} steps drawn at random, none twice before all were taken. */
   public static OperatorSession drawn(long seed, int count) {
     var random = new SplittableRandom(seed);

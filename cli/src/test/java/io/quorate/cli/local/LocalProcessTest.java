@@ -15,16 +15,15 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The verbs on processes, against a shell that stands in for a node: it has the node's
  * configuration on its command line.
  */
-@EnabledOnOs(OS.LINUX)
+@Tag("integration") // needs Linux
 class LocalProcessTest {
   @TempDir private Path folder;
   private Process process;

@@ -14,8 +14,7 @@ final class Environment {
    * Variables of ours that are no settings of a node: the command line's, the launcher's and the
    * test suite's.
    */
-  static final Set<String> NOT_SETTINGS =
-      Set.of("QUORATE_ENDPOINTS", "QUORATE_JVM_OPTS", "QUORATE_REQUIRE_PRIVILEGED");
+  static final Set<String> NOT_SETTINGS = Set.of("QUORATE_ENDPOINTS", "QUORATE_JVM_OPTS");
 
   /**
    * What Kubernetes and container links add for a service that is called quorate…; nobody typed

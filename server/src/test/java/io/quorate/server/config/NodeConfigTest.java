@@ -140,7 +140,6 @@ class NodeConfigTest {
         Map.of(
             "QUORATE_ENDPOINTS", "127.0.0.1:7400",
             "QUORATE_JVM_OPTS", "-Xmx1g",
-            "QUORATE_REQUIRE_PRIVILEGED", "1",
             "QUORATE_SERVICE_HOST", "10.0.0.1",
             "QUORATE_PORT", "tcp://10.0.0.1:7400",
             "QUORATE_N1_PORT_7400_TCP_ADDR", "10.0.0.1",

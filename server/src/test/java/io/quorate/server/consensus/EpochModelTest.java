@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.server.consensus.ModelSearch.Counterexample;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -32,7 +32,7 @@ class EpochModelTest {
 
   @ParameterizedTest
   @MethodSource(LARGE)
-  @EnabledIfSystemProperty(named = "quorate.full", matches = "true")
+  @Tag("soak")
   void keepsThePromisesWithinLargerBounds(ModelScenario scenario) {
     System.out.printf("%,d states: %s%n", search(scenario), scenario);
   }

@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
@@ -35,8 +34,8 @@ import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.store.FSDirectory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -150,10 +149,10 @@ class SearchIndexesTest {
 
   /** Searches that compare all vectors would else keep the processors from what ends that. */
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @Tag("integration") // needs Linux
   void anIndexThatSearchesMissIsMadeWithTheirPriority() {
     var usual = niceness;
-    assumeTrue(usual < 10, "the whole build has a low priority");
+    assertTrue(usual < 10, "run this test at normal process priority");
     isFull = true;
     try (var indexes = open()) {
       await().atMost(SOON).until(() -> niceness > usual);

@@ -13,9 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 
 /** What is read of the system's own tables. */
 class LinuxFilesTest {
@@ -41,7 +40,7 @@ class LinuxFilesTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @Tag("integration") // needs Linux
   void connectionsOfAProcessAreFound() throws Exception {
     var self = ProcessHandle.current().pid();
     try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -64,7 +63,7 @@ class LinuxFilesTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @Tag("integration") // needs Linux
   void theGuardUndoesWhenWhatItWatchesIsGoneAndNotBefore() throws Exception {
     var folder = Files.createTempDirectory("guard");
     var undone = folder.resolve("undone");

@@ -1,22 +1,19 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.nemesis.Nemeses;
-import io.quorate.chaos.nemesis.Nemesis;
 import io.quorate.chaos.scenario.Act;
 import io.quorate.chaos.scenario.Scenario;
 import io.quorate.chaos.workload.Workload;
 import io.quorate.chaos.workload.Workloads;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Nearly every workload once, and nemeses, in an order and in pairs that the seed decides. In a
- * usual build it also decides which third of them strikes.
- */
-class ChaosSmokeIT {
+/** Runs workloads under every nemesis. The seed decides only their order and pairing. */
+@Tag(Tier.NEMESIS)
+class AllNemesesIT {
   private static final int NODES = 3;
-  private static final int OF_THREE = Scale.of(1, 3);
 
   /** All but what takes long where nodes are away. */
   private static final List<Workload> WORKLOADS =
@@ -25,7 +22,7 @@ class ChaosSmokeIT {
   @Test
   void everyUseUnderWhatTakesNobodysDataAway() throws Exception {
     run(
-        "chaos-smoke",
+        "all-nemeses",
         WORKLOADS,
         "kill-leader",
         "kill-and-restart-at-once",
@@ -54,8 +51,8 @@ class ChaosSmokeIT {
   @Test
   void someUsesUnderWhatHappensToDisksAndAllNodes() throws Exception {
     run(
-        "chaos-smoke-disks",
-        Act.shuffled(WORKLOADS, Seed.random("chaos-smoke-workloads")).subList(0, 4),
+        "all-nemeses-disks",
+        Stream.of("registers", "counter", "bank", "sessions").map(Workloads::named).toList(),
         "kill-all",
         "disk-full",
         "disk-stalled",
@@ -71,19 +68,10 @@ class ChaosSmokeIT {
 
   private static void run(String name, List<Workload> workloads, String... nemeses)
       throws Exception {
-    var possible = Stream.of(nemeses).map(Nemeses::named).filter(ChaosSmokeIT::isPossible).toList();
+    var faults = Stream.of(nemeses).map(Nemeses::named).toList();
+    faults.forEach(fault -> Privileged.require(fault.toString(), fault.means().missing()));
     var random = Seed.random(name);
-    var drawn = Act.shuffled(possible, random).subList(0, possible.size() * OF_THREE / 3);
-    var acts = Act.composed(drawn, NODES, random);
+    var acts = Act.composed(Act.shuffled(faults, random), NODES, random);
     new Scenario(name, NODES, Seed.value(), workloads, acts).run();
-  }
-
-  private static boolean isPossible(Nemesis nemesis) {
-    var missing = nemesis.means().missing();
-    missing.ifPresent(why -> Report.line("NOT TESTED: %s, because: %s", nemesis, why));
-    if (missing.isPresent() && "true".equals(System.getenv("QUORATE_REQUIRE_PRIVILEGED"))) {
-      throw new AssertionError("not tested: " + nemesis + ", because: " + missing.get());
-    }
-    return missing.isEmpty();
   }
 }
