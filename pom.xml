@@ -215,6 +215,14 @@
         <artifactId>zstd-jni</artifactId>
         <version>1.5.7-9</version>
       </dependency>
+      <!-- Backup repositories on S3. -->
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>bom</artifactId>
+        <version>2.59.7</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <!-- 128-bit hashes of records, for the state digest. -->
       <dependency>
         <groupId>com.dynatrace.hash4j</groupId>

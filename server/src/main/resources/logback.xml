@@ -9,6 +9,9 @@
   </appender>
   <logger name="io.quorate" level="INFO"/>
   <logger name="org.apache.ratis" level="WARN"/>
+  <!-- S3 failures are reported through exceptions; warnings would be mixed into the output of backup commands. -->
+  <logger name="software.amazon.awssdk" level="ERROR"/>
+  <logger name="org.apache.hc" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>
   </root>

@@ -21,9 +21,14 @@ import java.util.Map;
  * The {@code quorate} command as people run it: a process of the build's runnable jar.
  *
  * @param folder its working directory
+ * @param environment variables to set; inherited {@code QUORATE_*} and {@code AWS_*} are removed
  */
-public record CommandLine(Path folder) {
+public record CommandLine(Path folder, Map<String, String> environment) {
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  public CommandLine(Path folder) {
+    this(folder, Map.of());
+  }
 
   /** A command that has ended: its exit code and what it wrote. */
   public record Ended(List<String> command, int code, String out, String err) {
@@ -97,7 +102,8 @@ public record CommandLine(Path folder) {
             .directory(folder.toFile())
             .redirectOutput(out)
             .redirectError(err);
-    builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
+    builder.environment().keySet().removeIf(name -> name.matches("(QUORATE|AWS)_.*"));
+    builder.environment().putAll(environment);
     var process = builder.start();
     process.getOutputStream().close();
     return process;

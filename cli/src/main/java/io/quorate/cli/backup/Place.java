@@ -13,8 +13,8 @@ final class Place {
   @Parameters(
       paramLabel = "PLACE",
       description = {
-        "A folder, best on another machine's disk, or s3://BUCKET/PREFIX; then $AWS_ACCESS_KEY_ID,",
-        "$AWS_SECRET_ACCESS_KEY, $AWS_REGION and $AWS_ENDPOINT_URL count."
+        "A directory, preferably on another machine, or s3://BUCKET/PREFIX. S3 credentials, region",
+        "and endpoint are configured as for the AWS CLI."
       })
   private String name = "";
 

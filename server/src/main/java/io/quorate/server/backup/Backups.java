@@ -8,7 +8,6 @@ import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -97,9 +96,7 @@ public final class Backups {
           "\"%s\" is neither a folder nor s3://BUCKET/PREFIX".formatted(where));
     }
     BackupPlace place =
-        where.startsWith("s3://")
-            ? S3Place.of(URI.create(where), System.getenv())
-            : new FolderPlace(Path.of(where));
+        where.startsWith("s3://") ? S3Place.of(where) : new FolderPlace(Path.of(where));
     return new Backups(
         keyFile == null ? place : new SealedPlace(place, Seal.read(keyFile)), progress);
   }

@@ -1,157 +1,244 @@
 package io.quorate.server.backup;
 
-import java.io.ByteArrayInputStream;
+import com.google.common.base.Throwables;
+import com.google.common.io.ByteSource;
+import com.google.common.io.Closer;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InterruptedIOException;
-import java.net.URI;
-import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodySubscriber;
-import java.net.http.HttpResponse.BodySubscribers;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import javax.xml.parsers.DocumentBuilder;
-import javax.xml.parsers.DocumentBuilderFactory;
-import javax.xml.parsers.ParserConfigurationException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.w3c.dom.Element;
-import org.w3c.dom.NodeList;
-import org.xml.sax.SAXException;
-import org.xml.sax.helpers.DefaultHandler;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.AbortedException;
+import software.amazon.awssdk.core.exception.NonRetryableException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.NoSuchUploadException;
+import software.amazon.awssdk.utils.Md5Utils;
 
 /**
- * A bucket of S3, or of a server that speaks its protocol. Needs the rights to list, get and put;
- * to delete only for pruning.
+ * A backup repository under one prefix of an S3 bucket. Requires permission to list, get and put
+ * objects; only pruning deletes them.
  *
- * <p>An object is whole or not there, so there is nothing to rename. What fails for a reason that
- * may pass is tried again: no answer, half of one, 5xx, and "slow down".
+ * <p>An upload is atomic, so no rename is needed. Transient failures are retried by the client that
+ * {@link S3Clients} configures. Thread-safe.
  */
 final class S3Place implements BackupPlace {
-  private static final int ATTEMPTS = 6;
-  private static final long FIRST_PAUSE_MS = 200;
+  static final String SCHEME = "s3://";
 
   private static final int NOT_FOUND = 404;
-  private static final int TOO_MANY = 429;
-  private static final int SERVER_ERROR = 500;
-  private static final String EMPTY = Sha256.of(new byte[0]);
 
-  private final HttpClient client =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(10))
-          .build();
+  /** S3's limit for one multipart upload. */
+  private static final int MAX_PARTS = 10_000;
 
-  private final URI bucket;
+  private final S3Client client;
+  private final String bucket;
   private final String prefix;
-  private final S3Signature signature;
-  private final Duration patience;
-
+  private final Uploads uploads;
   private final LocalScratch scratch = new LocalScratch();
 
-  /** While it is locked. */
+  /** The lock, while it is held. */
   private volatile @Nullable Marker marker;
 
   /**
-   * An object in a list.
+   * A listed object.
    *
-   * @param modified ISO 8601, by the clock of the bucket
+   * @param written its modification time, by the server's clock
    */
-  record Stored(String name, long sizeBytes, String modified) {
-    Instant written() throws IOException {
-      try {
-        return Instant.parse(modified);
-      } catch (DateTimeParseException e) {
-        throw new IOException("the store does not say when " + name + " was written", e);
-      }
-    }
+  record Stored(String name, long sizeBytes, Instant written) {}
+
+  /**
+   * How files are uploaded.
+   *
+   * @param partBytes larger files are uploaded in parts of this size; S3 requires at least 5 MiB
+   * @param partTimeout limits one attempt to upload one part, because a blocked socket write has no
+   *     timeout of its own. The upload as a whole has no time limit.
+   */
+  record Uploads(long partBytes, Duration partTimeout) {
+    static final Uploads DEFAULT = new Uploads(8 << 20, Duration.ofMinutes(5));
   }
 
   /**
-   * The part of a bucket whose names begin with the prefix.
+   * Creates a repository without contacting the server.
    *
-   * @param bucket its address, which ends in a slash
-   * @param prefix empty, or ends in a slash
-   * @param patience for one answer, and for each further part of an object
+   * @param location {@code s3://BUCKET/PREFIX}. It is not parsed as a URI: every character after
+   *     the bucket, including {@code #}, {@code ?} and {@code %}, belongs to the prefix.
+   * @throws IllegalArgumentException if the location names no bucket
    */
-  S3Place(URI bucket, String prefix, S3Signature signature, Duration patience) {
-    this.bucket = bucket;
-    this.prefix = prefix;
-    this.signature = signature;
-    this.patience = patience;
-  }
-
-  /**
-   * The one that {@code s3://BUCKET/PREFIX} names, by the variables that tools for S3 share.
-   *
-   * @throws IllegalArgumentException one of them is missing
-   */
-  static S3Place of(URI name, Map<String, String> environment) {
-    String region = environment.getOrDefault("AWS_REGION", "us-east-1");
-    String endpoint =
-        environment.getOrDefault("AWS_ENDPOINT_URL", "https://s3." + region + ".amazonaws.com");
-    var signature =
-        new S3Signature(
-            needed("AWS_ACCESS_KEY_ID", environment),
-            needed("AWS_SECRET_ACCESS_KEY", environment),
-            environment.getOrDefault("AWS_SESSION_TOKEN", ""),
-            region);
-    String path = name.getPath().replaceFirst("^/+", "");
-    return new S3Place(
-        URI.create(endpoint.replaceFirst("/+$", "") + "/" + name.getAuthority() + "/"),
-        path.isEmpty() || path.endsWith("/") ? path : path + "/",
-        signature,
-        Duration.ofMinutes(5));
-  }
-
-  private static String needed(String variable, Map<String, String> environment) {
-    String value = environment.getOrDefault(variable, "");
-    if (value.isEmpty()) {
-      throw new IllegalArgumentException("a place on S3 needs the variable " + variable);
+  S3Place(String location, S3Client client, Uploads uploads) {
+    String[] parts = location.substring(SCHEME.length()).split("/+", 2);
+    if (!parts[0].matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
+      throw new IllegalArgumentException(
+          "\"%s\" has no valid bucket name; use s3://BUCKET/PREFIX".formatted(location));
     }
-    return value;
+    String path = parts.length == 1 ? "" : parts[1];
+    this.bucket = parts[0];
+    this.prefix = path.isEmpty() || path.endsWith("/") ? path : path + "/";
+    this.client = client;
+    this.uploads = uploads;
+  }
+
+  /** Opens {@code s3://BUCKET/PREFIX} with this process's AWS configuration. */
+  static S3Place of(String location) {
+    return new S3Place(location, S3Clients.shared(), Uploads.DEFAULT);
   }
 
   @Override
   public void put(String name, Path file) throws IOException {
-    send("PUT", address(name), BodyPublishers.ofFile(file), Sha256.of(file), null);
-    Files.delete(file); // it will be read back, and the disk need not have it twice
+    ByteSource content = com.google.common.io.Files.asByteSource(file.toFile());
+    if (content.size() <= uploads.partBytes()) {
+      putObject(name, content);
+    } else {
+      putParts(name, content);
+    }
+    Files.delete(file); // verification downloads it again, so free the space now
   }
 
-  /** Stores a small content. */
+  /** Stores a small object. */
   void write(String name, byte[] content) throws IOException {
-    send("PUT", address(name), BodyPublishers.ofByteArray(content), Sha256.of(content), null);
+    putObject(name, ByteSource.wrap(content));
+  }
+
+  private void putObject(String name, ByteSource content) throws IOException {
+    String md5 = md5(content);
+    try (Closer streams = Closer.create()) {
+      RequestBody body = body(content, streams);
+      call(
+          "upload " + name,
+          () ->
+              client.putObject(
+                  put ->
+                      put.bucket(bucket)
+                          .key(prefix + name)
+                          .contentMD5(md5)
+                          .overrideConfiguration(this::limitUpload),
+                  body));
+    }
+  }
+
+  private void putParts(String name, ByteSource content) throws IOException {
+    String key = prefix + name;
+    long size = content.size();
+    long partBytes = Math.max(uploads.partBytes(), Math.ceilDiv(size, MAX_PARTS));
+    String id =
+        call("upload " + name, () -> client.createMultipartUpload(r -> r.bucket(bucket).key(key)))
+            .uploadId();
+    try {
+      List<CompletedPart> parts = new ArrayList<>();
+      for (long offset = 0; offset < size; offset += partBytes) {
+        parts.add(putPart(name, id, parts.size() + 1, content.slice(offset, partBytes)));
+      }
+      call("upload " + name, () -> complete(key, id, parts));
+    } catch (IOException e) {
+      try {
+        client.abortMultipartUpload(abort -> abort.bucket(bucket).key(key).uploadId(id));
+      } catch (SdkException notAborted) {
+        e.addSuppressed(notAborted);
+      }
+      throw e;
+    }
+  }
+
+  private CompletedPart putPart(String name, String id, int number, ByteSource content)
+      throws IOException {
+    String md5 = md5(content);
+    try (Closer streams = Closer.create()) {
+      RequestBody body = body(content, streams);
+      String tag =
+          call(
+                  "upload part %d of %s".formatted(number, name),
+                  () ->
+                      client.uploadPart(
+                          part ->
+                              part.bucket(bucket)
+                                  .key(prefix + name)
+                                  .uploadId(id)
+                                  .partNumber(number)
+                                  .contentMD5(md5)
+                                  .overrideConfiguration(this::limitUpload),
+                          body))
+              .eTag();
+      return CompletedPart.builder().partNumber(number).eTag(tag).build();
+    }
+  }
+
+  private Object complete(String key, String id, List<CompletedPart> parts) {
+    try {
+      return client.completeMultipartUpload(
+          complete ->
+              complete
+                  .bucket(bucket)
+                  .key(key)
+                  .uploadId(id)
+                  .multipartUpload(upload -> upload.parts(parts))
+                  .overrideConfiguration(this::requireLock));
+    } catch (AwsServiceException e) {
+      if (!(e instanceof NoSuchUploadException) && e.statusCode() != NOT_FOUND) {
+        throw e;
+      }
+      // Most servers reject a retry of a completion whose first response was lost.
+      return client.headObject(head -> head.bucket(bucket).key(key));
+    }
+  }
+
+  /** Content-MD5 is the one checksum that every server knows; Object Lock requires a checksum. */
+  private static String md5(ByteSource content) throws IOException {
+    try (InputStream in = content.openStream()) {
+      return Md5Utils.md5AsBase64(in);
+    }
+  }
+
+  private static RequestBody body(ByteSource content, Closer streams) throws IOException {
+    return RequestBody.fromContentProvider(
+        () -> {
+          try {
+            return streams.register(content.openStream());
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        },
+        content.size(),
+        "application/octet-stream");
   }
 
   @Override
   public byte[] read(String name) throws IOException {
-    return get(address(name), null);
+    return download(name, () -> client.getObjectAsBytes(object(name)).asByteArrayUnsafe());
   }
 
   @Override
   public void get(String name, Path target) throws IOException {
-    get(address(name), target);
+    download(name, () -> client.getObject(object(name), target));
+  }
+
+  private GetObjectRequest object(String name) {
+    return GetObjectRequest.builder().bucket(bucket).key(prefix + name).build();
+  }
+
+  private <T> T download(String name, Supplier<T> request) throws IOException {
+    try {
+      return call("download " + name, request);
+    } catch (IOException e) {
+      throw isNotFound(e) ? new NoSuchFileException(this + name) : e;
+    }
   }
 
   @Override
@@ -166,56 +253,40 @@ final class S3Place implements BackupPlace {
     return sizes;
   }
 
-  /** Everything whose name starts so. */
+  /** Lists the objects whose names begin with {@code start}, in the server's order. */
   List<Stored> stored(String start) throws IOException {
-    List<Stored> all = new ArrayList<>();
-    String page = "";
-    do {
-      String query = "list-type=2&prefix=" + encoded(prefix + start);
-      URI address =
-          URI.create(
-              bucket
-                  + "?"
-                  + (page.isEmpty() ? "" : "continuation-token=" + encoded(page) + "&")
-                  + query);
-      Element answer = parse(get(address, null));
-      NodeList objects = answer.getElementsByTagName("Contents");
-      for (int i = 0; i < objects.getLength(); i++) {
-        Element object = (Element) objects.item(i);
-        all.add(
-            new Stored(
-                text(object, "Key").substring(prefix.length()),
-                Long.parseLong(text(object, "Size")),
-                text(object, "LastModified")));
-      }
-      page = text(answer, "NextContinuationToken");
-    } while (!page.isEmpty());
-    return all;
-  }
-
-  private static String text(Element parent, String name) {
-    NodeList found = parent.getElementsByTagName(name);
-    return found.getLength() == 0 ? "" : found.item(0).getTextContent();
-  }
-
-  private static Element parse(byte[] xml) throws IOException {
-    try {
-      DocumentBuilderFactory factory = DocumentBuilderFactory.newInstance();
-      factory.setFeature("http://apache.org/xml/features/disallow-doctype-decl", true);
-      DocumentBuilder parser = factory.newDocumentBuilder();
-      parser.setErrorHandler(new DefaultHandler()); // its own one prints to the terminal
-      return parser.parse(new ByteArrayInputStream(xml)).getDocumentElement();
-    } catch (ParserConfigurationException | SAXException e) {
-      throw new IOException("an answer of the store is not the XML that was expected", e);
-    }
+    return call(
+        "list objects",
+        () ->
+            client
+                .listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix + start))
+                .contents()
+                .stream()
+                .map(
+                    object ->
+                        new Stored(
+                            object.key().substring(prefix.length()),
+                            object.size(),
+                            object.lastModified()))
+                .toList());
   }
 
   @Override
   public void delete(String name) throws IOException {
     try {
-      send("DELETE", address(name), BodyPublishers.noBody(), EMPTY, null);
-    } catch (NoSuchFileException e) {
-      // Somebody else did it.
+      call(
+          "delete " + name,
+          () ->
+              client.deleteObject(
+                  delete ->
+                      delete
+                          .bucket(bucket)
+                          .key(prefix + name)
+                          .overrideConfiguration(this::requireLock)));
+    } catch (IOException e) {
+      if (!isNotFound(e)) {
+        throw e;
+      }
     }
   }
 
@@ -224,7 +295,7 @@ final class S3Place implements BackupPlace {
     return scratch.folder();
   }
 
-  /** By a {@link Marker}: S3 knows no locks that a crash would end. */
+  /** Locks with a {@link Marker}, because S3 has no lock that is released by a crash. */
   @Override
   public Closeable lock(Work work) throws IOException {
     Marker set = Marker.set(this, work, System::nanoTime);
@@ -242,133 +313,76 @@ final class S3Place implements BackupPlace {
     return false;
   }
 
-  // ---- requests ----
-
-  private URI address(String name) {
-    return URI.create(bucket + encoded(prefix + name).replace("%2F", "/"));
+  private void limitUpload(AwsRequestOverrideConfiguration.Builder request) {
+    requireLock(request.apiCallAttemptTimeout(uploads.partTimeout()));
   }
 
-  /** As the signature wants it: all but letters, digits and {@code -_.~}. */
-  private static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8)
-        .replace("+", "%20")
-        .replace("*", "%2A")
-        .replace("%7E", "~");
-  }
-
-  private byte[] get(URI address, @Nullable Path target) throws IOException {
-    return send("GET", address, BodyPublishers.noBody(), EMPTY, target).body();
-  }
-
-  /**
-   * The answer, which says that it was done.
-   *
-   * @param target for the body of that answer; null = it is returned
-   * @throws NoSuchFileException there is no such object
-   */
-  private HttpResponse<byte[]> send(
-      String method, URI address, BodyPublisher body, String sha256, @Nullable Path target)
-      throws IOException {
-    String failure = "";
-    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      Marker held = marker;
-      if (held != null) {
-        held.requireAlive();
-      }
-      HttpRequest.Builder request = HttpRequest.newBuilder(address).method(method, body);
-      signature.headers(method, address, sha256, Instant.now()).forEach(request::header);
-      HttpResponse<byte[]> response = null;
-      try {
-        response =
-            await(
-                client.sendAsync(request.build(), answer -> receiver(answer.statusCode(), target)),
-                target);
-      } catch (ExecutionException | TimeoutException e) {
-        failure =
-            String.valueOf(e.getCause() == null ? "no answer, or no end of it" : e.getCause());
-      } catch (InterruptedException e) {
-        throw interrupted();
-      }
-      if (response != null) {
-        int status = response.statusCode();
-        if (isDone(status)) {
-          return response;
-        } else if (status == NOT_FOUND && address.getQuery() == null && !method.equals("PUT")) {
-          throw new NoSuchFileException(address.toString());
-        }
-        failure = reason(status, response.body());
-        if (status < SERVER_ERROR && status != TOO_MANY) {
-          throw new IOException("%s %s was refused: %s".formatted(method, address, failure));
-        }
-      }
-      pause(attempt);
-    }
-    throw new IOException(
-        "%s %s failed %d times, at last with: %s".formatted(method, address, ATTEMPTS, failure));
-  }
-
-  /** For as long as the target grows: the client's own limit ends when an answer begins. */
-  private HttpResponse<byte[]> await(Future<HttpResponse<byte[]>> answer, @Nullable Path target)
-      throws ExecutionException, TimeoutException, InterruptedException {
-    try {
-      for (long had = 0; ; ) {
-        try {
-          return answer.get(patience.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
-          long has = target == null ? 0 : target.toFile().length();
-          if (has <= had) {
-            throw e;
+  /** Prevents a write, including its retries, once the lock may have expired. */
+  private void requireLock(AwsRequestOverrideConfiguration.Builder request) {
+    Runnable check =
+        () -> {
+          Marker held = marker;
+          try {
+            if (held != null) {
+              held.requireAlive();
+            }
+          } catch (IOException e) {
+            throw NonRetryableException.create(e.getMessage(), e);
           }
-          had = has;
-        }
-      }
-    } finally {
-      answer.cancel(true); // or it might write into the file of the next attempt
-    }
+        };
+    request.putExecutionAttribute(S3Clients.BEFORE_ATTEMPT, check);
   }
 
-  /** Of an answer that says in XML what is wrong, if it does. */
-  private static String reason(int status, byte[] body) {
+  /** Runs a request, and translates its failure into a message that says what to do. */
+  private <T> T call(String action, Supplier<T> request) throws IOException {
     try {
-      Element error = parse(body);
-      return "%d %s: %s".formatted(status, text(error, "Code"), text(error, "Message"));
-    } catch (IOException e) {
-      return "status " + status;
+      return request.get();
+    } catch (AbortedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    } catch (SdkException | UncheckedIOException e) {
+      throw new IOException("cannot %s in %s: %s".formatted(action, this, explain(e)), e);
     }
   }
 
-  private static boolean isDone(int status) {
-    return status / 100 == 2;
-  }
-
-  private static BodySubscriber<byte[]> receiver(int status, @Nullable Path target) {
-    return target != null && isDone(status)
-        ? BodySubscribers.mapping(
-            BodySubscribers.ofFile(
-                target,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.WRITE),
-            written -> new byte[0])
-        : BodySubscribers.ofByteArray();
-  }
-
-  private static void pause(int failures) throws IOException {
-    try {
-      long longest = FIRST_PAUSE_MS << failures;
-      Thread.sleep(ThreadLocalRandom.current().nextLong(longest / 2, longest));
-    } catch (InterruptedException e) {
-      throw interrupted();
+  private String explain(RuntimeException failure) {
+    if (failure instanceof AwsServiceException response && response.awsErrorDetails() != null) {
+      return explain(response.statusCode(), response.awsErrorDetails());
     }
+    String cause = String.valueOf(Throwables.getRootCause(failure).getMessage());
+    if (S3Clients.isRejectedCertificate(failure)) {
+      return "the server's certificate was rejected (%s); if a private CA issued it, set AWS_CA_BUNDLE to the CA's PEM file"
+          .formatted(cause);
+    } else if (cause.startsWith("Unable to load credentials")) {
+      return "no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,"
+                 + " select a profile with AWS_PROFILE, or attach an IAM role";
+    }
+    String message = failure instanceof SdkException sdk ? sdk.rawMessage() : cause;
+    return Objects.requireNonNullElse(message, cause);
   }
 
-  private static IOException interrupted() {
-    Thread.currentThread().interrupt();
-    return new InterruptedIOException("interrupted");
+  private String explain(int status, AwsErrorDetails error) {
+    String code = error.errorCode();
+    if (code == null) {
+      return "HTTP status " + status;
+    }
+    String said = "%d %s: %s".formatted(status, code, error.errorMessage());
+    return switch (code) {
+      case "AuthorizationHeaderMalformed", "PermanentRedirect", "InvalidRegion" ->
+          "%s; the request was signed for region %s, so set AWS_REGION to the bucket's region"
+              .formatted(said, client.serviceClientConfiguration().region());
+      case "NoSuchBucket" -> said + "; create the bucket first";
+      default -> said;
+    };
+  }
+
+  private static boolean isNotFound(IOException failure) {
+    return failure.getCause() instanceof AwsServiceException response
+        && response.statusCode() == NOT_FOUND;
   }
 
   @Override
   public String toString() {
-    return bucket + prefix;
+    return SCHEME + bucket + "/" + prefix;
   }
 }

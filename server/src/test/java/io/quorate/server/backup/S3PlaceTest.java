@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.primitives.Bytes;
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.server.api.RequestException;
@@ -23,6 +25,8 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -34,12 +38,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 
-/** Against a server that has bad moments. docs/backups.md says how to try a real one. */
+/** Injects server faults into an S3 repository. {@code S3BackupIT} uses real servers. */
 class S3PlaceTest {
-  private static final S3Signature SIGNATURE =
-      new S3Signature(
-          "AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "", "us-east-1");
+  private static final AwsCredentialsProvider KEYS =
+      StaticCredentialsProvider.create(AwsBasicCredentials.create("access", "secret"));
+  private static final int PART_BYTES = 1 << 20;
+
+  /** The parts of the multipart upload in progress, by part number. */
+  private final Map<Integer, byte[]> parts = new ConcurrentSkipListMap<>();
+
+  /** Simulates a slow network: how long the server takes to receive one part's worth of bytes. */
+  private volatile Duration partDelay = Duration.ZERO;
+
+  /** Whether the response to the completion of a multipart upload is replaced with an error. */
+  private volatile boolean losesCompletion;
 
   private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
   private final Map<String, Instant> written = new ConcurrentSkipListMap<>();
@@ -66,17 +84,21 @@ class S3PlaceTest {
   @BeforeEach
   void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/bucket/", this::answer);
+    server.createContext("/bucket", this::answer);
     server.start();
     place = place(Duration.ofSeconds(5));
   }
 
-  private S3Place place(Duration patience) {
+  private S3Place place(Duration timeout) {
+    return place("s3://bucket/my cluster", timeout);
+  }
+
+  private S3Place place(String location, Duration timeout) {
+    var endpoint = Map.of("AWS_ENDPOINT_URL", "http://127.0.0.1:" + server.getAddress().getPort());
     return new S3Place(
-        URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/bucket/"),
-        "my cluster/",
-        SIGNATURE,
-        patience);
+        location,
+        new S3Clients(endpoint, Map.of()).create(KEYS, timeout),
+        new S3Place.Uploads(PART_BYTES, timeout));
   }
 
   @AfterEach
@@ -96,7 +118,10 @@ class S3PlaceTest {
     }
     try (call) {
       byte[] body = call.getRequestBody().readAllBytes();
-      String name = call.getRequestURI().getPath().substring("/bucket/".length());
+      String name = call.getRequestURI().getPath().replaceFirst("/bucket/?", "");
+      String query = Objects.requireNonNullElse(call.getRequestURI().getQuery(), "");
+      Uninterruptibles.sleepUninterruptibly(
+          partDelay.multipliedBy(body.length).dividedBy(PART_BYTES));
       int trouble = bad.getAndUpdate(left -> Math.max(0, left - 1));
       if (trouble % 2 == 1) {
         call.sendResponseHeaders(503, -1);
@@ -105,6 +130,10 @@ class S3PlaceTest {
         call.getResponseBody().write(new byte[500]); // and no more
       } else if ((call.getRequestMethod() + " " + name).matches(denied)) {
         call.sendResponseHeaders(403, -1);
+      } else if (query.contains("upload")) {
+        multipart(call, name, query, body);
+      } else if (call.getRequestMethod().equals("HEAD")) {
+        call.sendResponseHeaders(objects.containsKey(name) ? 200 : 404, -1);
       } else if (call.getRequestMethod().equals("PUT")) {
         written.put(name, now);
         objects.put(name, body);
@@ -120,6 +149,27 @@ class S3PlaceTest {
         }
       }
     }
+  }
+
+  private void multipart(HttpExchange call, String name, String query, byte[] body)
+      throws IOException {
+    int status = 200;
+    if (call.getRequestMethod().equals("PUT")) {
+      parts.put(Integer.valueOf(query.replaceFirst(".*partNumber=(\\d+).*", "$1")), body);
+      call.getResponseHeaders().set("ETag", "tag");
+    } else if (call.getRequestMethod().equals("DELETE")) {
+      parts.clear();
+    } else if (query.contains("uploadId") && parts.isEmpty()) {
+      status = 404;
+    } else if (query.contains("uploadId")) {
+      written.put(name, now);
+      objects.put(name, Bytes.concat(parts.values().toArray(byte[][]::new)));
+      parts.clear();
+      status = losesCompletion ? 503 : 200;
+    }
+    byte[] xml = "<Result><UploadId>1</UploadId></Result>".getBytes(StandardCharsets.UTF_8);
+    call.sendResponseHeaders(status, xml.length);
+    call.getResponseBody().write(xml);
   }
 
   /** Three names at most, as a server may choose to. */
@@ -146,22 +196,53 @@ class S3PlaceTest {
     return xml.append("</ListBucketResult>").toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  /** The example in Amazon's description of Signature Version 4. */
   @Test
-  void signsAsDescribed() {
-    String signed =
-        SIGNATURE
-            .headers(
-                "GET",
-                URI.create("https://examplebucket.s3.amazonaws.com/?max-keys=2&prefix=J"),
-                Sha256.of(new byte[0]),
-                Instant.parse("2013-05-24T00:00:00Z"))
-            .get("Authorization");
-    assertEquals(
-        "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request,"
-            + " SignedHeaders=host;x-amz-content-sha256;x-amz-date,"
-            + " Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7",
-        signed);
+  void anUploadMayTakeLongerThanTheTimeoutWhileItMakesProgress() throws IOException {
+    byte[] content = new byte[6 * PART_BYTES + 1];
+    new Random(1).nextBytes(content);
+    partDelay = Duration.ofMillis(200);
+    place(Duration.ofSeconds(1)).put("objects/1", Files.write(temp.resolve("file"), content));
+    assertArrayEquals(content, objects.get("my cluster/objects/1"));
+  }
+
+  @Test
+  void aMultipartUploadSucceedsWhenTheResponseToItsCompletionIsLost() throws IOException {
+    losesCompletion = true;
+    place.put("objects/1", Files.write(temp.resolve("file"), new byte[PART_BYTES + 1]));
+    assertEquals(Map.of("objects/1", PART_BYTES + 1L), place.list("objects/"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"team#1", "my cluster", "a?b", "100%", "a%20b", "a+b=c:d"})
+  void everyCharacterAfterTheBucketBelongsToThePrefix(String prefix) throws IOException {
+    place("s3://bucket/" + prefix, Duration.ofSeconds(5)).write("name", new byte[1]);
+    assertEquals(Set.of(prefix + "/name"), objects.keySet());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"s3://", "s3:///prefix", "s3://my bucket/prefix"})
+  void aLocationNeedsABucket(String location) {
+    assertThrows(IllegalArgumentException.class, () -> place(location, Duration.ofSeconds(5)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"localhost:9000", "127.0.0.1:9000", "minio.internal", "http://"})
+  void anInvalidEndpointNamesItsVariable(String endpoint) {
+    var clients = new S3Clients(Map.of("AWS_ENDPOINT_URL", endpoint), Map.of());
+    var failure =
+        assertThrows(IllegalArgumentException.class, () -> clients.create(KEYS, Duration.ZERO));
+    assertTrue(String.valueOf(failure.getMessage()).startsWith("AWS_ENDPOINT_URL must be a URL"));
+  }
+
+  @Test
+  void anEmptyVariableCountsAsUnset() {
+    var variables =
+        Map.of("AWS_ENDPOINT_URL", "", "AWS_REGION", "", "AWS_DEFAULT_REGION", "eu-central-1");
+    try (var client = new S3Clients(variables, Map.of()).create(KEYS, Duration.ofSeconds(1))) {
+      assertEquals(
+          "https://bucket.s3.eu-central-1.amazonaws.com/key",
+          client.utilities().getUrl(url -> url.bucket("bucket").key("key")).toString());
+    }
   }
 
   @Test
@@ -400,7 +481,7 @@ class S3PlaceTest {
 
   @Test
   void whatIsRefusedIsNotTriedAgain() {
-    server.removeContext("/bucket/");
+    server.removeContext("/bucket");
     server.createContext(
         "/",
         call -> {
