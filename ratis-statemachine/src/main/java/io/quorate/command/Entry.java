@@ -15,7 +15,7 @@ public record Entry(int version, long timeMs, long wallMs, List<Proposed> comman
    * The newest version; raised when an older program would compute another state from an entry.
    * What entries of an older one mean never changes: nodes must agree on it.
    */
-  public static final int VERSION = 6;
+  public static final int VERSION = 7;
 
   /** From this version on, what an entry records for a session is one record. */
   public static final int RESULTS_TOGETHER = 2;
@@ -31,6 +31,9 @@ public record Entry(int version, long timeMs, long wallMs, List<Proposed> comman
 
   /** From this version on, a collection may have text fields. */
   public static final int TEXTS = 6;
+
+  /** From this version on, the work that an entry does is limited by a budget (design 035). */
+  public static final int BOUNDED_WORK = 7;
 
   public Entry {
     if (version < 1 || version > VERSION) {

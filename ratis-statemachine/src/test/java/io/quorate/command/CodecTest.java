@@ -184,14 +184,14 @@ class CodecTest {
 
   @Test
   void anUnknownVersionIsRefusedByName() {
-    byte[] newer = LogEntry.newBuilder().setVersion(7).build().toByteArray();
+    byte[] newer = LogEntry.newBuilder().setVersion(99).build().toByteArray();
     var refused = assertThrows(UnknownEntryVersionException.class, () -> EntryCodec.decode(newer));
-    assertEquals(7, refused.found());
+    assertEquals(99, refused.found());
     assertEquals(Entry.VERSION, refused.known());
     assertTrue(
         refused
             .toString()
-            .contains("log entry of version 7; this program knows version " + Entry.VERSION),
+            .contains("log entry of version 99; this program knows version " + Entry.VERSION),
         refused.toString());
   }
 
