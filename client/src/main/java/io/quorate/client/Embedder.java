@@ -27,12 +27,16 @@ public interface Embedder {
   }
 
   /**
-   * One that asks a server which speaks as OpenAI's does: {@code {"model", "input": [texts]}} is
-   * answered by {@code {"data": [{"index", "embedding"}]}}. Fails with {@link
-   * java.io.UncheckedIOException}.
+   * Returns an embedder that calls an OpenAI-compatible embeddings API over HTTP/1.1.
    *
-   * @param endpoint the whole address, such as {@code http://localhost:11434/v1/embeddings}
-   * @param headers for authorization, say
+   * <p>It sends at most 32 texts per request. It retries the statuses 429, 502, 503 and 504 five
+   * times, with exponential backoff or as {@code Retry-After} asks (up to 60 seconds). If the
+   * server rejects a batch, the batch is split until it is accepted or the offending text is found.
+   * Texts are never truncated. Failures are thrown as {@link java.io.UncheckedIOException}.
+   *
+   * @param endpoint the full URL, such as {@code http://localhost:11434/v1/embeddings}, or a base
+   *     URL that ends in {@code /v1}
+   * @param headers sent with every request, for example {@code Authorization}
    */
   static Embedder http(URI endpoint, String model, Map<String, String> headers) {
     return new HttpEmbedder(endpoint, model, headers);
