@@ -107,6 +107,11 @@ final class DocumentForm {
 
   static Document of(Document document) {
     documentId(document.getId());
+    if (document.getVectorOmitted() || document.getMetadataOmitted()) {
+      throw new InvalidCommandException(
+          "document \"%s\" was read without its %s, which writing it back would erase; read the whole document first"
+              .formatted(document.getId(), document.getVectorOmitted() ? "vector" : "metadata"));
+    }
     if (document.getVectorCount() > Limits.DIMENSION) {
       throw new InvalidCommandException(
           "the vector of document \"%s\" has %d dimensions; at most %d are allowed"

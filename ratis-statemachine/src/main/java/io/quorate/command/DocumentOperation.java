@@ -6,6 +6,7 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
 import java.util.HashSet;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a client does to collections and their documents, which are messages of document.proto in
@@ -30,14 +31,39 @@ public sealed interface DocumentOperation extends Command.Operation {
     }
   }
 
-  /** All or nothing. The documents have no version and no indexes. */
+  /**
+   * Writes the documents in order, all or none. An ID may repeat unless there is a precondition.
+   * The documents have no version and no indexes.
+   */
   record Put(String collection, List<Document> documents, Precondition precondition)
       implements DocumentOperation, KvOperation.Step {
     public Put {
       DocumentForm.collectionName(collection);
       documents = documents.stream().map(DocumentForm::of).toList();
-      distinct(documents.stream().map(Document::getId).toList());
+      count(documents.size());
+      String repeated = precondition.isNone() ? null : repeatedId(documents);
+      if (repeated != null) {
+        throw new InvalidCommandException(
+            "document \"%s\" occurs twice; only an upsert may repeat an ID".formatted(repeated));
+      }
       size(bytes(documents));
+    }
+
+    @Override
+    public int since() {
+      return documents.isEmpty() || repeatedId(documents) != null
+          ? Entry.FLEXIBLE_BATCHES
+          : Entry.DOCUMENTS;
+    }
+
+    private static @Nullable String repeatedId(List<Document> documents) {
+      var seen = new HashSet<String>();
+      for (Document document : documents) {
+        if (!seen.add(document.getId())) {
+          return document.getId();
+        }
+      }
+      return null;
     }
 
     @Override
@@ -63,12 +89,17 @@ public sealed interface DocumentOperation extends Command.Operation {
       implements DocumentOperation, KvOperation.Step {
     public Delete {
       DocumentForm.collectionName(collection);
-      ids = List.copyOf(ids);
+      ids = ids.stream().distinct().toList();
       ids.forEach(DocumentForm::documentId);
-      distinct(ids);
+      count(ids.size());
       filter = DocumentForm.of(filter, true);
       Filter.of(filter);
       size(bytes(ids, filter));
+    }
+
+    @Override
+    public int since() {
+      return ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS;
     }
 
     @Override
@@ -95,16 +126,10 @@ public sealed interface DocumentOperation extends Command.Operation {
     }
   }
 
-  private static void distinct(List<String> ids) {
-    if (ids.isEmpty() || ids.size() > Limits.DOCUMENTS) {
+  private static void count(int documents) {
+    if (documents > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "an operation takes 1 to " + Limits.DOCUMENTS + " documents; found " + ids.size());
-    }
-    var seen = new HashSet<String>();
-    for (String id : ids) {
-      if (!seen.add(id)) {
-        throw new InvalidCommandException("the document \"" + id + "\" is there twice");
-      }
+          "an operation takes at most " + Limits.DOCUMENTS + " documents; found " + documents);
     }
   }
 

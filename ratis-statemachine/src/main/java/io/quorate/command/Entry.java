@@ -35,6 +35,9 @@ public record Entry(int version, long timeMs, long wallMs, List<Proposed> comman
   /** From this version on, the work that an entry does is limited by a budget (design 035). */
   public static final int BOUNDED_WORK = 7;
 
+  /** From this version on, a document batch may be empty, and an upsert may repeat an ID. */
+  public static final int FLEXIBLE_BATCHES = 7;
+
   public Entry {
     if (version < 1 || version > VERSION) {
       throw new UnknownEntryVersionException(version);

@@ -150,12 +150,14 @@ public sealed interface KvOperation extends Command.Operation {
 
     @Override
     public int since() {
-      boolean documents =
+      int since =
           compares.stream().anyMatch(compare -> !compare.collection().isEmpty())
-              || Stream.of(then, otherwise)
-                  .flatMap(List::stream)
-                  .anyMatch(DocumentOperation.class::isInstance);
-      return documents ? Entry.DOCUMENTS : 1;
+              ? Entry.DOCUMENTS
+              : 1;
+      return Stream.of(then, otherwise)
+          .flatMap(List::stream)
+          .mapToInt(step -> step instanceof DocumentOperation operation ? operation.since() : 1)
+          .reduce(since, Math::max);
     }
   }
 }

@@ -129,7 +129,10 @@ public final class DocumentQuery {
     for (String id : request.getIdsList()) {
       DocumentRecord record = DocumentRecord.find(state, collection.keyOf(id));
       if (record != null) {
-        Document document = full(state, collection, id, record, request.getVectors());
+        Document document =
+            request.getIdsOnly()
+                ? idOnly(id, record)
+                : full(state, collection, id, record, request.getVectors());
         bytes += document.getSerializedSize();
         if (bytes > ANSWER_BYTES) {
           throw new InvalidCommandException(
@@ -141,9 +144,18 @@ public final class DocumentQuery {
     return list.build();
   }
 
+  static Document idOnly(String id, DocumentRecord record) {
+    return record
+        .describe(id)
+        .setVectorOmitted(record.hasVector())
+        .setMetadataOmitted(!record.metadata().isEmpty())
+        .build();
+  }
+
   static Document full(
       Reader state, StoredCollection collection, String id, DocumentRecord record, boolean vector) {
     Document.Builder document = record.describe(id).setMetadata(record.fields());
+    document.setVectorOmitted(!vector && record.hasVector());
     if (vector && record.hasVector()) {
       Bytes stored = state.get(Space.VECTOR, collection.vectorKeyOf(id));
       if (stored != null) {
@@ -184,7 +196,7 @@ public final class DocumentQuery {
               Objects.requireNonNull(state.get(Space.DOCUMENT, collection.keyOf(id))));
       Document document =
           request.getIdsOnly()
-              ? record.describe(id).build()
+              ? idOnly(id, record)
               : full(state, collection, id, record, request.getVectors());
       bytes += document.getSerializedSize();
       list.addDocuments(document);

@@ -122,7 +122,7 @@ public final class DocumentSearch {
       bytes += hit.getSerializedSize();
       if (bytes > DocumentQuery.ANSWER_BYTES) {
         throw new InvalidCommandException(
-            "the %d best documents exceed %d bytes: ask for fewer, or for their ids only"
+            "the %d best documents exceed %d bytes; lower k, or request only IDs (SearchOptions.withIdsOnly(), --ids-only or \"ids_only\") and get the documents in batches"
                 .formatted(found.size(), DocumentQuery.ANSWER_BYTES));
       }
       result.addHits(hit);
@@ -132,7 +132,7 @@ public final class DocumentSearch {
 
   private io.quorate.proto.v1.Document document(String id, DocumentRecord record) {
     return request.getIdsOnly()
-        ? record.describe(id).build()
+        ? DocumentQuery.idOnly(id, record)
         : DocumentQuery.full(state, collection, id, record, request.getVectors());
   }
 }

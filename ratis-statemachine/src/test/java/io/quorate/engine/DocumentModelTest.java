@@ -156,7 +156,11 @@ class DocumentModelTest {
       }
       documents.put(id, document.build());
     }
-    return new DocumentOperation.Put(name(), List.copyOf(documents.values()), precondition);
+    var batch = new ArrayList<>(documents.values());
+    if (precondition.isNone() && random.nextInt(4) == 0) { // An upsert may repeat an ID.
+      batch.add(batch.getFirst().toBuilder().setId(batch.getLast().getId()).build());
+    }
+    return new DocumentOperation.Put(name(), batch, precondition);
   }
 
   private DocumentOperation.Delete delete(Precondition precondition) {

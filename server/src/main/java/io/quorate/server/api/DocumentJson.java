@@ -8,6 +8,8 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
+import java.math.BigDecimal;
+import java.math.MathContext;
 
 /** Documents, their metadata, and filters as JSON. */
 public final class DocumentJson {
@@ -49,10 +51,10 @@ public final class DocumentJson {
   }
 
   /**
-   * Numbers with a fraction are rounded to doubles.
+   * Converts metadata or a filter.
    *
    * @param json an object
-   * @throws RequestException a whole number has more than 64 bits
+   * @throws RequestException if a number fits neither a 64-bit integer nor a double
    */
   public static Fields fields(JsonNode json) {
     var fields = Fields.newBuilder();
@@ -74,7 +76,7 @@ public final class DocumentJson {
       throw RequestException.invalid(
           "%s has more than 64 bits; write it as text".formatted(json.asText()));
     } else if (json.isNumber()) {
-      value.setNumber(json.doubleValue());
+      setDecimal(value, json.decimalValue());
     } else if (json.isBoolean()) {
       value.setBoolean(json.booleanValue());
     } else if (json.isArray()) {
@@ -84,5 +86,27 @@ public final class DocumentJson {
       value.setObject(fields(json));
     }
     return value.build();
+  }
+
+  /**
+   * Accepts every way of printing a double: up to 17 significant digits, or more if they are the
+   * digits of the double's exact value.
+   */
+  private static void setDecimal(Value.Builder value, BigDecimal decimal) {
+    double nearest = decimal.doubleValue();
+    BigDecimal digits = decimal.stripTrailingZeros();
+    boolean finite = Double.isFinite(nearest);
+    if (finite
+        && new BigDecimal(nearest).round(new MathContext(digits.precision())).compareTo(digits)
+            == 0) {
+      value.setNumber(nearest);
+    } else if (digits.scale() <= 0 && Math.abs(nearest) < 0x1p63) {
+      value.setInteger(digits.longValueExact());
+    } else if (finite && nearest != 0 && digits.precision() <= 17) {
+      value.setNumber(nearest);
+    } else {
+      throw RequestException.invalid(
+          decimal + " does not fit a double; round it, or write it as a string");
+    }
   }
 }

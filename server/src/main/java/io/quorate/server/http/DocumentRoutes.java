@@ -24,6 +24,7 @@ import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.RequestException;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -33,11 +34,15 @@ final class DocumentRoutes {
       "which documents are meant, by their metadata: {\"lang\": \"en\", \"year\": {\"$gte\":"
           + " 2020}}. Default: all";
   private static final String VECTORS = "true = with their vectors";
+  private static final String VECTOR_OMITTED =
+      "true = the document has a vector that was not requested, so it cannot be written back";
 
   private final KvRequests requests;
+  private final DocumentWrites writes;
 
   DocumentRoutes(KvRequests requests) {
     this.requests = requests;
+    this.writes = new DocumentWrites(requests);
   }
 
   enum Similarity {
@@ -88,7 +93,21 @@ final class DocumentRoutes {
 
   record DropReply(boolean dropped, String name, long documents) {}
 
-  record DocumentFields(String id, @Nullable ObjectNode metadata, @Nullable List<Double> vector) {}
+  record DocumentFields(
+      String id,
+      @Nullable ObjectNode metadata,
+      @JsonPropertyDescription("required if the stored document has a vector; [] removes it")
+          @Nullable List<Double> vector,
+      @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted) {}
+
+  record UpdateRequest(
+      String collection,
+      String id,
+      @JsonPropertyDescription("fields to add or overwrite") @Nullable ObjectNode metadata,
+      @JsonPropertyDescription("names of fields to remove") @Nullable List<String> remove,
+      @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
+
+  record UpdateReply(boolean success, long version, List<String> acknowledgedBy) {}
 
   record PutRequest(
       String collection,
@@ -102,17 +121,22 @@ final class DocumentRoutes {
   record GetRequest(
       String id,
       String collection,
-      @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
+      @JsonPropertyDescription("false = omit the vector; default: true") @Nullable Boolean vectors,
       @JsonPropertyDescription(KvRequests.CONSISTENCY)
           KvRequests.@Nullable Freshness consistency) {}
 
   record DocumentReply(
-      String id, @Nullable ObjectNode metadata, @Nullable List<Float> vector, long version) {
+      String id,
+      @Nullable ObjectNode metadata,
+      @Nullable List<Float> vector,
+      @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted,
+      long version) {
     static DocumentReply of(Document document) {
       return new DocumentReply(
           document.getId(),
           DocumentJson.of(document.getMetadata()),
           document.getVectorCount() == 0 ? null : List.copyOf(document.getVectorList()),
+          document.getVectorOmitted() ? true : null,
           document.getVersion());
     }
   }
@@ -157,6 +181,8 @@ final class DocumentRoutes {
       @JsonPropertyDescription("how many; 1 to 1000, default: 10") @Nullable Integer k,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
+      @JsonPropertyDescription("true = hits have no metadata, vector or excerpts")
+          @Nullable Boolean idsOnly,
       @JsonPropertyDescription("true = compares with all vectors, whatever index there is")
           @Nullable Boolean exact,
       @JsonPropertyDescription(KvRequests.CONSISTENCY)
@@ -168,6 +194,7 @@ final class DocumentRoutes {
       Double distance,
       @Nullable ObjectNode metadata,
       @Nullable List<Float> vector,
+      @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted,
       @JsonPropertyDescription("where the words are, one at most of each field")
           List<ExcerptReply> excerpts) {}
 
@@ -219,6 +246,13 @@ final class DocumentRoutes {
             PutRequest.class,
             PutReply.class,
             this::put),
+        new Route<>(
+            "POST",
+            "/documents/update",
+            "changes metadata fields of a document, and keeps its vector and other fields",
+            UpdateRequest.class,
+            UpdateReply.class,
+            this::update),
         new Route<>(
             "GET",
             "/documents/get/{id}",
@@ -298,13 +332,39 @@ final class DocumentRoutes {
     if (Boolean.TRUE.equals(request.onlyNew)) {
       put.setPrecondition(Precondition.newBuilder().setAbsent(true));
     }
-    return requests
-        .write(Operation.newBuilder().setPutDocuments(put), request.concern, call)
+    List<String> vectorUnspecified =
+        request.documents.stream()
+            .filter(each -> each.vector == null && !put.hasPrecondition())
+            .map(DocumentFields::id)
+            .toList();
+    return writes
+        .put(put.build(), vectorUnspecified, request.concern, call)
         .thenApply(
             reply ->
                 new PutReply(
                     true,
                     reply.getResult().getPutDocuments().getVersionsList(),
+                    List.copyOf(reply.getAcknowledgedByList())));
+  }
+
+  private CompletableFuture<UpdateReply> update(UpdateRequest request, Call call) {
+    Fields set = fields(request.metadata);
+    Set<String> remove = request.remove == null ? Set.of() : Set.copyOf(request.remove);
+    for (var field : set.getFieldsList()) {
+      if (remove.contains(field.getName())) {
+        throw HttpException.invalid(
+            "field \"%s\" is in both \"metadata\" and \"remove\"".formatted(field.getName()));
+      }
+    }
+    return writes
+        .updateMetadata(request.collection, request.id, set, remove, request.concern, call)
+        .thenApply(
+            reply ->
+                new UpdateReply(
+                    true,
+                    reply.getResult().getPutDocuments().getVersionsList().stream()
+                        .findFirst()
+                        .orElse(0L),
                     List.copyOf(reply.getAcknowledgedByList())));
   }
 
@@ -316,6 +376,7 @@ final class DocumentRoutes {
         .setId(fields.id)
         .setMetadata(fields(fields.metadata))
         .addAllVector(vector(fields.vector))
+        .setVectorOmitted(fields.vector == null && Boolean.TRUE.equals(fields.vectorOmitted))
         .build();
   }
 
@@ -338,7 +399,7 @@ final class DocumentRoutes {
         GetDocuments.newBuilder()
             .setCollection(request.collection)
             .addIds(request.id)
-            .setVectors(Boolean.TRUE.equals(request.vectors));
+            .setVectors(!Boolean.FALSE.equals(request.vectors));
     return requests
         .read(ReadRequest.newBuilder().setGetDocuments(get), request.consistency, call)
         .thenApply(
@@ -404,6 +465,10 @@ final class DocumentRoutes {
     if (request.textWeight != null && !(request.textWeight > 0)) {
       throw HttpException.invalid("\"text_weight\" must be over 0");
     }
+    boolean idsOnly = Boolean.TRUE.equals(request.idsOnly);
+    if (idsOnly && Boolean.TRUE.equals(request.vectors)) {
+      throw HttpException.invalid("\"ids_only\" and \"vectors\" are mutually exclusive");
+    }
     var search =
         SearchDocuments.newBuilder()
             .setCollection(request.collection)
@@ -411,6 +476,7 @@ final class DocumentRoutes {
             .setK(request.k == null ? 10 : request.k)
             .setFilter(fields(request.filter))
             .setVectors(Boolean.TRUE.equals(request.vectors))
+            .setIdsOnly(idsOnly)
             .setExact(Boolean.TRUE.equals(request.exact))
             .setText(request.text == null ? "" : request.text)
             .addAllTextFields(request.textFields == null ? List.of() : request.textFields)
@@ -429,8 +495,9 @@ final class DocumentRoutes {
                                   document.id,
                                   hit.getScore(),
                                   hit.getDistance(),
-                                  document.metadata,
+                                  idsOnly ? null : document.metadata,
                                   document.vector,
+                                  document.vectorOmitted,
                                   hit.getExcerptsList().stream().map(ExcerptReply::of).toList());
                             })
                         .toList(),

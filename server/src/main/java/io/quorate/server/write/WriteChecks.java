@@ -25,11 +25,13 @@ public record WriteChecks(int valueBytes) {
     checkValues(operation);
     checkConcern(request.getConcern());
     try {
+      var command = OperationCodec.decode(operation);
+      DeleteFilters.check(command);
       return new Proposed(
           request.getSessionId(),
           request.getSequence(),
           request.getAcknowledged(),
-          OperationCodec.decode(operation),
+          command,
           OperationCodec.isCanonical(operation) ? operation : null);
     } catch (TooLargeException e) {
       throw RequestException.tooLarge(String.valueOf(e.getMessage()));

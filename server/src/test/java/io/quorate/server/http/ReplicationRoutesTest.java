@@ -220,6 +220,7 @@ class ReplicationRoutesTest {
                               case "/collections/create" -> "{\"name\":\"c\"}";
                               case "/documents/put" -> "{\"collection\":\"c\",\"documents\":[]}";
                               case "/documents/delete" -> "{\"collection\":\"c\",\"ids\":[]}";
+                              case "/documents/update" -> "{\"collection\":\"c\",\"id\":\"k\"}";
                               case "/documents/query" -> "{\"collection\":\"c\"}";
                               case "/documents/search" -> "{\"collection\":\"c\",\"vector\":[1]}";
                               default -> "{\"role\":\"master\"}";
