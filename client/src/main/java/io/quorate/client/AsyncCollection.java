@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,6 +19,9 @@ public interface AsyncCollection {
   AsyncCollection withTimeout(Duration timeout);
 
   CompletableFuture<CollectionInfo> create(CollectionOptions options);
+
+  /** Runs {@link Collection#createIfAbsent} without blocking. */
+  CompletableFuture<CollectionInfo> createIfAbsent(CollectionOptions options);
 
   CompletableFuture<Optional<CollectionInfo>> describe();
 
@@ -36,6 +40,15 @@ public interface AsyncCollection {
   }
 
   CompletableFuture<DocumentsWritten> replace(Document document, long version);
+
+  /** Runs {@link Collection#updateMetadata(String, Map, List)} without blocking. */
+  CompletableFuture<DocumentsWritten> updateMetadata(
+      String id, Map<String, ?> set, List<String> remove);
+
+  /** Runs {@link Collection#updateMetadata(String, Map)} without blocking. */
+  default CompletableFuture<DocumentsWritten> updateMetadata(String id, Map<String, ?> set) {
+    return updateMetadata(id, set, List.of());
+  }
 
   CompletableFuture<Optional<Document>> get(String id);
 

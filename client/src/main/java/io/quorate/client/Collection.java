@@ -38,6 +38,15 @@ public interface Collection {
   /** {@link PreconditionFailedException} when it exists already. */
   CollectionInfo create(CollectionOptions options);
 
+  /**
+   * Creates the collection unless it exists. Several clients may call this concurrently.
+   *
+   * @return the new or existing collection
+   * @throws PreconditionFailedException if the collection exists with a different dimension,
+   *     metric, set of indexes or set of text fields
+   */
+  CollectionInfo createIfAbsent(CollectionOptions options);
+
   /** Empty when there is no such collection. */
   Optional<CollectionInfo> describe();
 
@@ -57,7 +66,13 @@ public interface Collection {
     return insert(Document.of(id, vector, metadata));
   }
 
-  /** Writes documents, all or none, whether they exist or not: at most 1,000, and 2 MiB. */
+  /**
+   * Creates or replaces documents atomically. They are written in order, so the last one with a
+   * given ID wins. An empty list changes nothing.
+   *
+   * @param documents at most 1,000 documents and 2 MiB
+   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   */
   DocumentsWritten upsert(List<Document> documents);
 
   default DocumentsWritten upsert(Document document) {
@@ -69,10 +84,32 @@ public interface Collection {
   }
 
   /**
-   * Replaces a document that has this version; {@link PreconditionFailedException} when it has
-   * another one.
+   * Replaces a document if it has the given version.
+   *
+   * @param version the expected version, at least 1
+   * @throws PreconditionFailedException if the document is absent or has another version
+   * @throws IllegalArgumentException if the document was read without its vector or metadata
    */
   DocumentsWritten replace(Document document, long version);
+
+  /**
+   * Changes metadata fields of a document atomically, and keeps its vector and its other fields.
+   *
+   * <p>Reads the document and writes it back with a version check. If another write comes in
+   * between, both steps are retried until the timeout expires, so no concurrent change is lost.
+   *
+   * @param set fields to add or overwrite; a null value is stored as null
+   * @param remove names of fields to remove; absent fields are ignored
+   * @throws NotFoundException if the document does not exist
+   * @throws IllegalArgumentException if a value cannot be converted (see {@link Document}), or a
+   *     field is both set and removed
+   */
+  DocumentsWritten updateMetadata(String id, Map<String, ?> set, List<String> remove);
+
+  /** Adds or overwrites metadata fields; see {@link #updateMetadata(String, Map, List)}. */
+  default DocumentsWritten updateMetadata(String id, Map<String, ?> set) {
+    return updateMetadata(id, set, List.of());
+  }
 
   /** With its vector. */
   Optional<Document> get(String id);
@@ -92,6 +129,11 @@ public interface Collection {
   /**
    * Deletes every document that matches, at most 1,000 atomically at a time. When some were deleted
    * before a failure the outcome is UNKNOWN, and the call may be repeated.
+   *
+   * @param filter {@link Filter#all()} to delete every document
+   * @throws IllegalArgumentException if empty input makes the filter match every document, as in
+   *     {@code Filter.of(Map.of())} or {@code Filter.notIn("id", List.of())}, or if it contains an
+   *     empty {@link Filter#hasAll}; nothing was deleted
    */
   DocumentsDeleted deleteWhere(Filter filter);
 

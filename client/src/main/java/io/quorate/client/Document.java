@@ -8,10 +8,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link Collection} has under an id: metadata, and perhaps a vector. Immutable.
+ * An ID with metadata and an optional vector, as stored in a {@link Collection}. Immutable.
  *
- * <p>Metadata values are text, whole numbers (Long), other numbers (Double), Boolean, null, and
- * lists of these.
+ * <p>Metadata values are stored and returned as String, Long, Double, Boolean, null, or a list of
+ * these. Other types are converted, in documents and in {@link Filter filters} alike:
+ *
+ * <ul>
+ *   <li>Byte, Short, Integer and BigInteger become Long.
+ *   <li>Float becomes the Double with the same decimal digits: 0.1f is stored as 0.1.
+ *   <li>BigDecimal becomes Long or Double, if one of them preserves all of its digits.
+ *   <li>UUID, Character and LocalDate become their string form, and an enum constant its name.
+ *   <li>Instant becomes a string that sorts in time order: {@code 2024-02-29T12:00:00.000000000Z}.
+ *   <li>A {@link java.util.Collection} or an array, except byte[] and char[], becomes a list.
+ *   <li>In a document, a nested Map is flattened: {@code {a: {b: 1}}} becomes the field {@code
+ *       a.b}.
+ * </ul>
+ *
+ * <p>Any other value causes an {@link IllegalArgumentException}.
+ *
+ * <p>Queries and searches omit vectors unless they are requested. Writing such a document back is
+ * rejected, because it would erase the vector; use {@link Collection#updateMetadata} instead.
  */
 public final class Document {
   private final String id;
@@ -20,6 +36,8 @@ public final class Document {
   private final long version;
   private final long createIndex;
   private final long modifyIndex;
+  private final boolean vectorOmitted;
+  private final boolean metadataOmitted;
 
   private Document(
       String id,
@@ -27,30 +45,35 @@ public final class Document {
       float[] vector,
       long version,
       long createIndex,
-      long modifyIndex) {
+      long modifyIndex,
+      boolean vectorOmitted,
+      boolean metadataOmitted) {
     this.id = id;
     this.metadata = metadata;
     this.vector = vector;
     this.version = version;
     this.createIndex = createIndex;
     this.modifyIndex = modifyIndex;
+    this.vectorOmitted = vectorOmitted;
+    this.metadataOmitted = metadataOmitted;
   }
 
-  /** Without metadata and vector. */
+  /** Creates a document without metadata or vector. */
   public static Document of(String id) {
-    return new Document(id, Map.of(), new float[0], 0, 0, 0);
+    return of(id, new float[0], Map.of());
   }
 
   /**
-   * With a vector and metadata.
+   * Creates a document with a vector and metadata.
    *
-   * @throws IllegalArgumentException when a value is none that metadata may have
+   * @param vector empty for a document without a vector
+   * @throws IllegalArgumentException if a metadata value cannot be converted
    */
   public static Document of(String id, float[] vector, Map<String, ?> metadata) {
-    return new Document(id, copy(metadata), vector.clone(), 0, 0, 0);
+    return stored(id, vector, metadata, 0, 0, 0);
   }
 
-  /** As the cluster has it. */
+  /** Creates a document as a read returns it. Intended for the client library and for fakes. */
   public static Document stored(
       String id,
       float[] vector,
@@ -58,25 +81,45 @@ public final class Document {
       long version,
       long createIndex,
       long modifyIndex) {
-    return new Document(id, copy(metadata), vector.clone(), version, createIndex, modifyIndex);
+    var fields = MetadataValues.metadata(metadata);
+    return new Document(
+        id, fields, vector.clone(), version, createIndex, modifyIndex, false, false);
   }
 
-  /** The same with this field. */
+  /**
+   * Returns a copy that is marked as lacking parts of the stored document. Intended for the client
+   * library and for fakes.
+   */
+  public Document withOmitted(boolean vectorOmitted, boolean metadataOmitted) {
+    return new Document(
+        id, metadata, vector, version, createIndex, modifyIndex, vectorOmitted, metadataOmitted);
+  }
+
+  /**
+   * Returns a copy with this field added or replaced. The copy's version is 0.
+   *
+   * @throws IllegalArgumentException if the value cannot be converted
+   */
   public Document with(String field, @Nullable Object value) {
     var fields = new TreeMap<String, @Nullable Object>(metadata);
-    fields.put(field, MetadataValues.copy(field, value));
-    return new Document(id, Collections.unmodifiableMap(fields), vector, 0, 0, 0);
+    fields.putAll(MetadataValues.metadata(Collections.singletonMap(field, value)));
+    return new Document(
+        id, Collections.unmodifiableMap(fields), vector, 0, 0, 0, vectorOmitted, metadataOmitted);
   }
 
-  /** The same with this vector. */
+  /** Returns a copy with this vector, or with none if it is empty. The copy's version is 0. */
   public Document withVector(float... numbers) {
-    return new Document(id, metadata, numbers.clone(), 0, 0, 0);
+    return new Document(id, metadata, numbers.clone(), 0, 0, 0, false, metadataOmitted);
   }
 
-  private static Map<String, @Nullable Object> copy(Map<String, ?> metadata) {
-    var fields = new TreeMap<String, @Nullable Object>();
-    metadata.forEach((field, value) -> fields.put(field, MetadataValues.copy(field, value)));
-    return Collections.unmodifiableMap(fields);
+  /** Returns whether the stored document has a vector that the read did not request. */
+  public boolean vectorOmitted() {
+    return vectorOmitted;
+  }
+
+  /** Returns whether the stored document has metadata that the read did not request. */
+  public boolean metadataOmitted() {
+    return metadataOmitted;
   }
 
   /** 1 to 512 bytes. */
@@ -94,7 +137,9 @@ public final class Document {
     return metadata.get(field);
   }
 
-  /** A copy; empty = it has none, or it was not asked for. */
+  /**
+   * Returns a copy of the vector; empty if there is none or it was {@link #vectorOmitted omitted}.
+   */
   public float[] vector() {
     return vector.clone();
   }
@@ -121,6 +166,8 @@ public final class Document {
         && id.equals(document.id)
         && metadata.equals(document.metadata)
         && Arrays.equals(vector, document.vector)
+        && vectorOmitted == document.vectorOmitted
+        && metadataOmitted == document.metadataOmitted
         && version == document.version
         && createIndex == document.createIndex
         && modifyIndex == document.modifyIndex;

@@ -2,7 +2,6 @@ package io.quorate.client;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -19,15 +18,24 @@ import org.jspecify.annotations.Nullable;
  * equal, nor less or greater.
  */
 public final class Filter {
-  private static final Filter ALL = new Filter(Map.of());
+  private static final Filter ALL = new Filter(Map.of(), true);
 
   private final Map<String, ?> json;
+  private final boolean explicitAll;
 
   private Filter(Map<String, ?> json) {
-    this.json = json;
+    this(json, false);
   }
 
-  /** All documents. */
+  private Filter(Map<String, ?> json, boolean explicitAll) {
+    this.json = json;
+    this.explicitAll = explicitAll;
+  }
+
+  /**
+   * Returns the filter that matches every document. It is the only such filter that {@link
+   * Collection#deleteWhere} accepts, and is not equal to {@code Filter.of(Map.of())}.
+   */
   public static Filter all() {
     return ALL;
   }
@@ -37,16 +45,18 @@ public final class Filter {
    * lists for JSON's objects and arrays. The cluster checks it.
    */
   public static Filter of(Map<String, ?> json) {
-    return new Filter(Collections.unmodifiableMap(new LinkedHashMap<>(json)));
+    return new Filter(MetadataValues.filter(json));
   }
 
   private static Filter ask(String field, String operator, @Nullable Object value) {
     return new Filter(
-        Map.of(field, Collections.singletonMap(operator, MetadataValues.copy(field, value))));
+        Map.of(field, Collections.singletonMap(operator, MetadataValues.value(field, value))));
   }
 
   private static Object list(Object... values) {
-    return values.length == 1 && values[0] instanceof Iterable<?> ? values[0] : values;
+    return values.length == 1 && values[0] != null && MetadataValues.isList(values[0])
+        ? values[0]
+        : values;
   }
 
   public static Filter eq(String field, @Nullable Object value) {
@@ -101,12 +111,16 @@ public final class Filter {
 
   /** Both hold. */
   public Filter and(Filter other) {
+    // The result is the explicit all() only if both operands are.
+    if (other.explicitAll) {
+      return this;
+    }
     return json.isEmpty() ? other : other.json.isEmpty() ? this : join("$and", other);
   }
 
   /** One of them holds, or both do. */
   public Filter or(Filter other) {
-    return json.isEmpty() || other.json.isEmpty() ? ALL : join("$or", other);
+    return json.isEmpty() ? this : other.json.isEmpty() ? other : join("$or", other);
   }
 
   private Filter join(String word, Filter other) {
@@ -133,7 +147,9 @@ public final class Filter {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof Filter filter && json.equals(filter.json);
+    return other instanceof Filter filter
+        && explicitAll == filter.explicitAll
+        && json.equals(filter.json);
   }
 
   @Override

@@ -1,30 +1,113 @@
 package io.quorate.client;
 
+import java.lang.reflect.Array;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.MathContext;
+import java.math.RoundingMode;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Which Java values metadata may have. */
+/**
+ * Converts Java values to the types that metadata and filters hold, as {@link Document} specifies.
+ * Results are immutable. A value that would lose information throws {@link
+ * IllegalArgumentException}.
+ */
 final class MetadataValues {
+  /** Stops the recursion in a map or list that contains itself. */
+  private static final int MAX_DEPTH = 32;
+
+  /** Has a fixed width, so that the strings sort in time order. */
+  private static final DateTimeFormatter INSTANT =
+      new DateTimeFormatterBuilder().appendInstant(9).toFormatter(Locale.ROOT);
+
   private MetadataValues() {}
 
-  /** One of the types that {@link Document} names. */
-  static @Nullable Object copy(String field, @Nullable Object value) {
-    if (value instanceof Integer || value instanceof Short || value instanceof Byte) {
-      return ((Number) value).longValue();
+  /** Converts metadata, and flattens nested maps to dotted field names. */
+  static Map<String, @Nullable Object> metadata(Map<String, ?> metadata) {
+    var fields = new TreeMap<String, @Nullable Object>();
+    flatten("", metadata, fields, 0);
+    return Collections.unmodifiableMap(fields);
+  }
+
+  private static void flatten(
+      String prefix, Map<?, ?> map, Map<String, @Nullable Object> into, int depth) {
+    for (var entry : map.entrySet()) {
+      var field = prefix + name(entry.getKey());
+      if (entry.getValue() instanceof Map<?, ?> nested) {
+        checkDepth(field, depth);
+        if (nested.isEmpty()) {
+          throw invalid(field, "is an empty map, which cannot be stored; omit it");
+        }
+        flatten(field + ".", nested, into, depth + 1);
+      } else if (into.containsKey(field)) {
+        throw invalid(field, "occurs twice after nested maps are flattened");
+      } else {
+        into.put(field, value(field, entry.getValue()));
+      }
     }
-    if (value instanceof Float number) {
-      return number.doubleValue();
+  }
+
+  /** Converts a filter in its JSON form, and keeps its structure. */
+  static Map<String, @Nullable Object> filter(Map<?, ?> json) {
+    return filter(json, 0);
+  }
+
+  private static Map<String, @Nullable Object> filter(Map<?, ?> json, int depth) {
+    var copy = new LinkedHashMap<String, @Nullable Object>();
+    json.forEach((key, value) -> copy.put(name(key), filterPart(name(key), value, depth + 1)));
+    return Collections.unmodifiableMap(copy);
+  }
+
+  private static @Nullable Object filterPart(String field, @Nullable Object value, int depth) {
+    checkDepth(field, depth);
+    if (value instanceof Map<?, ?> map) {
+      return filter(map, depth);
     }
-    if (value instanceof Iterable<?> values) {
-      var list = new ArrayList<@Nullable Object>();
-      values.forEach(each -> list.add(copy(field, each)));
-      return Collections.unmodifiableList(list);
+    return value != null && isList(value)
+        ? list(value, element -> filterPart(field, element, depth + 1))
+        : scalar(field, value);
+  }
+
+  /** Converts a single value or a list of single values. */
+  static @Nullable Object value(String field, @Nullable Object value) {
+    return value != null && isList(value)
+        ? list(value, element -> scalar(field, element))
+        : scalar(field, value);
+  }
+
+  /** Other iterables, such as paths and JSON nodes, are not lists; nor are bytes and characters. */
+  static boolean isList(Object value) {
+    return value instanceof java.util.Collection<?>
+        || (value.getClass().isArray() && !(value instanceof byte[] || value instanceof char[]));
+  }
+
+  private static List<@Nullable Object> list(
+      Object values, Function<@Nullable Object, @Nullable Object> convert) {
+    var list = new ArrayList<@Nullable Object>();
+    if (values instanceof java.util.Collection<?> collection) {
+      collection.forEach(element -> list.add(convert.apply(element)));
+    } else {
+      for (var i = 0; i < Array.getLength(values); i++) {
+        list.add(convert.apply(Array.get(values, i)));
+      }
     }
-    if (value instanceof Object[] values) {
-      return copy(field, Arrays.asList(values));
-    }
+    return Collections.unmodifiableList(list);
+  }
+
+  private static @Nullable Object scalar(String field, @Nullable Object value) {
     if (value == null
         || value instanceof String
         || value instanceof Long
@@ -32,8 +115,93 @@ final class MetadataValues {
         || value instanceof Boolean) {
       return value;
     }
-    throw new IllegalArgumentException(
-        "the field \"%s\" must be text, a number, a boolean, null, or a list of these; found %s"
-            .formatted(field, value.getClass().getName()));
+    if (value instanceof Integer || value instanceof Short || value instanceof Byte) {
+      return ((Number) value).longValue();
+    }
+    if (value instanceof Float number) {
+      return widen(number);
+    }
+    if (value instanceof BigInteger number) {
+      if (number.bitLength() >= Long.SIZE) {
+        throw invalid(field, "is " + number + ", which exceeds 64 bits; store it as a string");
+      }
+      return number.longValue();
+    }
+    if (value instanceof BigDecimal number) {
+      return decimal(field, number);
+    }
+    if (value instanceof UUID || value instanceof Character || value instanceof LocalDate) {
+      return value.toString();
+    }
+    if (value instanceof Enum<?> constant) {
+      return constant.name();
+    }
+    if (value instanceof Instant instant) {
+      var text = INSTANT.format(instant);
+      if (!Character.isDigit(text.charAt(0))) {
+        throw invalid(field, "is " + text + "; only the years 0000 to 9999 sort correctly");
+      }
+      return text;
+    }
+    throw invalid(
+        field,
+        isList(value) || value instanceof Map<?, ?>
+            ? "has a list or map where a single value is required"
+            : "must be a string, a number, a boolean, null, or a list of these; found "
+                + value.getClass().getTypeName());
+  }
+
+  /**
+   * Returns the shortest decimal that identifies the float, so 0.1f becomes 0.1. {@link
+   * Float#toString(float)} is not used because its digits changed in JDK 19 (JDK-4511638), and all
+   * clients must agree.
+   */
+  private static double widen(float number) {
+    if (!Float.isFinite(number)) {
+      return number;
+    }
+    for (var digits = 1; ; digits++) { // Nine digits identify every float.
+      var decimal = round(number, digits);
+      if (Float.parseFloat(decimal.toString()) == number) {
+        return decimal.doubleValue();
+      }
+    }
+  }
+
+  private static Object decimal(String field, BigDecimal number) {
+    var digits = number.stripTrailingZeros();
+    var nearest = number.doubleValue();
+    if (digits.scale() <= 0 && Math.abs(nearest) <= 0x1p63) {
+      var integer = digits.toBigInteger();
+      if (integer.bitLength() < Long.SIZE) {
+        return integer.longValue();
+      }
+    }
+    if (Double.isFinite(nearest) && round(nearest, digits.precision()).compareTo(digits) == 0) {
+      return nearest;
+    }
+    throw invalid(
+        field, "is " + number + ", which does not fit a double; round it, or store it as a string");
+  }
+
+  private static BigDecimal round(double number, int digits) {
+    return new BigDecimal(number).round(new MathContext(digits, RoundingMode.HALF_EVEN));
+  }
+
+  private static String name(@Nullable Object key) {
+    if (key instanceof String name) {
+      return name;
+    }
+    throw new IllegalArgumentException("a field name must be a string; found " + key);
+  }
+
+  private static void checkDepth(String field, int depth) {
+    if (depth > MAX_DEPTH) {
+      throw invalid(field, "is nested more than " + MAX_DEPTH + " levels deep");
+    }
+  }
+
+  private static IllegalArgumentException invalid(String field, String problem) {
+    return new IllegalArgumentException("field \"" + field + "\" " + problem);
   }
 }

@@ -1,10 +1,9 @@
 package io.quorate.client;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
 
 /** Documents that are written as texts and found by texts that are like them. Any thread. */
 public final class TextCollection {
@@ -38,9 +37,28 @@ public final class TextCollection {
   }
 
   private Document document(String id, String text, Map<String, ?> metadata) {
-    var all = new LinkedHashMap<String, @Nullable Object>(metadata);
-    all.put(field, text);
-    return Document.of(id, embedder.embed(text), all);
+    return embed(List.of(Document.of(id, new float[0], metadata).with(field, text))).get(0);
+  }
+
+  private List<Document> embed(List<Document> documents) {
+    var texts = documents.stream().map(this::text).toList();
+    List<float[]> vectors = texts.isEmpty() ? List.of() : embedder.embed(texts);
+    if (vectors.size() != texts.size() || vectors.stream().anyMatch(each -> each.length == 0)) {
+      throw new IllegalStateException(
+          "the embedder did not return exactly one non-empty vector for each of %d texts"
+              .formatted(texts.size()));
+    }
+    return IntStream.range(0, texts.size())
+        .mapToObj(i -> documents.get(i).withVector(vectors.get(i)))
+        .toList();
+  }
+
+  private String text(Document document) {
+    if (document.get(field) instanceof String text) {
+      return text;
+    }
+    throw new IllegalArgumentException(
+        "document \"%s\" has no string in field \"%s\"".formatted(document.id(), field));
   }
 
   /** The documents whose texts are most like this one. */
@@ -57,13 +75,21 @@ public final class TextCollection {
     return collection.search(embedder.embed(text), text, options.inFields(field));
   }
 
-  /** One after the other with {@link #insert}, or these together. */
+  /** Inserts texts without other metadata; see {@link #insertAll(List)}. */
   public DocumentsWritten insertAll(Map<String, String> textsById) {
-    var texts = List.copyOf(textsById.values());
-    var vectors = embedder.embed(texts).iterator();
-    return collection.insert(
+    return insertAll(
         textsById.entrySet().stream()
-            .map(each -> Document.of(each.getKey(), vectors.next(), Map.of(field, each.getValue())))
+            .map(each -> Document.of(each.getKey()).with(field, each.getValue()))
             .toList());
+  }
+
+  /**
+   * Computes the vector of each document from its text field, and inserts the documents as {@link
+   * Collection#insert(List)} does. Nothing is written if the embedder fails.
+   *
+   * @throws IllegalArgumentException if a document has no string in the text field
+   */
+  public DocumentsWritten insertAll(List<Document> documents) {
+    return collection.insert(embed(documents));
   }
 }

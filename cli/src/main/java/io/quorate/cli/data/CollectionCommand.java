@@ -67,11 +67,17 @@ public final class CollectionCommand extends Noun {
         description = "Metadata field whose words are searched for. May be repeated.")
     private List<String> texts = new ArrayList<>();
 
+    @Option(
+        names = "--if-not-exists",
+        description = "Succeeds if the collection already exists with the same options.")
+    private boolean ifNotExists;
+
     @Override
     protected int run(QuorateClient client) {
+      var collection = client.collection(name);
+      var options = new CollectionOptions(dimension, metric, indexes, texts);
       print(
-          output(),
-          client.collection(name).create(new CollectionOptions(dimension, metric, indexes, texts)));
+          output(), ifNotExists ? collection.createIfAbsent(options) : collection.create(options));
       return ExitCode.DONE;
     }
   }

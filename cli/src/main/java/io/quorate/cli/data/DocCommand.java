@@ -1,14 +1,17 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientVerb;
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Noun;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Output;
 import io.quorate.cli.output.Table;
 import io.quorate.client.Bytes;
 import io.quorate.client.Collection;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentQuery;
+import io.quorate.client.DocumentsDeleted;
 import io.quorate.client.DocumentsWritten;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
@@ -22,6 +25,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,6 +40,7 @@ import picocli.CommandLine.Parameters;
     subcommands = {
       DocCommand.Insert.class,
       DocCommand.Upsert.class,
+      DocCommand.Update.class,
       DocCommand.Get.class,
       DocCommand.Delete.class,
       DocCommand.Query.class,
@@ -68,6 +74,10 @@ public final class DocCommand extends Noun {
     private String model = "";
 
     float @Nullable [] get(Collection of) throws IOException {
+      if (Stream.of(vector, file, text).filter(Objects::nonNull).count() > 1) {
+        throw CommandFailure.of(
+            ExitCode.USAGE, "USAGE", "--vector, --vector-file and --embed are mutually exclusive");
+      }
       if (file != null) return DocumentForms.vector(Files.readString(file));
       if (text != null) return embedder(of).embed(text);
       return vector == null ? null : DocumentForms.vector(vector);
@@ -102,24 +112,26 @@ public final class DocCommand extends Noun {
     @Mixin private VectorOption vector = new VectorOption();
     @Mixin private WriteOptions write = new WriteOptions();
 
-    abstract DocumentsWritten write(Collection in, Document document);
+    abstract DocumentsWritten write(Collection in, Document document, boolean vectorSpecified);
 
     @Override
     protected int run(QuorateClient client) throws IOException {
       var numbers = vector.get(client.collection(collection));
       var document =
           Document.of(
-              id,
-              numbers == null ? new float[0] : numbers,
-              DocumentForms.object("the metadata", metadata));
-      var written = write(write.of(client.collection(collection)), document);
-      if (output().json()) {
-        var fields = Json.fields().add("id", id).add("version", written.version());
-        output().document(WriteOptions.add(fields, written.write()));
-      } else {
-        output().line("version " + written.version() + ", " + WriteOptions.text(written.write()));
-      }
+              id, numbers == null ? new float[0] : numbers, DocumentForms.metadata(metadata));
+      print(
+          output(), id, write(write.of(client.collection(collection)), document, numbers != null));
       return ExitCode.DONE;
+    }
+  }
+
+  private static void print(Output output, String id, DocumentsWritten written) {
+    if (output.json()) {
+      var fields = Json.fields().add("id", id).add("version", written.version());
+      output.document(WriteOptions.add(fields, written.write()));
+    } else {
+      output.line("version " + written.version() + ", " + WriteOptions.text(written.write()));
     }
   }
 
@@ -133,19 +145,69 @@ public final class DocCommand extends Noun {
       })
   static final class Insert extends Write {
     @Override
-    DocumentsWritten write(Collection in, Document document) {
+    DocumentsWritten write(Collection in, Document document, boolean vectorSpecified) {
       return in.insert(document);
     }
   }
 
   @Command(
       name = "upsert",
-      description = "Writes a document, whether there is one with this id or not.",
-      footer = {"", "Example:", "  quorate doc upsert articles a1 --metadata '{\"lang\": \"de\"}'"})
+      description = {
+        "Creates or replaces a whole document.",
+        "If the stored document has a vector, a vector is required; --vector '[]' removes it."
+      },
+      footer = {
+        "",
+        "Example:",
+        "  quorate doc upsert articles a1 --vector '[0.1, 0.9]' --metadata '{\"lang\": \"de\"}'"
+      })
   static final class Upsert extends Write {
     @Override
-    DocumentsWritten write(Collection in, Document document) {
+    DocumentsWritten write(Collection in, Document document, boolean vectorSpecified) {
+      if (!vectorSpecified
+          && in.get(document.id()).filter(stored -> stored.vector().length > 0).isPresent()) {
+        throw CommandFailure.of(
+            ExitCode.REFUSED,
+            "REFUSED",
+            "document \"%s\" has a vector that this upsert would erase; use `quorate doc update` to change only metadata, or pass --vector ('[]' removes it)"
+                .formatted(document.id()));
+      }
       return in.upsert(document);
+    }
+  }
+
+  @Command(
+      name = "update",
+      description = "Changes metadata fields of a document, and keeps its vector and other fields.",
+      footer = {
+        "",
+        "Example:",
+        "  quorate doc update articles a1 --metadata '{\"clicks\": 1}' --remove draft"
+      })
+  static final class Update extends ClientVerb {
+    @Parameters(index = "0", paramLabel = "COLLECTION", description = "The collection.")
+    private String collection = "";
+
+    @Parameters(index = "1", paramLabel = "ID", description = "The document's ID.")
+    private String id = "";
+
+    @Option(names = "--metadata", paramLabel = "JSON", description = "Fields to add or overwrite.")
+    private String metadata = "{}";
+
+    @Option(
+        names = "--remove",
+        paramLabel = "FIELD",
+        description = "A field to remove. May be repeated.")
+    private List<String> remove = new ArrayList<>();
+
+    @Mixin private WriteOptions write = new WriteOptions();
+
+    @Override
+    protected int run(QuorateClient client) {
+      var set = DocumentForms.metadata(metadata);
+      if (set.isEmpty() && remove.isEmpty()) throw usage("specify --metadata or --remove");
+      print(output(), id, write.of(client.collection(collection)).updateMetadata(id, set, remove));
+      return ExitCode.DONE;
     }
   }
 
@@ -191,17 +253,24 @@ public final class DocCommand extends Noun {
     @Option(names = "--filter", paramLabel = "JSON", description = "Instead of ids.")
     private @Nullable String filter;
 
+    @Option(names = "--all", description = "Deletes every document, and keeps the collection.")
+    private boolean all;
+
     @Mixin private WriteOptions write = new WriteOptions();
 
     @Override
     protected int run(QuorateClient client) {
-      if (ids.isEmpty() == (filter == null)) throw usage("name ids, or give a --filter");
-      var which = filter == null ? null : DocumentForms.filter(filter);
-      if (Filter.all().equals(which)) {
-        throw usage("this filter matches all documents; quorate collection drop deletes them all");
+      if ((ids.isEmpty() ? 0 : 1) + (filter == null ? 0 : 1) + (all ? 1 : 0) != 1) {
+        throw usage("specify exactly one of: document IDs, --filter, --all");
       }
+      var which = filter == null ? Filter.all() : DocumentForms.filter(filter);
       var from = write.of(client.collection(collection));
-      var deleted = which == null ? from.delete(ids) : from.deleteWhere(which);
+      DocumentsDeleted deleted;
+      try {
+        deleted = ids.isEmpty() ? from.deleteWhere(which) : from.delete(ids);
+      } catch (IllegalArgumentException e) {
+        throw usage(String.valueOf(e.getMessage()).replace("Filter.all()", "--all"));
+      }
       if (output().json()) {
         output().document(Json.fields().add("deleted", deleted.deleted()));
       } else {
@@ -326,6 +395,9 @@ public final class DocCommand extends Noun {
         description = "Compares with all vectors, without an index that may miss some.")
     private boolean exact;
 
+    @Option(names = "--ids-only", description = "Returns only IDs and scores.")
+    private boolean idsOnly;
+
     @Mixin private VectorOption vector = new VectorOption();
     @Mixin private ReadOptions read = new ReadOptions();
 
@@ -345,28 +417,20 @@ public final class DocCommand extends Noun {
               exact,
               fields,
               allWords,
-              textWeight);
+              textWeight,
+              idsOnly);
       var found = in.search(numbers == null ? new float[0] : numbers, text, options);
       if (output().json()) {
         output()
             .document(
                 Json.fields()
-                    .add(
-                        "hits",
-                        found.hits().stream()
-                            .map(
-                                hit ->
-                                    Json.fields()
-                                        .add("id", hit.document().id())
-                                        .add("score", hit.score())
-                                        .add("distance", hit.distance())
-                                        .add("metadata", hit.document().metadata())
-                                        .add(
-                                            "excerpts",
-                                            hit.excerpts().stream().map(Search::json).toList()))
-                            .toList())
+                    .add("hits", found.hits().stream().map(this::hitJson).toList())
                     .add("evidence", EvidenceJson.of(found.evidence()))
                     .add("exact", found.exact()));
+      } else if (idsOnly) {
+        var table = new Table("ID", "SCORE");
+        found.hits().forEach(hit -> table.row(id(hit), "%.4f".formatted(hit.score())));
+        output().text(table.toString());
       } else {
         var table = new Table("ID", "SCORE", text.isEmpty() ? "METADATA" : "TEXT");
         found
@@ -374,12 +438,28 @@ public final class DocCommand extends Noun {
             .forEach(
                 hit ->
                     table.row(
-                        FORMS.keyLine(Bytes.utf8(hit.document().id())),
+                        id(hit),
                         "%.4f".formatted(hit.score()),
                         text.isEmpty() ? metadata(hit) : excerpt(hit)));
         output().text(table.toString());
       }
       return ExitCode.DONE;
+    }
+
+    private Json.Fields hitJson(SearchResult.Hit hit) {
+      var json =
+          Json.fields()
+              .add("id", hit.document().id())
+              .add("score", hit.score())
+              .add("distance", hit.distance());
+      return idsOnly
+          ? json
+          : json.add("metadata", hit.document().metadata())
+              .add("excerpts", hit.excerpts().stream().map(Search::json).toList());
+    }
+
+    private static String id(SearchResult.Hit hit) {
+      return FORMS.keyLine(Bytes.utf8(hit.document().id()));
     }
 
     private static String metadata(SearchResult.Hit hit) {

@@ -19,7 +19,7 @@ final class DocumentForms {
   private DocumentForms() {}
 
   /** An object; {@code what} names it in the message when it is none. */
-  static Map<String, ?> object(String what, String text) {
+  private static Map<String, ?> object(String what, String text) {
     return object(what, parse(what, text));
   }
 
@@ -30,6 +30,25 @@ final class DocumentForms {
       return fields;
     }
     throw wrong(what, "must be a JSON object, such as {\"lang\": \"en\"}");
+  }
+
+  static Map<String, ?> metadata(String text) {
+    return flat("the metadata", parse("the metadata", text));
+  }
+
+  /** Rejects nested objects, as the HTTP API does: they would be read back in another shape. */
+  private static Map<String, ?> flat(String what, @Nullable Object json) {
+    var fields = object(what, json);
+    fields.forEach(
+        (name, value) -> {
+          if (value instanceof Map<?, ?>) {
+            throw wrong(
+                what,
+                "has an object in field \"%s\"; use a field for each of its values, such as \"%s.x\""
+                    .formatted(name, name));
+          }
+        });
+    return fields;
   }
 
   static Filter filter(String text) {
@@ -61,6 +80,11 @@ final class DocumentForms {
 
   static Document document(String where, @Nullable Object json) {
     var fields = object(where, json);
+    if (fields.containsKey("vector_omitted")) {
+      throw wrong(
+          where,
+          "was read without its vector, which writing it back would erase; query with --vectors");
+    }
     var unknown = new TreeSet<>(fields.keySet());
     unknown.removeAll(List.of("id", "metadata", "vector"));
     if (!(fields.get("id") instanceof String id) || !unknown.isEmpty()) {
@@ -73,7 +97,7 @@ final class DocumentForms {
     var numbers = vector == null ? new float[0] : vector(where, vector);
     var metadata = fields.get("metadata");
     try {
-      return Document.of(id, numbers, metadata == null ? Map.of() : object(where, metadata));
+      return Document.of(id, numbers, metadata == null ? Map.of() : flat(where, metadata));
     } catch (IllegalArgumentException e) {
       throw wrong(where, String.valueOf(e.getMessage()));
     }
@@ -123,6 +147,7 @@ final class DocumentForms {
       for (var number : vector) numbers.add(Double.valueOf(Float.toString(number)));
       fields.add("vector", numbers);
     }
+    if (document.vectorOmitted()) fields.add("vector_omitted", true);
     return fields;
   }
 }

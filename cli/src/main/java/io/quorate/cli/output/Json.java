@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,7 +60,8 @@ public final class Json {
   }
 
   /**
-   * Reads one document into maps, lists, strings, longs, doubles, booleans and null.
+   * Reads one document into maps, lists, strings, longs, doubles, booleans and null. A number that
+   * a double may not preserve is read as a {@link BigDecimal}.
    *
    * @throws JsonProcessingException when it is not JSON; its message names line and column
    */
@@ -90,6 +92,9 @@ public final class Json {
         var map = new LinkedHashMap<String, @Nullable Object>();
         while (parser.nextToken() != JsonToken.END_OBJECT) {
           var name = parser.currentName();
+          if (map.containsKey(name)) {
+            throw new JsonParseException(parser, "duplicate field \"" + name + "\"");
+          }
           parser.nextToken();
           map.put(name, read(parser));
         }
@@ -101,13 +106,33 @@ public final class Json {
         yield list;
       }
       case VALUE_NUMBER_INT -> parser.getLongValue();
-      case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
+      case VALUE_NUMBER_FLOAT -> decimal(parser);
       case VALUE_TRUE -> true;
       case VALUE_FALSE -> false;
       case VALUE_NULL -> null;
       case VALUE_STRING -> parser.getText();
       case null, default -> throw new JsonParseException(parser, "expected a JSON value");
     };
+  }
+
+  /** Printing a double takes at most 17 significant digits, so these are read as a double. */
+  private static Number decimal(JsonParser parser) throws IOException {
+    var text = parser.getText();
+    var digits = 0;
+    for (var i = 0; i < text.length() && Character.toLowerCase(text.charAt(i)) != 'e'; i++) {
+      if (text.charAt(i) >= (digits == 0 ? '1' : '0')) digits++;
+    }
+    var number = Double.parseDouble(text);
+    var magnitude = Math.abs(number);
+    var mayBeLong = magnitude >= 0x1p53 && magnitude < 0x1p63;
+    if (digits == 0 || (digits <= 17 && number != 0 && Double.isFinite(number) && !mayBeLong)) {
+      return number;
+    }
+    try {
+      return new BigDecimal(text);
+    } catch (NumberFormatException e) {
+      throw new JsonParseException(parser, "number " + text + " is out of range", e);
+    }
   }
 
   /** Writes a value at the generator's position. */
@@ -132,6 +157,7 @@ public final class Json {
       case Integer number -> generator.writeNumber(number);
       case Long number -> generator.writeNumber(number);
       case Double number -> generator.writeNumber(number);
+      case BigDecimal number -> generator.writeNumber(number);
       default -> generator.writeString(value.toString());
     }
   }

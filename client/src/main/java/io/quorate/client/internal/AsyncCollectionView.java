@@ -19,6 +19,7 @@ import io.quorate.client.WriteConcern;
 import io.quorate.proto.v1.PutDocuments;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -62,6 +63,11 @@ record AsyncCollectionView(Core core, DocumentCalls calls, View view) implements
   @Override
   public CompletableFuture<CollectionInfo> create(CollectionOptions options) {
     return run(0, scope -> calls.create(view, options, scope));
+  }
+
+  @Override
+  public CompletableFuture<CollectionInfo> createIfAbsent(CollectionOptions options) {
+    return run(0, scope -> calls.createIfAbsent(view, options, scope));
   }
 
   @Override
@@ -135,6 +141,12 @@ record AsyncCollectionView(Core core, DocumentCalls calls, View view) implements
 
   @Override
   public CompletableFuture<DocumentsWritten> replace(Document document, long version) {
-    return put(List.of(document), new Precondition(false, version, 0));
+    return put(List.of(document), DocumentCalls.hasVersion(version));
+  }
+
+  @Override
+  public CompletableFuture<DocumentsWritten> updateMetadata(
+      String id, Map<String, ?> set, List<String> remove) {
+    return run(0, scope -> calls.updateMetadata(view, id, set, remove, scope));
   }
 }

@@ -20,6 +20,7 @@ import io.quorate.client.WriteConcern;
 import io.quorate.proto.v1.PutDocuments;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -73,6 +74,11 @@ record CollectionView(Core core, DocumentCalls calls, View view) implements Coll
   @Override
   public CollectionInfo create(CollectionOptions options) {
     return run(0, scope -> calls.create(view, options, scope));
+  }
+
+  @Override
+  public CollectionInfo createIfAbsent(CollectionOptions options) {
+    return run(0, scope -> calls.createIfAbsent(view, options, scope));
   }
 
   @Override
@@ -144,6 +150,11 @@ record CollectionView(Core core, DocumentCalls calls, View view) implements Coll
 
   @Override
   public DocumentsWritten replace(Document document, long version) {
-    return put(List.of(document), new Precondition(false, version, 0));
+    return put(List.of(document), DocumentCalls.hasVersion(version));
+  }
+
+  @Override
+  public DocumentsWritten updateMetadata(String id, Map<String, ?> set, List<String> remove) {
+    return run(0, scope -> calls.updateMetadata(view, id, set, remove, scope));
   }
 }

@@ -9,14 +9,20 @@ import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.DocumentsDeleted;
 import io.quorate.client.DocumentsWritten;
+import io.quorate.client.ErrorCode;
+import io.quorate.client.Failure;
 import io.quorate.client.Filter;
+import io.quorate.client.NotFoundException;
+import io.quorate.client.Outcome;
 import io.quorate.client.Precondition;
+import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DropCollection;
+import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListCollections;
@@ -29,8 +35,12 @@ import io.quorate.proto.v1.SearchDocuments;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * The operations on a collection and its documents. The futures complete on the loop.
@@ -60,6 +70,40 @@ record DocumentCalls(KvCalls kv, String name) {
     var create =
         CreateCollection.newBuilder().setCollection(DocumentWire.collection(name, options));
     return change(view, Operation.newBuilder().setCreateCollection(create), scope);
+  }
+
+  CompletableFuture<CollectionInfo> createIfAbsent(
+      View view, CollectionOptions options, Scope scope) {
+    return describe(view.with(Consistency.LINEARIZABLE), scope)
+        .thenCompose(
+            existing ->
+                existing.isPresent()
+                    ? CompletableFuture.completedFuture(requireOptions(existing.get(), options))
+                    : retryConflict(
+                        create(view, options, scope), () -> createIfAbsent(view, options, scope)));
+  }
+
+  private CollectionInfo requireOptions(CollectionInfo existing, CollectionOptions wanted) {
+    var found = existing.options();
+    if (found.dimension() == wanted.dimension()
+        && (found.dimension() == 0 || found.metric() == wanted.metric())
+        && Set.copyOf(found.indexes()).equals(Set.copyOf(wanted.indexes()))
+        && Set.copyOf(found.texts()).equals(Set.copyOf(wanted.texts()))) {
+      return existing;
+    }
+    var message = "collection %s exists with %s, not %s".formatted(name, found, wanted);
+    throw new PreconditionFailedException(
+        Failure.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0);
+  }
+
+  /** A failed precondition wrote nothing, so retrying is safe. The deadline ends the retries. */
+  private static <T> CompletableFuture<T> retryConflict(
+      CompletableFuture<T> write, Supplier<CompletableFuture<T>> retry) {
+    return write.exceptionallyCompose(
+        failure ->
+            Core.unwrap(failure) instanceof PreconditionFailedException
+                ? retry.get()
+                : CompletableFuture.failedFuture(failure));
   }
 
   CompletableFuture<CollectionInfo> drop(View view, Scope scope) {
@@ -97,10 +141,70 @@ record DocumentCalls(KvCalls kv, String name) {
                     written.info()));
   }
 
+  /** Returns the precondition of a replace. */
+  static Precondition hasVersion(long version) {
+    if (version < 1) { // On the wire, 0 means unconditional.
+      throw new IllegalArgumentException(
+          "version must be at least 1; found %d. Pass the version of the document that was read, not of a modified copy"
+              .formatted(version));
+    }
+    return new Precondition(false, version, 0);
+  }
+
+  CompletableFuture<DocumentsWritten> updateMetadata(
+      View view, String id, Map<String, ?> set, List<String> remove, Scope scope) {
+    var fields = io.quorate.client.Document.of(id, new float[0], set).metadata();
+    for (var field : remove) {
+      if (fields.containsKey(field)) {
+        throw new IllegalArgumentException("field \"" + field + "\" is both set and removed");
+      }
+    }
+    return updateMetadata(view, id, DocumentWire.fields(fields), Set.copyOf(remove), scope);
+  }
+
+  private CompletableFuture<DocumentsWritten> updateMetadata(
+      View view, String id, Fields set, Set<String> remove, Scope scope) {
+    return read(view.with(Consistency.LINEARIZABLE), List.of(id), scope)
+        .thenCompose(
+            reply -> {
+              if (reply.getDocuments().getDocumentsCount() == 0) {
+                var message = "there is no document " + id + " in " + name;
+                throw new NotFoundException(
+                    Failure.of(ErrorCode.NOT_FOUND, Outcome.NOT_APPLIED, message));
+              }
+              var stored = reply.getDocuments().getDocuments(0);
+              var put =
+                  PutDocuments.newBuilder()
+                      .setCollection(name)
+                      .addDocuments(merge(stored, set, remove));
+              var unchanged = new Precondition(false, stored.getVersion(), stored.getCreateIndex());
+              return retryConflict(
+                  put(view, put.build(), unchanged, scope),
+                  () -> updateMetadata(view, id, set, remove, scope));
+            });
+  }
+
+  private static Document merge(Document stored, Fields set, Set<String> remove) {
+    var fields = new TreeMap<String, Field>();
+    stored.getMetadata().getFieldsList().forEach(field -> fields.put(field.getName(), field));
+    set.getFieldsList().forEach(field -> fields.put(field.getName(), field));
+    fields.keySet().removeAll(remove);
+    return stored.toBuilder()
+        .setMetadata(Fields.newBuilder().addAllFields(fields.values()))
+        .build();
+  }
+
   CompletableFuture<DocumentPage> get(View view, List<String> ids, Scope scope) {
-    var get = GetDocuments.newBuilder().setCollection(name).addAllIds(ids).setVectors(true);
-    return kv.read(view, ReadRequest.newBuilder().setGetDocuments(get), scope)
-        .thenApply(DocumentCalls::page);
+    return read(view, ids, scope).thenApply(DocumentCalls::page);
+  }
+
+  private CompletableFuture<ReadReply> read(View view, List<String> ids, Scope scope) {
+    var get =
+        GetDocuments.newBuilder()
+            .setCollection(name)
+            .addAllIds(DocumentWire.ids(ids))
+            .setVectors(true);
+    return kv.read(view, ReadRequest.newBuilder().setGetDocuments(get), scope);
   }
 
   private static DocumentPage page(ReadReply reply) {
@@ -115,7 +219,10 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   CompletableFuture<DocumentsDeleted> delete(View view, List<String> ids, Scope scope) {
-    return delete(view, ids, Fields.getDefaultInstance(), scope);
+    var distinct = DocumentWire.ids(ids).stream().distinct().toList();
+    return distinct.isEmpty()
+        ? CompletableFuture.completedFuture(new DocumentsDeleted(0, Optional.empty()))
+        : delete(view, distinct, Fields.getDefaultInstance(), scope);
   }
 
   private CompletableFuture<DocumentsDeleted> delete(
@@ -134,7 +241,7 @@ record DocumentCalls(KvCalls kv, String name) {
     var query =
         QueryDocuments.newBuilder()
             .setCollection(name)
-            .setFilter(DocumentWire.fields(filter.json()))
+            .setFilter(DeleteFilters.encode(filter))
             .setLimit(1000)
             .setIdsOnly(true);
     // Else it would miss those that were written a moment ago.
@@ -201,6 +308,7 @@ record DocumentCalls(KvCalls kv, String name) {
             .setK(options.k())
             .setFilter(DocumentWire.fields(options.filter().json()))
             .setVectors(options.vectors())
+            .setIdsOnly(options.idsOnly())
             .setExact(options.exact())
             .setText(text)
             .addAllTextFields(options.textFields())

@@ -65,13 +65,36 @@ final class DocumentWire {
   static PutDocuments put(String collection, List<Document> documents) {
     var put = PutDocuments.newBuilder().setCollection(collection);
     for (var document : documents) {
-      var message = put.addDocumentsBuilder().setId(document.id());
+      if (document.vectorOmitted() || document.metadataOmitted()) {
+        throw new IllegalArgumentException(
+            "document \"%s\" was read without its %s, which writing it back would erase; use updateMetadata, or read it with get"
+                .formatted(document.id(), document.metadataOmitted() ? "metadata" : "vector"));
+      }
+      var message = put.addDocumentsBuilder().setId(unicode("a document ID", document.id()));
       message.setMetadata(fields(document.metadata()));
       for (var number : document.vector()) {
         message.addVector(number);
       }
     }
     return put.build();
+  }
+
+  /** Checks document IDs before they are sent. */
+  static List<String> ids(List<String> ids) {
+    return ids.stream().map(id -> unicode("a document ID", id)).toList();
+  }
+
+  /** Protobuf would replace an unpaired surrogate with "?", which may name another document. */
+  private static String unicode(String what, String text) {
+    for (var i = 0; i < text.length(); ) {
+      var codePoint = text.codePointAt(i);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        throw new IllegalArgumentException(
+            "%s has an unpaired surrogate at index %d".formatted(what, i));
+      }
+      i += Character.charCount(codePoint);
+    }
+    return text;
   }
 
   /** Throws {@link IllegalArgumentException} for what has no place in it. */
@@ -85,7 +108,7 @@ final class DocumentWire {
         (name, value) ->
             message.addFields(
                 Field.newBuilder()
-                    .setName(String.valueOf(name))
+                    .setName(unicode("a field name", String.valueOf(name)))
                     .setValue(value(String.valueOf(name), value, level + 1))));
     return message.build();
   }
@@ -96,25 +119,20 @@ final class DocumentWire {
     }
     var message = Value.newBuilder();
     if (value instanceof String text) {
-      message.setText(text);
-    } else if (value instanceof Float || value instanceof Double) {
-      message.setNumber(((Number) value).doubleValue());
-    } else if (value instanceof Long
-        || value instanceof Integer
-        || value instanceof Short
-        || value instanceof Byte) {
-      message.setInteger(((Number) value).longValue());
+      message.setText(unicode("field \"" + field + "\"", text));
+    } else if (value instanceof Double number) {
+      message.setNumber(number);
+    } else if (value instanceof Long number) {
+      message.setInteger(number);
     } else if (value instanceof Boolean truth) {
       message.setBoolean(truth);
     } else if (value instanceof Map<?, ?> map) {
       message.setObject(fields(map, level));
-    } else if (value instanceof Iterable<?> values) {
+    } else if (value instanceof List<?> values) {
       message.getListBuilder();
       values.forEach(each -> message.getListBuilder().addValues(value(field, each, level + 1)));
     } else if (value != null) {
-      throw new IllegalArgumentException(
-          "the field \"%s\" must be text, a number, a boolean, null, or a list of these; found %s"
-              .formatted(field, value.getClass().getName()));
+      throw new AssertionError("MetadataValues did not convert " + value.getClass());
     }
     return message.build();
   }
@@ -130,12 +148,13 @@ final class DocumentWire {
         .getFieldsList()
         .forEach(field -> metadata.put(field.getName(), value(field.getValue())));
     return Document.stored(
-        document.getId(),
-        vector,
-        metadata,
-        document.getVersion(),
-        document.getCreateIndex(),
-        document.getModifyIndex());
+            document.getId(),
+            vector,
+            metadata,
+            document.getVersion(),
+            document.getCreateIndex(),
+            document.getModifyIndex())
+        .withOmitted(document.getVectorOmitted(), document.getMetadataOmitted());
   }
 
   private static @Nullable Object value(Value value) {

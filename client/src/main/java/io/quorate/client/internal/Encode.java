@@ -154,7 +154,7 @@ final class Encode {
       message
           .getDeleteDocumentsBuilder()
           .setCollection(delete.collection())
-          .addAllIds(delete.ids());
+          .addAllIds(DocumentWire.ids(delete.ids()));
     }
     return message.build();
   }
