@@ -6,6 +6,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.AsyncCollection;
+import io.quorate.client.Collection;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentsWritten;
 import io.quorate.client.NotFoundException;
@@ -39,7 +40,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  quorate doc import articles articles.jsonl",
-      "  quorate doc import articles articles.parquet",
+      "  quorate doc import articles articles.parquet --id-column url --vector-column embedding",
       "  quorate doc import images train-images-idx3-ubyte"
     })
 final class DocImport extends ClientVerb {
@@ -56,13 +57,13 @@ final class DocImport extends ClientVerb {
       paramLabel = "FILE",
       description =
           "JSONL with {\"id\",\"metadata\",\"vector\"} in each line, Parquet with columns id and"
-              + " vector, all others being metadata, or vectors as .fvecs or IDX. What has no id is"
-              + " numbered from 0. - for stdin.")
+              + " vector, all others being metadata, or vectors as .npy, .fvecs or IDX. What has no"
+              + " id is numbered from 0. - for stdin.")
   private String file = "";
 
   @Option(
       names = "--format",
-      paramLabel = "jsonl|fvecs|idx|parquet",
+      paramLabel = "jsonl|parquet|npy|fvecs|idx",
       description = "When the file's name does not say it.")
   private DocumentSource.@Nullable Format format;
 
@@ -75,10 +76,11 @@ final class DocImport extends ClientVerb {
       description = "Passes over the first documents, which are written already.")
   private long skip;
 
+  @Mixin private ImportOptions options = new ImportOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   /** An import that takes long is better than one that fails on a busy cluster. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MIN_TIMEOUT = Duration.ofSeconds(60);
 
   private record Sent(Set<String> ids, CompletableFuture<DocumentsWritten> written) {}
 
@@ -93,34 +95,64 @@ final class DocImport extends ClientVerb {
   protected int run(QuorateClient client) throws IOException {
     if (window < 1 || window > 1000) throw usage("--window is 1 to 1,000; found " + window);
     var startedAt = System.nanoTime();
-    var patience = root().timeout().compareTo(PATIENCE) < 0 ? PATIENCE : root().timeout();
-    var into = write.of(client.collection(collection)).withTimeout(patience).async();
-    var stdin = file.equals("-");
-    var kind = format == null ? DocumentSource.Format.of(file) : format;
-    try (var source =
-            stdin
-                ? DocumentSource.of("stdin", terminal().in(), kind)
-                : DocumentSource.open(Path.of(file), kind);
+    var timeout = root().timeout().compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : root().timeout();
+    var into = write.of(client.collection(collection)).withTimeout(timeout).async();
+    long withoutVector;
+    try (var source = open(client.collection(collection).withTimeout(timeout));
         var progress =
             new ProgressLine(
                 terminal(), count -> String.format(Locale.ROOT, "imported %,d documents", count))) {
       send(source, into, progress);
+      withoutVector = source.withoutVector();
     }
     var seconds = (System.nanoTime() - startedAt) / 1e9;
     if (output().json()) {
-      output().document(Json.fields().add("documents", done).add("seconds", seconds));
+      output()
+          .document(
+              Json.fields()
+                  .add("documents", done)
+                  .add("without_vector", withoutVector)
+                  .add("seconds", seconds));
     } else {
       output()
           .line(
               "imported %,d documents in %.1f s: %,.0f a second"
                   .formatted(done, seconds, done / Math.max(seconds, 0.001)));
+      if (withoutVector > 0) {
+        output()
+            .note(
+                "%,d documents have no vector; a vector search will not find them"
+                    .formatted(withoutVector));
+      }
     }
     return ExitCode.DONE;
   }
 
+  private CheckedSource open(Collection target) throws IOException {
+    var kind = format == null ? DocumentSource.Format.of(file) : format;
+    if (kind != DocumentSource.Format.PARQUET
+        && (options.idColumn != null || options.vectorColumn != null)) {
+      throw usage("--id-column and --vector-column apply only to Parquet files");
+    }
+    var schema =
+        target
+            .describe()
+            .orElseThrow(
+                () ->
+                    CommandFailure.of(
+                        ExitCode.FAILED, "NOT_FOUND", "there is no collection " + collection))
+            .options();
+    var needsVectors = schema.dimension() > 0 && !options.allowMissingVectors;
+    var source =
+        file.equals("-")
+            ? DocumentSource.of("stdin", terminal().in(), kind)
+            : DocumentSource.open(Path.of(file), kind, options, needsVectors);
+    return new CheckedSource(source, schema, options);
+  }
+
   private void send(DocumentSource source, AsyncCollection into, ProgressLine progress)
       throws IOException {
-    for (var i = 0L; i < skip; i++) source.next();
+    for (var i = 0L; i < skip; i++) source.skip();
     var together = new ArrayList<Document>();
     try {
       var bytes = 0L;

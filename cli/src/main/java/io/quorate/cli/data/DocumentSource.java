@@ -11,10 +11,13 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Documents of a file, one after the other. Not for several threads. */
 interface DocumentSource extends Closeable {
@@ -32,6 +35,14 @@ interface DocumentSource extends Closeable {
   /** Empty at the end; a malformed one is a {@link CommandFailure} that says where it is. */
   Optional<Item> next() throws IOException;
 
+  /** Advances past one document, which does not have to be valid. */
+  default void skip() throws IOException {
+    next();
+  }
+
+  /** Returns the file and the line or row of the last document that was read, for messages. */
+  String position();
+
   /** What a file holds. */
   enum Format {
     /** A document in each line: {@code {"id", "metadata", "vector"}}. */
@@ -41,21 +52,24 @@ interface DocumentSource extends Closeable {
     /** One array of bytes or numbers, as MNIST has them; its first dimension counts the vectors. */
     IDX,
     /** See {@link ParquetRows}. */
-    PARQUET;
+    PARQUET,
+    /** See {@link NpyVectors}. */
+    NPY;
 
     static Format of(String file) {
-      return file.endsWith(".parquet")
-          ? PARQUET
-          : file.endsWith(".fvecs")
-              ? FVECS
-              : file.endsWith("-ubyte") || file.endsWith(".idx") ? IDX : JSONL;
+      var name = file.toLowerCase(Locale.ROOT);
+      if (name.endsWith(".parquet")) return PARQUET;
+      if (name.endsWith(".npy")) return NPY;
+      if (name.endsWith(".fvecs")) return FVECS;
+      return name.endsWith("-ubyte") || name.endsWith(".idx") ? IDX : JSONL;
     }
   }
 
   /** Vectors without ids are numbered, from 0. */
-  static DocumentSource open(Path file, Format format) throws IOException {
+  static DocumentSource open(Path file, Format format, ImportOptions options, boolean needsVectors)
+      throws IOException {
     return format == Format.PARQUET
-        ? new ParquetRows(file)
+        ? new ParquetRows(file, options, needsVectors)
         : of(file.toString(), Files.newInputStream(file), format);
   }
 
@@ -65,6 +79,7 @@ interface DocumentSource extends Closeable {
       case JSONL -> new Lines(name, in);
       case FVECS -> new Fvecs(name, new DataInputStream(new BufferedInputStream(in)));
       case IDX -> Idx.open(name, new DataInputStream(new BufferedInputStream(in)));
+      case NPY -> new NpyVectors(name, new BufferedInputStream(in));
       case PARQUET ->
           throw CommandFailure.of(
               ExitCode.USAGE, "USAGE", "Parquet begins at its end: name a file instead of " + name);
@@ -77,6 +92,9 @@ interface DocumentSource extends Closeable {
 
   /** JSON lines; empty ones are passed over. */
   final class Lines implements DocumentSource {
+    private static final String FORMATS =
+        "the input is read as JSONL unless its name or --format selects parquet, npy, fvecs or idx";
+
     private final String name;
     private final BufferedReader lines;
     private long number;
@@ -89,14 +107,34 @@ interface DocumentSource extends Closeable {
 
     @Override
     public Optional<Item> next() throws IOException {
-      for (var line = lines.readLine(); line != null; line = lines.readLine()) {
-        number++;
-        if (!line.isBlank()) {
-          var document = DocumentForms.document(name + ":" + number + ":", line);
-          return Optional.of(new Item(document, line.length()));
-        }
+      var line = nextLine();
+      if (line == null) return Optional.empty();
+      if (number == 1 && !line.stripLeading().startsWith("{")) {
+        throw malformed(name, number, "expected a JSON object; " + FORMATS);
       }
-      return Optional.empty();
+      return Optional.of(new Item(DocumentForms.document(position() + ":", line), line.length()));
+    }
+
+    @Override
+    public void skip() throws IOException {
+      nextLine();
+    }
+
+    @Override
+    public String position() {
+      return name + ":" + number;
+    }
+
+    private @Nullable String nextLine() throws IOException {
+      try {
+        for (var line = lines.readLine(); line != null; line = lines.readLine()) {
+          number++;
+          if (!line.isBlank()) return line;
+        }
+        return null;
+      } catch (CharacterCodingException e) { // The reader decodes ahead of the current line.
+        throw malformed(name, number + 1, "this line or a later one is not UTF-8; " + FORMATS);
+      }
     }
 
     @Override
@@ -133,6 +171,11 @@ interface DocumentSource extends Closeable {
       } catch (EOFException e) {
         throw malformed(name, number, "the file ends within a vector");
       }
+    }
+
+    @Override
+    public String position() {
+      return name + ": row " + (number - 1);
     }
 
     @Override
@@ -179,7 +222,11 @@ interface DocumentSource extends Closeable {
 
     @Override
     public Optional<Item> next() throws IOException {
-      if (number == count) return Optional.empty();
+      if (number == count) {
+        if (in.read() >= 0)
+          throw malformed(name, number, "the file has data after its last vector");
+        return Optional.empty();
+      }
       try {
         var vector = new float[dimension];
         for (var i = 0; i < dimension; i++) {
@@ -189,6 +236,11 @@ interface DocumentSource extends Closeable {
       } catch (EOFException e) {
         throw malformed(name, number, "the file ends within a vector");
       }
+    }
+
+    @Override
+    public String position() {
+      return name + ": row " + (number - 1);
     }
 
     @Override

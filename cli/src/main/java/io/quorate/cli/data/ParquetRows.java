@@ -17,9 +17,13 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Document;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
@@ -38,8 +42,9 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of a Parquet file, read by columns: by rows the reader wants many times the memory. The
- * columns {@code id} and {@code vector} are what they are called; all others are metadata.
+ * Reads documents from a Parquet file. One column holds the IDs and one the vectors; the other
+ * columns, and the fields of a struct column named {@code metadata}, become metadata. It uses the
+ * column API because the row API needs many times the memory.
  */
 final class ParquetRows implements DocumentSource {
   /** The reader has several such batches of each column in memory. */
@@ -60,6 +65,9 @@ final class ParquetRows implements DocumentSource {
           .appendFraction(ChronoField.NANO_OF_SECOND, 9, 9, true)
           .toFormatter(Locale.ROOT);
 
+  private static final DateTimeFormatter TIME_OF_DAY =
+      DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSSSSS", Locale.ROOT);
+
   /** Tells at INFO which instructions it uses. Kept here, as nobody else keeps it. */
   private static final Logger LIBRARY = Logger.getLogger("dev.hardwood");
 
@@ -68,11 +76,23 @@ final class ParquetRows implements DocumentSource {
   private final ParquetFileReader file;
   private final ColumnReaders rows;
   private final List<Column> columns = new ArrayList<>();
-  private int row;
-  private int together;
-  private long number;
+  private final @Nullable Column idColumn;
+  private final @Nullable Column vectorColumn;
 
-  ParquetRows(Path path) throws IOException {
+  /** The current row within the batch. */
+  private int row = -1;
+
+  private int together;
+
+  /** The current row within the file, counted from 0. */
+  private long number = -1;
+
+  /**
+   * Opens the file and checks its schema.
+   *
+   * @param needsVectors whether a file without a vector column is rejected
+   */
+  ParquetRows(Path path, ImportOptions options, boolean needsVectors) throws IOException {
     LIBRARY.setLevel(Level.WARNING);
     this.name = path.toString();
     try {
@@ -84,17 +104,55 @@ final class ParquetRows implements DocumentSource {
     }
     try {
       checkCompression();
-      var names = new HashSet<String>();
       for (var i = 0; i < rows.getColumnCount(); i++) {
         var column = new Column(rows.getColumnReader(i));
         column.check();
-        if (!names.add(column.name)) throw wrong("has two columns with the name " + column.name);
         columns.add(column);
       }
+      idColumn = find(options.idColumn, "id");
+      vectorColumn = find(options.vectorColumn, "vector");
+      checkNames();
+      if (vectorColumn == null && needsVectors) throw missingVectorColumn();
     } catch (CommandFailure e) {
       close();
       throw e;
     }
+  }
+
+  /** Returns the column that an option names, or else the default column if it exists. */
+  private @Nullable Column find(@Nullable String option, String defaultName) {
+    var wanted = option == null ? defaultName : option;
+    var found = columns.stream().filter(column -> column.path.equals(wanted)).toList();
+    if (found.size() > 1) throw wrong("has two columns with the name " + wanted);
+    if (found.isEmpty() && option != null) {
+      throw wrong("has no column %s; its columns are %s".formatted(option, columnNames()));
+    }
+    return found.isEmpty() ? null : found.getFirst();
+  }
+
+  private void checkNames() {
+    var names = new HashSet<String>();
+    for (var column : columns) {
+      if (isMetadata(column) && !names.add(column.name)) {
+        throw wrong("has two columns with the name " + column.name);
+      }
+    }
+  }
+
+  private boolean isMetadata(Column column) {
+    return !column.equals(idColumn) && !column.equals(vectorColumn);
+  }
+
+  private CommandFailure missingVectorColumn() {
+    var candidate =
+        columns.stream().filter(Column::isNumberList).map(column -> column.path).findFirst();
+    return wrong(
+        "has no column named vector (its columns are %s); use --vector-column %s, or --allow-missing-vectors to import only metadata"
+            .formatted(columnNames(), candidate.orElse("NAME")));
+  }
+
+  private String columnNames() {
+    return String.join(", ", columns.stream().map(column -> column.path).toList());
   }
 
   private void checkCompression() {
@@ -115,38 +173,55 @@ final class ParquetRows implements DocumentSource {
 
   @Override
   public Optional<Item> next() {
-    if (row == together) {
-      if (!hasMore()) return Optional.empty();
-      together = rows.getRecordCount();
-      row = 0;
-      columns.forEach(Column::take);
-    }
-    var id = Long.toString(number);
-    var vector = new float[0];
+    if (!advance()) return Optional.empty();
+    var id = idColumn == null ? Long.toString(number) : id(idColumn.value(row));
+    var numbers = vectorColumn == null ? null : vectorColumn.value(row);
+    var vector = numbers == null ? new float[0] : numbers(numbers);
     var metadata = new TreeMap<String, Object>();
     for (var column : columns) {
-      var value = column.value(row);
-      if (column.name.equals("id")) {
-        if (value == null) throw wrong("has no id in row " + number);
-        id = value.toString();
-      } else if (column.name.equals("vector")) {
-        vector = value == null ? vector : numbers(value);
-      } else if (value != null) {
-        metadata.put(column.name, value);
-      }
+      var value = isMetadata(column) ? column.value(row) : null;
+      if (value != null) metadata.put(column.name, value);
     }
-    row++;
-    number++;
     return Optional.of(
         new Item(
             Document.of(id, vector, metadata), 4 * vector.length + metadata.toString().length()));
+  }
+
+  @Override
+  public void skip() {
+    advance();
+  }
+
+  @Override
+  public String position() {
+    return name + ": row " + number;
+  }
+
+  /** Moves to the next row, and returns false at the end of the file. */
+  private boolean advance() {
+    if (row + 1 == together) {
+      if (!hasMore()) return false;
+      together = rows.getRecordCount();
+      row = -1;
+      columns.forEach(Column::take);
+    }
+    row++;
+    number++;
+    return true;
+  }
+
+  private String id(@Nullable Object value) {
+    if (value == null) throw wrong("has no id in row " + number);
+    if (value instanceof String || value instanceof Long) return value.toString();
+    throw wrong(
+        "has the id %s in row %d; an id must be a string or an integer".formatted(value, number));
   }
 
   private boolean hasMore() {
     try {
       return rows.nextBatch();
     } catch (RuntimeException e) { // whatever the library comes across in a damaged file
-      throw wrong("cannot be read behind row %d: %s".formatted(number - 1, e.getMessage()));
+      throw wrong("cannot be read behind row %d: %s".formatted(number, e.getMessage()));
     }
   }
 
@@ -173,40 +248,68 @@ final class ParquetRows implements DocumentSource {
   private final class Column {
     private final ColumnReader reader;
     private final ColumnSchema schema;
+
+    /** The metadata field that the column becomes. */
     private final String name;
+
+    /** The name by which options select the column. */
+    private final String path;
+
+    private final boolean inMetadataStruct;
     private Object values = List.of();
 
     Column(ColumnReader reader) {
       this.reader = reader;
       this.schema = reader.getColumnSchema();
-      this.name = schema.fieldPath().topLevelName();
+      var topLevel = schema.fieldPath().topLevelName();
+      this.inMetadataStruct = topLevel.equals("metadata") && metadataStruct().isPresent();
+      this.name = inMetadataStruct ? schema.fieldPath().elements().get(1) : topLevel;
+      this.path = inMetadataStruct ? "metadata." + name : name;
     }
 
     void check() {
-      var path = schema.fieldPath();
+      var leaf = schema.fieldPath();
       if (schema.type() == PhysicalType.BYTE_ARRAY && schema.logicalType() == null) {
-        throw wrong("has bytes in the column %s; write them as text".formatted(path));
+        throw wrong("has bytes in the column %s; write them as text".formatted(leaf));
       }
       if (!isValueOrList() || !isSupported()) {
         throw wrong(
-            "has the column %s, whose type metadata cannot have; leave it out".formatted(path));
+            "has the column %s, whose type metadata cannot have; leave it out".formatted(leaf));
       }
     }
 
     /** No map and no group, of which only the names of the parts tell what they are. */
     private boolean isValueOrList() {
+      var parent =
+          inMetadataStruct ? metadataStruct().orElseThrow() : file.getFileSchema().getRootNode();
+      return schema.maxRepetitionLevel() <= 1
+          && parent.children().stream()
+              .filter(each -> each.name().equals(name))
+              .allMatch(
+                  each ->
+                      each instanceof PrimitiveNode
+                          || (each instanceof GroupNode group
+                              && group.getListElement() instanceof PrimitiveNode));
+    }
+
+    private Optional<GroupNode> metadataStruct() {
       return file.getFileSchema().getRootNode().children().stream()
-          .filter(each -> each.name().equals(name))
-          .allMatch(
-              each ->
-                  each instanceof PrimitiveNode
-                      || (each instanceof GroupNode group
-                          && group.getListElement() instanceof PrimitiveNode));
+          .filter(node -> node.name().equals("metadata") && node instanceof GroupNode)
+          .map(GroupNode.class::cast)
+          .filter(group -> group.isStruct() && group.maxRepetitionLevel() == 0)
+          .findFirst();
+    }
+
+    boolean isNumberList() {
+      return schema.maxRepetitionLevel() > 0
+          && schema.type() != PhysicalType.BYTE_ARRAY
+          && schema.type() != PhysicalType.BOOLEAN;
     }
 
     private boolean isSupported() {
       return switch (schema.type()) {
-        case INT96, FIXED_LEN_BYTE_ARRAY -> false;
+        case INT96 -> false;
+        case FIXED_LEN_BYTE_ARRAY -> schema.logicalType() instanceof LogicalType.Float16Type;
         case BYTE_ARRAY ->
             schema.logicalType() instanceof LogicalType.StringType
                 || schema.logicalType() instanceof LogicalType.EnumType
@@ -223,14 +326,17 @@ final class ParquetRows implements DocumentSource {
             case INT64 -> reader.getLongs();
             case FLOAT -> reader.getFloats();
             case DOUBLE -> reader.getDoubles();
-            default -> reader.getStrings();
+            default -> reader.getBinaries();
           };
     }
 
     @Nullable Object value(int row) {
       if (schema.maxRepetitionLevel() == 0) return one(row);
-      if (reader.getLayerValidity(0).isNull(row)) return null;
-      var offsets = reader.getLayerOffsets(0);
+      var layer = reader.getLayerCount() - 1; // The list may be inside a struct.
+      for (var i = 0; i <= layer; i++) {
+        if (reader.getLayerValidity(i).isNull(row)) return null;
+      }
+      var offsets = reader.getLayerOffsets(layer);
       var list = new ArrayList<@Nullable Object>();
       for (var i = offsets[row]; i < offsets[row + 1]; i++) list.add(one(i));
       return list;
@@ -244,9 +350,22 @@ final class ParquetRows implements DocumentSource {
         case long[] all -> whole(all[place]);
         case float[] all -> all[place];
         case double[] all -> all[place];
-        case String[] all -> all[place];
+        case byte[][] all ->
+            schema.type() == PhysicalType.BYTE_ARRAY ? text(all[place]) : float16(all[place]);
         default -> throw new IllegalStateException("values of a type that take() does not give");
       };
+    }
+
+    private String text(byte[] bytes) {
+      try {
+        return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      } catch (CharacterCodingException e) {
+        throw wrong("has invalid UTF-8 in row %d of the column %s".formatted(number, path));
+      }
+    }
+
+    private static Float float16(byte[] littleEndian) {
+      return Float.float16ToFloat((short) (littleEndian[1] << 8 | (littleEndian[0] & 0xff)));
     }
 
     private boolean isUnsigned() {
@@ -258,22 +377,24 @@ final class ParquetRows implements DocumentSource {
       return switch (schema.logicalType()) {
         case LogicalType.DateType _ -> LocalDate.ofEpochDay(number).toString();
         case TimestampType time ->
-            TIME.format(Instant.EPOCH.plus(number, unit(time)).atOffset(ZoneOffset.UTC))
+            TIME.format(Instant.EPOCH.plus(number, unit(time.unit())).atOffset(ZoneOffset.UTC))
                 + (time.isAdjustedToUTC() ? "Z" : "");
+        case LogicalType.TimeType time ->
+            TIME_OF_DAY.format(LocalTime.MIDNIGHT.plus(number, unit(time.unit())));
         case null, default -> number < 0 && isUnsigned() ? large(number) : number;
       };
     }
 
     private String large(long number) {
       var digits = Long.toUnsignedString(number);
-      if (!name.equals("id")) {
+      if (!equals(idColumn)) {
         throw wrong("has %s in the column %s; 2^63 - 1 is the most".formatted(digits, name));
       }
       return digits;
     }
 
-    private ChronoUnit unit(TimestampType time) {
-      return switch (time.unit()) {
+    private ChronoUnit unit(LogicalType.TimeUnit unit) {
+      return switch (unit) {
         case MILLIS -> ChronoUnit.MILLIS;
         case MICROS -> ChronoUnit.MICROS;
         case NANOS -> ChronoUnit.NANOS;
