@@ -106,6 +106,7 @@ class BackupIT {
                 restore(
                     place,
                     cluster.node(1),
+                    "--detached",
                     "--id",
                     backup.get("id").asText(),
                     "--set",

@@ -95,6 +95,9 @@ public interface Admin {
    * backup is lost: clients whose last write is among that are told so ({@link
    * WriteLostException}).
    *
+   * <p>Unlike {@code quorate backup restore}, this method does not write to the repository. The
+   * repository learns of the restore with the cluster's next backup.
+   *
    * @param progress given how far each node is with copying, by name, some times a second; those
    *     that fail copy the state from the others later
    * @throws RefusedException with nothing changed, when fewer have copied it than a write needs

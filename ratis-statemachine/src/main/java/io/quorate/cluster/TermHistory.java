@@ -1,6 +1,7 @@
 package io.quorate.cluster;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.TermIndex;
 import io.quorate.store.Batch;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Reader;
@@ -52,6 +53,30 @@ public final class TermHistory {
 
   public long epoch() {
     return starts.isEmpty() ? 1 : starts.getLast().epoch;
+  }
+
+  /** The log entries with a term in the inclusive range, up to {@code lastIndex}. */
+  public record Span(long firstTerm, long lastTerm, long lastIndex) {}
+
+  /**
+   * Returns one span for each epoch that contributed to the state, oldest first. The first span
+   * also covers the terms that are too old to be kept.
+   */
+  public List<Span> spans(TermIndex applied) {
+    var spans = new ArrayList<Span>();
+    long epoch = 1;
+    long firstTerm = 0;
+    long lastTerm = starts.isEmpty() ? 0 : starts.getFirst().term - 1;
+    for (Start start : starts) {
+      if (start.epoch != epoch) {
+        spans.add(new Span(firstTerm, lastTerm, start.index - 1));
+        epoch = start.epoch;
+        firstTerm = start.term;
+      }
+      lastTerm = start.term;
+    }
+    spans.add(new Span(firstTerm, applied.term(), applied.index()));
+    return spans;
   }
 
   /** With an entry of this term; the same object when the term is known. */

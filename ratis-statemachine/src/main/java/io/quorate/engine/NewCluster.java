@@ -2,6 +2,7 @@ package io.quorate.engine;
 
 import io.quorate.change.ChangeLog;
 import io.quorate.cluster.ClusterTable;
+import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
@@ -29,9 +30,10 @@ public final class NewCluster {
    *
    * @param copy of the state, which is not to be used afterwards
    * @param first does not exist; gets the state after which the new cluster's log begins
+   * @param origin describes where the state came from; {@link StateProof#origin} returns it
    * @throws CorruptStateException the copy cannot be opened
    */
-  public static Checkpoint begin(Path copy, Path first) {
+  public static Checkpoint begin(Path copy, Path first, Bytes origin) {
     try (RocksStore store = RocksStore.open(copy, StoreOptions.SMALL)) {
       Position last = Position.read(store.get(Space.META, Keyspace.APPLIED_KEY));
       // Terms begin anew as well: a first term that is lower than one before would look lost.
@@ -41,6 +43,7 @@ public final class NewCluster {
       ClusterTable.forgetMembers(batch);
       long next = ChangeLog.open(store).forget(batch);
       batch.put(Space.META, Keyspace.APPLIED_KEY, new Position(begins, last.timeMs()).write());
+      batch.put(Space.META, Keyspace.ORIGIN_KEY, origin);
       store.write(batch);
       store.moveDown(Space.CHANGE, Keyspace.change(next));
       store.dropFiles(Space.CHANGE, Keyspace.change(next));

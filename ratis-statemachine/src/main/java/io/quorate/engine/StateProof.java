@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.Digest;
@@ -11,6 +12,8 @@ import io.quorate.store.Reader;
 import io.quorate.store.RocksStore;
 import io.quorate.store.Space;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -20,20 +23,31 @@ import org.jspecify.annotations.Nullable;
  * @param timeMs cluster time of its last entry
  * @param entryVersion the newest version of the entries that it is made of
  * @param digest the root that the nodes had at this position, in hexadecimal digits
+ * @param history the log entries that produced it
+ * @param origin as passed to {@link NewCluster#begin}; empty if the cluster was not restored
  */
 public record StateProof(
-    TermIndex applied, long timeMs, int entryVersion, String digest, long keys, long documents) {
+    TermIndex applied,
+    long timeMs,
+    int entryVersion,
+    String digest,
+    long keys,
+    long documents,
+    List<TermHistory.Span> history,
+    Bytes origin) {
+  private static final int METERED_BYTES = 256 << 10;
   private static final int TOLD_EVERY = 100_000;
 
   /**
    * Reads the whole state in the folder, and changes nothing.
    *
    * @param progress told how many records have been read, now and then
+   * @param meter receives the number of bytes read since its last call; may block to limit the rate
    * @throws CorruptStateException it cannot be read, or its records do not add up to its digest
    */
-  public static StateProof of(Path directory, LongConsumer progress) {
+  public static StateProof of(Path directory, LongConsumer progress, LongConsumer meter) {
     try (RocksStore store = RocksStore.openReadOnly(directory)) {
-      var counted = new Counted(store, progress);
+      var counted = new Counted(store, progress, meter);
       Scrub scrub = Scrub.of(counted);
       if (!scrub.clean()) {
         throw new CorruptStateException(
@@ -47,7 +61,9 @@ public record StateProof(
           Engine.entryVersion(store, 1),
           Digest.load(store).root().toString(),
           counted.keys,
-          counted.documents);
+          counted.documents,
+          TermHistory.load(store).spans(position.applied()),
+          Objects.requireNonNullElse(store.get(Space.META, Keyspace.ORIGIN_KEY), Bytes.EMPTY));
     }
   }
 
@@ -55,11 +71,14 @@ public record StateProof(
   private static final class Counted implements Reader {
     private final RocksStore state;
     private final LongConsumer progress;
+    private final LongConsumer meter;
+    private long unmeteredBytes;
     private long records;
     private long keys;
     private long documents;
 
-    Counted(RocksStore state, LongConsumer progress) {
+    Counted(RocksStore state, LongConsumer progress, LongConsumer meter) {
+      this.meter = meter;
       this.state = state;
       this.progress = progress;
     }
@@ -84,8 +103,31 @@ public record StateProof(
             } else if (space == Space.DOCUMENT && Keyspace.isDocument(key)) {
               documents++;
             }
-            return visitor.visit(key, value);
+            return visitor.visit(metered(key), metered(value));
           });
+    }
+
+    private Value metered(Value value) {
+      return new Value() {
+        @Override
+        public Bytes bytes() {
+          return metered(value.bytes());
+        }
+
+        @Override
+        public Bytes head(int length) {
+          return metered(value.head(length));
+        }
+      };
+    }
+
+    private Bytes metered(Bytes read) {
+      unmeteredBytes += read.size();
+      if (unmeteredBytes >= METERED_BYTES) {
+        meter.accept(unmeteredBytes);
+        unmeteredBytes = 0;
+      }
+      return read;
     }
   }
 }

@@ -29,6 +29,7 @@ import java.nio.charset.StandardCharsets;
  *          'v'                            → newest version of the entries that were applied:4
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8
+ *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection of document.proto
  *          'g' collection:8               → where its deletion stopped; it was dropped, and some of it is still there
@@ -49,6 +50,7 @@ public final class Keyspace {
   public static final Bytes FORMAT_KEY = Bytes.utf8("f");
   public static final Bytes APPLIED_KEY = Bytes.utf8("a");
   public static final Bytes ENTRY_VERSION_KEY = Bytes.utf8("v");
+  public static final Bytes ORIGIN_KEY = Bytes.utf8("o");
   public static final Bytes CHANGE_LOG_KEY = Bytes.utf8("c");
   public static final Bytes CHANGE_SEGMENTS = Bytes.utf8("g");
   public static final Bytes DIGEST_MARKS = Bytes.utf8("m");

@@ -99,6 +99,7 @@ public final class Node implements AutoCloseable {
   private final HttpEdge http;
   private final Bootstrap bootstrap;
   private final Resync resync;
+  private final BackupSchedule backups;
   private volatile @Nullable Stage stage;
   private volatile @Nullable Seat seat;
   private volatile @Nullable TakeOver takeOver;
@@ -166,6 +167,7 @@ public final class Node implements AutoCloseable {
             this::promote);
     this.bootstrap = new Bootstrap(profile, directory, standing, helloClient);
     this.resync = resources.add(new Resync(this::member, directory, config));
+    this.backups = new BackupSchedule(config.backup(), this::backupTurn);
   }
 
   private static HttpConfig httpConfig(NodeConfig config) {
@@ -251,6 +253,7 @@ public final class Node implements AutoCloseable {
                 transferConfig(config),
                 rollbacks,
                 checkpoints::bytesSent,
+                backups::status,
                 this::retire),
             groups,
             grpc,
@@ -280,9 +283,7 @@ public final class Node implements AutoCloseable {
                     .refuted()
                     .filter(why -> member().filter(Group::isLedWithOthers).isEmpty())
                     .ifPresent(this::refute)));
-    if (!config.backup().to().isEmpty()) {
-      resources.add(new BackupSchedule(config.backup(), this::backupTurn));
-    }
+    resources.add(backups).start();
     if (config.election().warmUp()) {
       warmUp = resources.add(FailoverRehearsal.begin(directory.warmUp(), this::mayRehearse));
     }
@@ -315,6 +316,7 @@ public final class Node implements AutoCloseable {
                       profile.name(),
                       profile.grpc(),
                       status.getAppliedIndex()),
+                  group.spec(),
                   BackupSchedule.rank(
                       profile.name(),
                       status.getLeader(),

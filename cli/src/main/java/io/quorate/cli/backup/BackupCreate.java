@@ -10,6 +10,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.server.backup.Backup;
 import io.quorate.server.backup.BackupRun;
 import io.quorate.server.backup.Backups;
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.link.BackupSource;
 import java.time.Duration;
 import java.util.Comparator;
@@ -40,8 +41,24 @@ final class BackupCreate extends ClientVerb {
               + " most of its files are there already.")
   private String from = REPLICA;
 
+  @Option(
+      names = "--change-key",
+      description =
+          "Makes the given --key-file, or no encryption, the repository's new setting. Without this"
+              + " option a key mismatch is refused. Existing backups keep their keys.")
+  private boolean changeKey;
+
+  @Option(
+      names = "--max-rate",
+      paramLabel = "MIB",
+      description =
+          "Limits copying, storing and verifying to this many MiB per second in total; 0 means no"
+              + " limit (default: ${DEFAULT-VALUE}).")
+  private int maxRate = NodeConfig.Backup.DEFAULT_MIB_PER_SECOND;
+
   @Override
   protected int run(QuorateClient client) throws Exception {
+    if (maxRate < 0) throw usage("--max-rate must not be negative; found " + maxRate);
     var startedAt = System.nanoTime();
     var status = client.admin().status();
     try (var progress = new BackupProgress(terminal());
@@ -49,7 +66,8 @@ final class BackupCreate extends ClientVerb {
       var backups = place.open(progress);
       var node = node(status, backups);
       var made =
-          new BackupRun(backups, source)
+          new BackupRun(
+                  backups, source, new BackupRun.Options(false, changeKey, (long) maxRate << 20))
               .run(
                   new BackupRun.Source(
                       status.cluster(),

@@ -5,8 +5,11 @@ import io.quorate.cli.Verb;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.server.backup.Backups;
+import io.quorate.server.backup.CatalogEntry;
 import io.quorate.server.backup.Progress;
 import java.io.IOException;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -14,7 +17,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "list",
     description = {
-      "Shows the backups in a place, newest first, and whether all their files are there.",
+      "Lists the backups in a repository, newest first, and checks that their files exist.",
+      "A backup is abandoned if a restore or a forced promotion left it off the current timeline.",
       "Exit code 3 when one of them cannot be restored."
     },
     footer = {"", "Example:", "  quorate backup list /mnt/backups"})
@@ -29,29 +33,49 @@ final class BackupList extends Verb {
     } else if (all.isEmpty()) {
       output().note("There is no backup in " + place + ".");
     } else {
-      var table = new Table("ID", "INDEX", "KEYS", "DOCUMENTS", "SIZE", "FROM", "STATE");
-      for (var each : all) {
-        var backup = each.backup();
-        if (backup == null) table.row(each.id(), "", "", "", "", "", each.problem());
-        else {
-          table.row(
-              each.id(),
-              backup.index(),
-              backup.keys(),
-              backup.documents(),
-              BackupProgress.size(backup.sizeBytes()),
-              backup.node(),
-              each.isWhole() ? "complete" : each.problem());
-        }
-      }
+      var table =
+          new Table("ID", "CREATED", "BY", "INDEX", "KEYS", "DOCUMENTS", "SIZE", "FROM", "STATE");
+      all.forEach(each -> addRow(table, each));
       output().text(table.toString());
     }
     return all.stream().allMatch(Backups.Listed::isWhole) ? ExitCode.DONE : ExitCode.UNHEALTHY;
   }
 
+  private static void addRow(Table table, Backups.Listed listed) {
+    var backup = listed.backup();
+    var entry = listed.entry();
+    var created = entry == null ? "" : entry.time().truncatedTo(ChronoUnit.SECONDS).toString();
+    var state = listed.abandoned() ? "abandoned" : "complete";
+    if (!listed.isWhole()) state = (listed.abandoned() ? "abandoned; " : "") + listed.problem();
+    if (backup == null) {
+      table.row(listed.id(), created, kind(listed), "", "", "", "", "", state);
+      return;
+    }
+    table.row(
+        listed.id(),
+        created,
+        kind(listed) + (backup.user() == null ? "" : " (" + backup.user() + ")"),
+        backup.index(),
+        backup.keys(),
+        backup.documents(),
+        BackupProgress.size(backup.sizeBytes()),
+        backup.node(),
+        state);
+  }
+
+  private static String kind(Backups.Listed listed) {
+    var entry = listed.entry();
+    return (entry == null ? CatalogEntry.Kind.UNKNOWN : entry.kind())
+        .name()
+        .toLowerCase(Locale.ROOT);
+  }
+
   private static Json.Fields json(Backups.Listed listed) {
     var backup = listed.backup();
     return (backup == null ? Json.fields().add("id", listed.id()) : BackupJson.of(backup))
+        .add("kind", kind(listed))
+        .add("user", backup == null ? null : backup.user())
+        .add("abandoned", listed.abandoned())
         .add("complete", listed.isWhole())
         .add("problem", listed.isWhole() ? null : listed.problem());
   }

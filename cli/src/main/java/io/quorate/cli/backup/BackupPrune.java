@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "prune",
     description = {
-      "Deletes old backups, and the files that no other backup needs.",
-      "Those that cannot be restored do not count among the ones to keep."
+      "Deletes old backups, manual and scheduled, and all files that no remaining backup needs.",
+      "Abandoned backups and those that cannot be restored do not count toward --keep."
     },
     footer = {"", "Example:", "  quorate backup prune /mnt/backups --keep 7"})
 final class BackupPrune extends Verb {
@@ -24,7 +24,7 @@ final class BackupPrune extends Verb {
       names = "--keep",
       paramLabel = "N",
       required = true,
-      description = "How many stay, the newest ones; at least 1.")
+      description = "Number of backups to keep on the current timeline; at least 1.")
   private int keep;
 
   @Option(
@@ -58,7 +58,7 @@ final class BackupPrune extends Verb {
       if (!pruned.unreadable().isEmpty()) {
         output()
             .note(
-                "%s cannot be read, with this key at least. While they are there, no files are deleted. --unreadable deletes those that are older than the ones to keep."
+                "Kept %s, which cannot be read with this key, and all files that they may need. --unreadable deletes them once they have expired."
                     .formatted(String.join(", ", pruned.unreadable())));
       }
     }

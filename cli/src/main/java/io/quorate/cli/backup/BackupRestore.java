@@ -2,6 +2,7 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.Terminal;
 import io.quorate.cli.Tool;
 import io.quorate.cli.Verb;
 import io.quorate.server.backup.Restore;
@@ -66,8 +67,16 @@ final class BackupRestore extends Verb {
       description = "With --in-place: go on, though later writes are lost.")
   private boolean acceptLoss;
 
+  @Option(
+      names = "--detached",
+      description =
+          "For restore tests: does not make the new cluster's timeline the repository's current"
+              + " one.")
+  private boolean detached;
+
   @Override
   public Integer call() throws IOException {
+    if (inPlace && detached) throw usage("--detached cannot be combined with --in-place");
     return inPlace ? goBack() : begin();
   }
 
@@ -75,13 +84,35 @@ final class BackupRestore extends Verb {
     try (var client = connect();
         var progress = new BackupProgress(terminal())) {
       var admin = client.admin().withTimeout(root().timeoutOr(PATIENCE));
-      var restore = new InPlaceRestore(admin, place.absolute(), progress, output());
+      var restore = new InPlaceRestore(admin, place.absolute(), progress, terminal(), output());
       var backups = place.open(progress);
       var backup = restore.choose(backups, choice);
       if (plan) restore.plan(backups, backup);
-      else restore.run(backup, acceptLoss);
+      else restore.run(backups, backup, acceptLoss);
       return ExitCode.DONE;
     }
+  }
+
+  private void record(Restore restore, String groupId) {
+    try {
+      if (restore.recordNewCluster(groupId)) {
+        output()
+            .note(
+                "This backup is now the latest in %s, and later ones are marked abandoned. If this was only a test, create a backup of the original cluster to undo that, and use --detached next time."
+                    .formatted(place));
+      }
+    } catch (IOException e) {
+      warnUnrecorded(terminal(), place.toString(), e);
+    }
+  }
+
+  /** Warns in JSON mode too, because the repository's default choice is now wrong. */
+  static void warnUnrecorded(Terminal terminal, String repository, IOException cause) {
+    terminal
+        .err()
+        .println(
+            "warning: the restore succeeded, but could not be recorded in %s (%s). Until the restored cluster is backed up there, the repository may treat an abandoned backup as the latest."
+                .formatted(repository, cause));
   }
 
   private int begin() throws IOException {
@@ -89,9 +120,14 @@ final class BackupRestore extends Verb {
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgress(terminal())) {
       var backups = place.open(progress);
-      var backup = choice.from(backups);
-      if (plan) new Restore(backups, backup).plan(node);
-      else new Restore(backups, backup).into(List.of(node));
+      var backup = choice.from(backups, output());
+      var restore = new Restore(backups, backup);
+      if (plan) restore.plan(node);
+      else {
+        var groupId = restore.into(List.of(node));
+        progress.clear();
+        if (!detached) record(restore, groupId);
+      }
       progress.clear();
       var took = Duration.ofNanos(System.nanoTime() - startedAt);
       var folder = node.node().dataDir();

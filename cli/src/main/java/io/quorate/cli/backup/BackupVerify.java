@@ -26,7 +26,7 @@ final class BackupVerify extends Verb {
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgress(terminal())) {
       var backups = place.open(progress);
-      var backup = choice.from(backups);
+      var backup = choice.from(backups, output());
       backups.verify(backup);
       progress.clear();
       var took = Duration.ofNanos(System.nanoTime() - startedAt);

@@ -2,6 +2,7 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Durations;
+import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Output;
 import io.quorate.client.Admin;
 import io.quorate.client.Outcome;
@@ -11,6 +12,8 @@ import io.quorate.client.RestorePoint;
 import io.quorate.client.Resync;
 import io.quorate.server.backup.Backup;
 import io.quorate.server.backup.Backups;
+import io.quorate.server.backup.CatalogEntry;
+import io.quorate.server.backup.Restore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -18,16 +21,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Takes a running cluster back to one of its backups. */
-record InPlaceRestore(Admin admin, String place, BackupProgress progress, Output output) {
+record InPlaceRestore(
+    Admin admin, String place, BackupProgress progress, Terminal terminal, Output output) {
   /** The newest that the cluster's present history has, unless another one is chosen. */
   Backup choose(Backups backups, Choice choice) throws IOException {
     var groupId = admin.status().groupId();
     var backup =
-        choice.isNewest()
-            ? backups.newest(
-                "the history of this cluster",
-                each -> each.groupId().equals(groupId) && isInHistory(each))
-            : choice.from(backups);
+        choice.from(backups, output, each -> each.groupId().equals(groupId) && isInHistory(each));
     if (!backup.groupId().equals(groupId)) {
       throw CommandFailure.failed(
           "backup %s is of another cluster: restore it into new folders".formatted(backup.id()));
@@ -35,9 +35,10 @@ record InPlaceRestore(Admin admin, String place, BackupProgress progress, Output
     return backup;
   }
 
-  private boolean isInHistory(Backup backup) {
+  private boolean isInHistory(CatalogEntry backup) {
     try {
-      return admin.planRestore(point(backup)) == backup.index();
+      var point = new RestorePoint(place, backup.id(), backup.term(), backup.index());
+      return admin.planRestore(point) == backup.index();
     } catch (RefusedException unknown) {
       return false;
     }
@@ -82,7 +83,7 @@ record InPlaceRestore(Admin admin, String place, BackupProgress progress, Output
     return lost;
   }
 
-  void run(Backup backup, boolean acceptLoss) {
+  void run(Backups backups, Backup backup, boolean acceptLoss) {
     var lost = describe(backup);
     if (!acceptLoss) {
       throw CommandFailure.failed("Nothing has changed. Accept the loss with --accept-loss.");
@@ -91,6 +92,11 @@ record InPlaceRestore(Admin admin, String place, BackupProgress progress, Output
       var restored = admin.restore(point(backup), this::show);
       progress.clear();
       output.note(restored.message() + ".");
+      try {
+        new Restore(backups, backup).recordInPlace(restored.epoch());
+      } catch (IOException e) {
+        BackupRestore.warnUnrecorded(terminal, place, e);
+      }
       report(backup, lost, true);
     } catch (QuorateException e) {
       progress.clear();
@@ -99,7 +105,8 @@ record InPlaceRestore(Admin admin, String place, BackupProgress progress, Output
           ? failure.within(
               "",
               "If quorate rollback list names what was written after the backup, the cluster has"
-                  + " gone back.")
+                  + " gone back. In that case create a backup now, so that the repository follows"
+                  + " the new timeline.")
           : failure;
     }
   }

@@ -4,6 +4,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.Tool;
 import io.quorate.cli.Verb;
 import io.quorate.cli.backup.BackupProgress;
+import io.quorate.cli.backup.Choice;
 import io.quorate.cli.output.Json;
 import io.quorate.server.backup.Backups;
 import io.quorate.server.backup.Restore;
@@ -102,7 +103,8 @@ public final class UpCommand extends Verb {
   @Option(
       names = "--restore",
       paramLabel = "PLACE",
-      description = "Begins the new cluster with the newest backup that is there.")
+      description =
+          "Starts the new cluster from the latest backup on the repository's current timeline.")
   private @Nullable String restore;
 
   @Option(
@@ -139,7 +141,7 @@ public final class UpCommand extends Verb {
   private void restore(LocalCluster cluster, String place) throws IOException {
     try (var progress = new BackupProgress(terminal())) {
       var backups = Backups.at(place, keyFile, progress);
-      var backup = backups.newest();
+      var backup = Choice.latest(backups, output());
       new Restore(backups, backup)
           .into(NodeConfig.ofVoters(cluster.file(), terminal().environment()));
       output()

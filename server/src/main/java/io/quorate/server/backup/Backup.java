@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a backup consists of, and what it is proved to hold.
@@ -22,6 +23,7 @@ import java.util.regex.Pattern;
  * @param cluster its configured name
  * @param groupId the cluster's identity, which a restored one does not have
  * @param node that it was copied from
+ * @param user the operating-system user who created it; null for scheduled and older backups
  * @param index of the last log entry that it contains
  * @param timeMs cluster time of that entry
  * @param digest of the state at the index, as each node had it there, and as its records add up to
@@ -36,6 +38,7 @@ public record Backup(
     String cluster,
     String groupId,
     String node,
+    @Nullable String user,
     long term,
     long index,
     long timeMs,
@@ -100,22 +103,32 @@ public record Backup(
   }
 
   byte[] toJson() {
+    return toJson(this);
+  }
+
+  /** Serializes a manifest or another repository record. */
+  static byte[] toJson(Record value) {
     try {
-      return JSON.writeValueAsBytes(this);
+      return JSON.writeValueAsBytes(value);
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("a manifest is always representable", e);
+      throw new IllegalStateException("cannot serialize " + value, e);
     }
   }
 
-  /** The content of a manifest, whose checksum was right. */
+  /** Parses a manifest whose checksum has been verified. */
   static Backup parse(byte[] json) throws IOException {
+    return parse(json, FORMAT, Backup.class);
+  }
+
+  /** Parses a repository record, rejecting formats above {@code maxFormat}. */
+  static <T extends Record> T parse(byte[] json, int maxFormat, Class<T> type) throws IOException {
     JsonNode tree = JSON.readTree(json);
     int format = tree.path("format").asInt();
-    if (format > FORMAT) {
+    if (format > maxFormat) {
       throw new IllegalArgumentException(
           "it has format %d, and this program knows formats up to %d: use the newer program"
-              .formatted(format, FORMAT));
+              .formatted(format, maxFormat));
     }
-    return JSON.treeToValue(tree, Backup.class);
+    return JSON.treeToValue(tree, type);
   }
 }

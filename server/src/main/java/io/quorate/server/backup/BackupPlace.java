@@ -55,11 +55,6 @@ public interface BackupPlace {
   /** A folder for what is on its way into the place. Only used under the lock. */
   Path scratch() throws IOException;
 
-  /** Whether {@link #lock} keeps away work of the same kind, too, and never runs out. */
-  default boolean locksAllOut() {
-    return true;
-  }
-
   /** Whether backups were ever made here; an empty folder may be a disk that is not mounted. */
   default boolean isBegun() throws IOException {
     return true;

@@ -22,11 +22,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +41,8 @@ public final class BackupRun {
 
   private final Backups backups;
   private final CheckpointSource source;
+  private final Options options;
+  private final Throttle throttle;
 
   /** What the place has already, of all its backups. */
   private final Map<ManifestFile, Backup.Content> known = new HashMap<>();
@@ -57,23 +59,43 @@ public final class BackupRun {
    *
    * @param copiedBytes what the place did not have before
    */
-  public record Made(Backup backup, long copiedBytes) {}
+  public record Made(Backup backup, CatalogEntry entry, long copiedBytes) {}
 
+  /**
+   * How to make a backup.
+   *
+   * @param scheduled whether a node's schedule makes it, and may therefore prune it
+   * @param changeKey whether to accept a key that is not the repository's and make it the new one
+   * @param bytesPerSecond limits copying, storing and verifying together; 0 for no limit
+   */
+  public record Options(boolean scheduled, boolean changeKey, long bytesPerSecond) {
+    static Options scheduled(long bytesPerSecond) {
+      return new Options(true, false, bytesPerSecond);
+    }
+  }
+
+  /** Prepares a manual backup with the repository's current key and no rate limit. */
   public BackupRun(Backups backups, CheckpointSource source) {
+    this(backups, source, new Options(false, false, 0));
+  }
+
+  public BackupRun(Backups backups, CheckpointSource source, Options options) {
     this.backups = backups;
-    this.source = source;
+    this.options = options;
+    this.throttle = new Throttle(options.bytesPerSecond());
+    this.source = throttle.limit(source);
   }
 
   /**
    * Blocks until the backup counts.
    *
-   * @throws RequestException as {@link CheckpointFetcher#fetch} fails, or DATA_CORRUPT when the
-   *     copy cannot be proved; then there is no backup
+   * @throws RequestException as {@link CheckpointFetcher#fetch} fails, REFUSED if the key is not
+   *     the repository's, or DATA_CORRUPT if verification fails; no backup was created
    */
   public Made run(Source from) throws IOException, InterruptedException {
     BackupPlace place = backups.place();
     try (Closeable _ = place.lock(BackupPlace.Work.BACKUP)) {
-      for (Backups.Listed each : backups.list()) {
+      for (Backups.Listed each : backups.list(checkedCatalog())) {
         if (each.backup() != null && each.isWhole()) {
           each.backup().files().forEach(file -> known.put(file.file(), file));
         }
@@ -84,6 +106,14 @@ public final class BackupRun {
       DurableFiles.deleteTree(place.scratch());
       return made;
     }
+  }
+
+  private Catalog checkedCatalog() throws IOException {
+    Catalog catalog = backups.catalog();
+    if (!options.changeKey()) {
+      backups.requireKey(catalog);
+    }
+    return catalog;
   }
 
   /** Of a run that was interrupted: what they lead to may be gone, or be replaced. */
@@ -127,7 +157,11 @@ public final class BackupRun {
   private void provide(ManifestFile file, Path target) throws IOException {
     Backup.Content same = known.get(file);
     Path there = same == null ? null : backups.place().file(same.object()).orElse(null);
-    if (there != null && isSame(there, file)) {
+    if (there == null) {
+      return;
+    }
+    throttle.acquire(file.sizeBytes());
+    if (isSame(there, file)) {
       Files.createSymbolicLink(target, there);
     }
   }
@@ -152,10 +186,15 @@ public final class BackupRun {
     for (ManifestFile file : manifest.files()) {
       backups.progress().at("storing", done, manifest.totalBytes());
       Path received = staged.directory().resolve(file.name());
-      Backup.@Nullable Content stored = known.get(file);
-      if (stored == null || !isSound(stored, received, copy)) {
-        stored =
-            new Backup.Content(file.name(), file.sizeBytes(), file.crc32c(), Sha256.of(received));
+      throttle.acquire(file.sizeBytes());
+      Backup.Content stored =
+          Files.isSymbolicLink(received)
+              ? Objects.requireNonNull(known.get(file))
+              : new Backup.Content(
+                  file.name(), file.sizeBytes(), file.crc32c(), Sha256.of(received));
+      // Check just before uploading: a concurrent backup may have stored the object meanwhile, and
+      // some servers drop an object as soon as another upload to its name begins.
+      if (!isSound(stored, received, copy)) {
         backups.place().put(stored.object(), received);
         backups.read(stored, copy, false);
         copied += file.sizeBytes();
@@ -164,7 +203,7 @@ public final class BackupRun {
       files.add(stored);
       done += file.sizeBytes();
     }
-    return new Made(prove(from, manifest, files, copy), copied);
+    return commit(from, manifest, files, backups.prove(copy, throttle), copied);
   }
 
   /**
@@ -178,24 +217,29 @@ public final class BackupRun {
       if (Files.isSymbolicLink(received)) { // to the very file, which was sound a moment ago
         throw damaged;
       }
-      LOG.warn("{}; it is copied again", damaged.error().getMessage());
+      if (known.containsKey(stored.file())) {
+        LOG.warn("{}; it is copied again", damaged.error().getMessage());
+      }
       Files.deleteIfExists(copy.resolve(stored.name()));
       return false;
     }
   }
 
-  private Backup prove(Source from, Manifest manifest, List<Backup.Content> files, Path copy)
+  /** Writes the catalog entry and then the manifest, which makes the backup visible. */
+  private Made commit(
+      Source from, Manifest manifest, List<Backup.Content> files, StateProof proof, long copied)
       throws IOException {
-    StateProof proof = backups.prove(copy);
+    Catalog catalog = checkedCatalog(); // again, because backups to a bucket can overlap
     Instant now = Instant.now();
     var backup =
         new Backup(
             Backup.FORMAT,
-            TIME.format(now) + "-" + proof.applied().index(),
+            unusedId(catalog, TIME.format(now) + "-" + proof.applied().index()),
             now.toString(),
             from.cluster(),
             from.groupId(),
             from.node(),
+            options.scheduled() ? null : System.getProperty("user.name"),
             proof.applied().term(),
             proof.applied().index(),
             proof.timeMs(),
@@ -208,11 +252,20 @@ public final class BackupRun {
     byte[] json = backup.toJson();
     Path file = backups.place().scratch().resolve("manifest.json");
     Files.write(file, json);
-    backups.requireWhole(backup);
+    backups.requireObjects(backup);
     String name = Backups.manifestName(backup.id(), json);
+    CatalogEntry entry =
+        CatalogEntry.of(
+            backup,
+            name,
+            catalog.nextSequence(),
+            options.scheduled() ? CatalogEntry.Kind.SCHEDULED : CatalogEntry.Kind.MANUAL,
+            backups.keyId(),
+            timeline(from.groupId(), proof, catalog.nextSequence()));
+    backups.catalogStore().add(entry);
     backups.place().put(name, file);
     try { // no lock keeps a bucket's own rules or a person from deleting
-      backups.requireWhole(backup);
+      backups.requireObjects(backup);
     } catch (RequestException gone) {
       try {
         backups.place().delete(name);
@@ -221,6 +274,28 @@ public final class BackupRun {
       }
       throw gone;
     }
-    return backup;
+    return new Made(backup, entry, copied);
+  }
+
+  /** Adds a counter if another backup has the same second and index. */
+  private static String unusedId(Catalog catalog, String base) {
+    List<String> used = catalog.backups().stream().map(CatalogEntry::id).toList();
+    String id = base;
+    for (int counter = 2; used.contains(id); counter++) {
+      id = base + "-" + counter;
+    }
+    return id;
+  }
+
+  /** Reads the timeline from the state itself, so it is right even if a restore went unrecorded. */
+  private static Timeline timeline(String groupId, StateProof proof, long sequence)
+      throws IOException {
+    Timeline own = Timeline.of(groupId, proof.history());
+    if (proof.origin().isEmpty()) {
+      return own;
+    }
+    Timeline origin = Backup.parse(proof.origin().array(), CatalogEntry.FORMAT, Timeline.class);
+    // The cluster may have been restored from another repository with higher sequence numbers.
+    return origin.followedBy(own, Math.min(origin.startSequence(), sequence));
   }
 }

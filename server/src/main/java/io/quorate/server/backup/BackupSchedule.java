@@ -1,6 +1,11 @@
 package io.quorate.server.backup;
 
+import io.quorate.cluster.TermHistory;
+import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.BackupStatus;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.consensus.GroupSpec;
+import io.quorate.server.consensus.Lineage;
 import io.quorate.server.link.BackupSource;
 import java.io.IOException;
 import java.net.URI;
@@ -10,51 +15,138 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a backup of this node when the newest one of its cluster is old enough. Every node does so,
- * and they need not agree: each waits a little longer than the one before it, the leader longest,
- * and then finds that there is a new one.
+ * Backs up this node when the latest backup on its cluster's timeline is older than the interval.
+ *
+ * <p>Every node runs a schedule, without coordination: each waits longer than the one ranked before
+ * it, the leader longest, and then finds that a new backup exists. The work runs on one thread;
+ * {@link #status} may be called from any thread.
  */
 public final class BackupSchedule implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackupSchedule.class);
-  private static final Duration LONGEST_LOOK = Duration.ofMinutes(1);
-  private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
+  private static final Duration MAX_POLL_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration MAX_RETRY_INTERVAL = Duration.ofHours(1);
+  private static final Duration MAX_DELAY_PER_RANK = Duration.ofMinutes(10);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(10);
+
+  /** How often to check that the latest backup's objects still exist, which lists all objects. */
+  private static final Duration RECHECK_INTERVAL = Duration.ofHours(1);
 
   private final NodeConfig.Backup config;
   private final Supplier<Optional<Turn>> turns;
-  private final Instant start = Instant.now();
-  private final Thread thread;
+  private final Environment environment;
+  private final InstantSource clock;
+  private final Thread thread =
+      Thread.ofPlatform().daemon().name("quorate-backup").unstarted(this::run);
 
-  /** Only touched by the thread. */
+  private final AtomicLong failures = new AtomicLong();
+  private volatile String error = "";
+  private volatile @Nullable CatalogEntry latest;
+
+  // Only used by the schedule's thread.
   private @Nullable Backups backups;
+  private Instant recheckAt = Instant.MIN;
+  private Instant notDueAt;
 
   /**
-   * What this node can do.
+   * This node's current state.
    *
-   * @param rank how many others come before it
+   * @param group the epoch that the node is in
+   * @param rank how many other nodes get the chance to make a due backup first
    */
-  public record Turn(BackupRun.Source source, int rank) {}
-
-  /**
-   * A schedule that runs until it is closed.
-   *
-   * @param turns empty while this node has no state to copy
-   */
-  public BackupSchedule(NodeConfig.Backup config, Supplier<Optional<Turn>> turns) {
-    this.config = config;
-    this.turns = turns;
-    this.thread = Thread.ofPlatform().daemon().name("quorate-backup").start(this::run);
+  public record Turn(BackupRun.Source source, GroupSpec group, int rank) {
+    /** Returns whether the backup's last entry is part of this node's log. */
+    boolean contains(CatalogEntry backup) {
+      Lineage lineage = group.lineage();
+      return backup.groupId().equals(group.groupId())
+          && (group.hasTerm(backup.term())
+              || (lineage != null && lineage.has(new TermIndex(backup.term(), backup.index()))));
+    }
   }
 
-  /** Its place among the members, by name; the leader has enough to do and comes last. */
+  /** The schedule's access to the repository and to the node, which tests replace. */
+  interface Environment {
+    Backups open() throws IOException;
+
+    BackupRun.Made run(Backups backups, BackupRun.Source source, BackupRun.Options options)
+        throws IOException, InterruptedException;
+  }
+
+  private record Production(NodeConfig.Backup config) implements Environment {
+    @Override
+    public Backups open() throws IOException {
+      @Nullable Path keyFile = config.keyFile().isEmpty() ? null : Path.of(config.keyFile());
+      return Backups.at(config.to(), keyFile, Progress.NONE);
+    }
+
+    @Override
+    public BackupRun.Made run(Backups backups, BackupRun.Source source, BackupRun.Options options)
+        throws IOException, InterruptedException {
+      try (var node = new BackupSource()) {
+        return new BackupRun(backups, node, options).run(source);
+      }
+    }
+  }
+
+  /**
+   * Creates a schedule that is not running yet.
+   *
+   * @param turns returns empty while this node has no state to back up
+   */
+  public BackupSchedule(NodeConfig.Backup config, Supplier<Optional<Turn>> turns) {
+    this(config, turns, new Production(config), InstantSource.system());
+  }
+
+  BackupSchedule(
+      NodeConfig.Backup config,
+      Supplier<Optional<Turn>> turns,
+      Environment environment,
+      InstantSource clock) {
+    this.config = config;
+    this.turns = turns;
+    this.environment = environment;
+    this.clock = clock;
+    this.notDueAt = clock.instant();
+  }
+
+  /** Runs the schedule until it is closed. Does nothing if no repository is configured. */
+  public void start() {
+    if (!config.to().isEmpty()) {
+      thread.start();
+    }
+  }
+
+  /** Returns what the last poll found, without blocking; empty if no repository is configured. */
+  public Optional<BackupStatus> status() {
+    if (config.to().isEmpty()) {
+      return Optional.empty();
+    }
+    BackupStatus.Builder status =
+        BackupStatus.newBuilder()
+            .setRepository(config.to())
+            .setIntervalMs(config.every().toMillis())
+            .setFailures(failures.get())
+            .setError(error);
+    CatalogEntry backup = latest;
+    if (backup != null) {
+      long ageMs = Duration.between(backup.time(), clock.instant()).toMillis();
+      status.setLatestId(backup.id()).setAgeMs(Math.max(0, ageMs));
+    }
+    return Optional.of(status.build());
+  }
+
+  /** Ranks the members by name. The leader is the busiest node and comes last. */
   public static int rank(String node, String leader, List<String> members) {
     return node.equals(leader)
         ? members.size()
@@ -65,96 +157,146 @@ public final class BackupSchedule implements AutoCloseable {
   }
 
   private void run() {
-    Duration look = shorter(config.every().dividedBy(20), LONGEST_LOOK);
-    Duration pause = look;
+    Duration interval = min(config.every().dividedBy(20), MAX_POLL_INTERVAL);
+    Duration maxRetry = min(config.every(), MAX_RETRY_INTERVAL);
+    Duration pause = interval;
     try {
       while (true) {
         Thread.sleep(pause);
-        // What has failed costs a node a checkpoint each time, and mostly fails again.
-        pause = isWell() ? look : shorter(pause.multipliedBy(2), config.every());
+        // Back off, because each attempt costs a checkpoint and usually fails the same way.
+        pause = poll() ? interval : min(pause.multipliedBy(2), maxRetry);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** False when a backup was due and has failed. */
-  private boolean isWell() throws InterruptedException {
+  /** Makes a backup and prunes if a backup is due. Returns false if that failed. */
+  boolean poll() throws InterruptedException {
     try {
       Optional<Turn> turn = turns.get();
       if (turn.isPresent()) {
-        look(turn.get());
+        backUpIfDue(turn.get());
       }
-      return true;
+      error = "";
     } catch (PlaceInUseException e) {
-      LOG.debug("another node was faster", e);
-      return true;
+      LOG.debug("another process is using the repository", e);
     } catch (IOException | RuntimeException e) {
-      LOG.warn("the backup in {} has failed: {}", config.to(), String.valueOf(e.getMessage()));
+      error = Objects.requireNonNullElse(e.getMessage(), e.toString());
+      failures.incrementAndGet();
+      LOG.warn("scheduled backup to {} failed: {}", config.to(), error);
       return false;
     }
+    return true;
   }
 
-  private void look(Turn turn) throws IOException, InterruptedException {
-    Backups backups = backups();
-    if (!backups.place().isBegun()) {
-      throw new IOException(
-          "nobody has ever made a backup there. Is the disk mounted? If so, begin by hand: quorate"
-              + " backup create "
-              + config.to());
+  private void backUpIfDue(Turn turn) throws IOException, InterruptedException {
+    if (backups == null) {
+      backups = environment.open();
     }
-    if (Instant.now().isBefore(due(backups, turn))) {
+    Backups repository = backups;
+    if (!repository.place().isBegun()) {
+      throw new IOException(
+          "%s is not a backup repository; check that the disk is mounted, or initialize it with `quorate backup create %s`"
+              .formatted(config.to(), config.to()));
+    }
+    Catalog catalog = repository.catalog();
+    repository.requireKey(catalog);
+    if (!isDue(repository, catalog, turn)) {
       return;
     }
-    BackupRun.Made made;
-    try (var source = new BackupSource()) {
-      made = new BackupRun(backups, source).run(turn.source());
-      LOG.info(
-          "made backup {} in {}: {} bytes, of which {} are new there",
-          made.backup().id(),
-          config.to(),
-          made.backup().sizeBytes(),
-          made.copiedBytes());
-    }
+    BackupRun.Made made =
+        environment.run(
+            repository, turn.source(), BackupRun.Options.scheduled(config.bytesPerSecond()));
+    latest = made.entry();
+    notDueAt = clock.instant();
+    LOG.info(
+        "created backup {} in {}: {} bytes, of which {} were uploaded",
+        made.backup().id(),
+        config.to(),
+        made.backup().sizeBytes(),
+        made.copiedBytes());
     report();
     if (config.keep() > 0) {
-      List<String> unreadable = backups.prune(config.keep(), false, made.backup()).unreadable();
-      if (!unreadable.isEmpty()) {
-        LOG.warn(
-            "{} has backups that cannot be read with this node's key: {}. While they are there, no"
-                + " files are deleted: quorate backup prune",
-            config.to(),
-            String.join(", ", unreadable));
+      prune(repository, made.backup());
+    }
+  }
+
+  private boolean isDue(Backups repository, Catalog catalog, Turn turn) throws IOException {
+    Instant now = clock.instant();
+    CatalogEntry found = findLatest(repository, catalog, turn, now);
+    latest = found;
+    if (found != null
+        && now.isBefore(found.time().plus(config.every()))
+        && !hasWrongTimeline(catalog, turn)) {
+      notDueAt = now;
+      return false;
+    }
+    Duration delay = min(config.every().dividedBy(20), MAX_DELAY_PER_RANK);
+    return !now.isBefore(notDueAt.plus(delay.multipliedBy(turn.rank())));
+  }
+
+  /** Returns the most recent restorable backup that is part of this node's log. */
+  private @Nullable CatalogEntry findLatest(
+      Backups repository, Catalog catalog, Turn turn, Instant now) throws IOException {
+    List<CatalogEntry> candidates =
+        catalog.backups().stream()
+            .filter(turn::contains)
+            .filter(backup -> !backup.time().isAfter(now)) // made with a clock that is ahead
+            .sorted(Comparator.comparing(CatalogEntry::time).reversed())
+            .toList();
+    for (CatalogEntry backup : candidates) {
+      if (backup.equals(latest) && now.isBefore(recheckAt)) {
+        return backup;
+      }
+      if (repository.isWhole(backup)) {
+        recheckAt = now.plus(RECHECK_INTERVAL);
+        return backup;
       }
     }
+    return null;
   }
 
-  private Backups backups() throws IOException {
-    if (backups == null) {
-      @Nullable Path keyFile = config.keyFile().isEmpty() ? null : Path.of(config.keyFile());
-      backups = Backups.at(config.to(), keyFile, Progress.NONE);
+  /**
+   * Returns whether the repository would restore a timeline that this cluster is not on, in a way
+   * that a new backup corrects: it has missed a forced promotion or an in-place restore, or it
+   * regards this running cluster as replaced by a restore test.
+   */
+  private static boolean hasWrongTimeline(Catalog catalog, Turn turn) {
+    Catalog.Cluster cluster = catalog.cluster(turn.group().groupId()).orElseThrow();
+    CatalogEntry head = cluster.head();
+    boolean missedEpoch =
+        TermHistory.epochOf(head.term()) < turn.group().epoch()
+            && Catalog.last(catalog.timeline(cluster))
+                .filter(backup -> !turn.contains(backup))
+                .isPresent();
+    return missedEpoch || catalog.isReplacedProvisionally(cluster);
+  }
+
+  private void prune(Backups repository, Backup made) throws IOException {
+    List<String> unreadable;
+    try {
+      unreadable = repository.pruneScheduled(config.keep(), made).unreadable();
+    } catch (PlaceInUseException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      throw new IOException(
+          "backup %s succeeded, but pruning failed: %s".formatted(made.id(), e.getMessage()), e);
     }
-    return backups;
+    if (!unreadable.isEmpty()) {
+      LOG.warn(
+          "{} has backups that this node cannot read and does not prune: {}; remove them with"
+              + " `quorate backup prune --unreadable`",
+          config.to(),
+          String.join(", ", unreadable));
+    }
   }
 
-  private Instant due(Backups backups, Turn turn) throws IOException {
-    Duration wait = shorter(config.every().dividedBy(20), LONGEST_WAIT).multipliedBy(turn.rank());
-    return backups.list().stream()
-        .filter(Backups.Listed::isWhole)
-        .map(Backups.Listed::backup)
-        .filter(backup -> backup != null && backup.groupId().equals(turn.source().groupId()))
-        .filter(backup -> !backup.time().isAfter(Instant.now())) // by a clock that is ahead
-        .map(backup -> backup.time().plus(config.every()))
-        .max(Instant::compareTo)
-        .orElse(start)
-        .plus(wait);
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
+  private static Duration min(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
   }
 
-  /** Whoever is there notices when the calls stop. */
+  /** Pings an external monitor, which alerts when the pings stop. A failure is only logged. */
   private void report() throws InterruptedException {
     if (config.reportUrl().isEmpty()) {
       return;
@@ -164,10 +306,10 @@ public final class BackupSchedule implements AutoCloseable {
           HttpRequest.newBuilder(URI.create(config.reportUrl())).timeout(REPORT_TIMEOUT).build();
       int status = client.send(request, BodyHandlers.discarding()).statusCode();
       if (status >= 400) {
-        LOG.warn("backup.report_url answered {} to the report of a backup", status);
+        LOG.warn("the backup succeeded, but backup.report_url returned status {}", status);
       }
-    } catch (IOException e) {
-      LOG.warn("a backup was made, and backup.report_url could not be told: {}", e.toString());
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn("the backup succeeded, but calling backup.report_url failed: {}", e.toString());
     }
   }
 

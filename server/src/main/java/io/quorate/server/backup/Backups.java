@@ -1,66 +1,63 @@
 package io.quorate.server.backup;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.quorate.command.TermIndex;
 import io.quorate.engine.StateProof;
 import io.quorate.server.api.RequestException;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The backups in one place. For one thread. */
 public final class Backups {
-  private static final String MANIFESTS = "backups/";
+  static final String MANIFESTS = "backups/";
 
   /** Digits of a manifest's SHA-256 in its name. */
   private static final int HASH_DIGITS = 16;
 
   private static final Pattern OTHER_SCHEME = Pattern.compile("^[A-Za-z][A-Za-z0-9+.-]+:/");
 
-  private static final Pattern MANIFEST =
+  static final Pattern MANIFEST =
       Pattern.compile(MANIFESTS + "([0-9-]+)\\.([0-9a-f]{" + HASH_DIGITS + "})\\.json");
+
+  /** Stands for the key of an encrypted backup that predates the catalog. */
+  private static final String UNKNOWN_KEY = "?";
 
   private final BackupPlace place;
   private final Progress progress;
+  private final String keyId;
+  private final CatalogStore catalogStore;
 
   /**
-   * One that is in the list.
+   * A backup in the repository.
    *
-   * @param name of its manifest
-   * @param backup null = the manifest cannot be read
-   * @param problem why it cannot be restored; empty = nothing is known against it
+   * @param name the name of its manifest
+   * @param backup null if the manifest cannot be read
+   * @param entry null if the backup predates the catalog and its manifest cannot be read
+   * @param abandoned whether a restore or a forced promotion left it off the current timeline
+   * @param problem why it cannot be restored; empty if no problem is known
    */
-  public record Listed(String id, String name, @Nullable Backup backup, String problem) {
-    /** Of which cluster it is; empty = the manifest cannot be read. */
-    Optional<String> group() {
-      return Optional.ofNullable(backup).map(Backup::groupId);
-    }
-
-    private TermIndex end() {
-      return backup == null ? TermIndex.NONE : new TermIndex(backup.term(), backup.index());
+  public record Listed(
+      String id,
+      String name,
+      @Nullable Backup backup,
+      @Nullable CatalogEntry entry,
+      boolean abandoned,
+      String problem) {
+    private boolean isKnownToFollow(Catalog.Unknown other) {
+      return entry != null && !other.mayBeNewerThan(entry);
     }
 
     /** Whether it can be restored, as far as the list can say. */
@@ -73,14 +70,16 @@ public final class Backups {
    * What {@link #prune} has deleted.
    *
    * @param backups ids
-   * @param unreadable ids of those that stay since they cannot be read, and with them every file:
-   *     nobody knows which they need
+   * @param unreadable ids of the remaining backups that cannot be read; all objects that they might
+   *     need remain too
    */
   public record Pruned(List<String> backups, int files, long bytes, List<String> unreadable) {}
 
   Backups(BackupPlace place, Progress progress) {
     this.place = place;
     this.progress = progress;
+    this.keyId = place instanceof SealedPlace sealed ? sealed.keyId() : "";
+    this.catalogStore = new CatalogStore(place, keyId);
   }
 
   /**
@@ -109,60 +108,95 @@ public final class Backups {
     return progress;
   }
 
-  // ---- which there are ----
-
-  /**
-   * Oldest first, those of each cluster by its log: clocks may have been wrong. Looks whether all
-   * files are there, and not into them.
-   */
-  public List<Listed> list() throws IOException {
-    SortedMap<String, Long> objects = place.list(Backup.OBJECTS);
-    List<Listed> found = new ArrayList<>();
-    for (String name : place.list(MANIFESTS).keySet()) {
-      Matcher manifest = MANIFEST.matcher(name);
-      if (manifest.matches()) {
-        try {
-          found.add(listed(name, manifest.group(1), manifest.group(2), objects));
-        } catch (NoSuchFileException e) {
-          // Somebody has deleted it since.
-        }
-      }
-    }
-    Map<String, Iterator<Listed>> byLog = new HashMap<>();
-    found.stream()
-        .sorted(Comparator.comparing(Listed::end))
-        .collect(Collectors.groupingBy(each -> each.group().orElse("")))
-        .forEach((group, all) -> byLog.put(group, all.iterator()));
-    return found.stream()
-        .map(each -> Objects.requireNonNull(byLog.get(each.group().orElse(""))).next())
-        .toList();
+  CatalogStore catalogStore() {
+    return catalogStore;
   }
 
-  private Listed listed(String name, String id, String hash, Map<String, Long> objects)
-      throws IOException {
-    try {
-      byte[] json = place.read(name);
-      if (Seal.isOn(json)) {
-        return new Listed(
-            id,
-            name,
-            null,
-            name
-                + " is encrypted: name the file with its key (--key-file, or backup.key_file of a"
-                + " node)");
+  Catalog catalog() throws IOException {
+    return catalogStore.load();
+  }
+
+  /** Identifies the key that the repository was opened with; empty if there is none. */
+  String keyId() {
+    return keyId;
+  }
+
+  // ---- listing ----
+
+  /** Lists all backups, oldest first. Checks that their objects exist, but does not read them. */
+  public List<Listed> list() throws IOException {
+    return list(catalog());
+  }
+
+  List<Listed> list(Catalog catalog) throws IOException {
+    SortedMap<String, Long> objects = place.list(Backup.OBJECTS);
+    List<Listed> found = new ArrayList<>();
+    for (CatalogEntry entry : catalog.backups()) {
+      listed(entry, catalog.isAbandoned(entry), objects).ifPresent(found::add);
+    }
+    for (Catalog.Unknown unknown :
+        catalog.unknown().stream().sorted(Comparator.comparing(Catalog.Unknown::id)).toList()) {
+      int at = found.size();
+      while (at > 0 && found.get(at - 1).isKnownToFollow(unknown)) {
+        at--;
       }
-      if (!Sha256.of(json).startsWith(hash)) {
-        return new Listed(id, name, null, name + " is damaged: its SHA-256 is not in its name");
+      String problem = problem(unknown).error().getMessage();
+      found.add(at, new Listed(unknown.id(), unknown.manifest(), null, null, false, problem));
+    }
+    return found;
+  }
+
+  /** Reads one manifest. Returns empty if it was pruned after it was listed. */
+  private Optional<Listed> listed(CatalogEntry entry, boolean abandoned, Map<String, Long> objects)
+      throws IOException {
+    String id = entry.id();
+    String name = entry.manifest();
+    try {
+      Backup backup = readManifest(entry);
+      return Optional.of(new Listed(id, name, backup, entry, abandoned, missing(backup, objects)));
+    } catch (RequestException e) {
+      return Optional.of(new Listed(id, name, null, entry, abandoned, e.error().getMessage()));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  private Backup readManifest(CatalogEntry entry) throws IOException {
+    if (!entry.keyId().equals(keyId)) {
+      throw RequestException.refused("backup " + entry.id() + " " + mismatch(entry.keyId()));
+    }
+    return parseManifest(entry.manifest(), place.read(entry.manifest()));
+  }
+
+  private RequestException problem(Catalog.Unknown unknown) {
+    return unknown.otherKey()
+        ? RequestException.refused(
+            "backup " + unknown.id() + " " + mismatch(unknown.encrypted() ? UNKNOWN_KEY : ""))
+        : RequestException.corrupt(unknown.damage());
+  }
+
+  /**
+   * Parses a decrypted manifest; throws DATA_CORRUPT if it is unusable or does not match its name.
+   */
+  static Backup parseManifest(String name, byte[] json) throws IOException {
+    try {
+      if (!name.endsWith(manifestSuffix(json))) {
+        throw RequestException.corrupt(name + " is damaged: its SHA-256 is not in its name");
       }
       Backup backup = Backup.parse(json);
-      return backup.id().equals(id)
-          ? new Listed(id, name, backup, missing(backup, objects))
-          : new Listed(id, name, null, name + " is the manifest of " + backup.id());
-    } catch (RequestException damaged) {
-      return new Listed(id, name, null, damaged.error().getMessage());
+      if (!name.equals(manifestName(backup.id(), json))) {
+        throw RequestException.corrupt(name + " is the manifest of " + backup.id());
+      }
+      return backup;
     } catch (JsonProcessingException | IllegalArgumentException e) {
-      return new Listed(id, name, null, name + " cannot be used: " + e.getMessage());
+      throw RequestException.corrupt(name + " cannot be used: " + e.getMessage());
     }
+  }
+
+  /** Returns whether the backup's manifest can be read and all of its objects exist. */
+  boolean isWhole(CatalogEntry entry) throws IOException {
+    return entry.keyId().equals(keyId)
+        && listed(entry, false, place.list(Backup.OBJECTS)).filter(Listed::isWhole).isPresent();
   }
 
   private static String missing(Backup backup, Map<String, Long> objects) {
@@ -177,63 +211,166 @@ public final class Backups {
     return "";
   }
 
+  // ---- keys ----
+
   /**
-   * The newest one. Never an older one instead: that would lose what is between them unnoticed.
+   * Checks that the repository was opened with its current key: that of the last backup written.
    *
-   * @throws RequestException NOT_FOUND, DATA_CORRUPT when it cannot be restored, or REFUSED when
-   *     there are several clusters' backups: a new and empty cluster's may well be the newest
+   * @throws RequestException REFUSED if the key is missing, unexpected or different
+   */
+  void requireKey(Catalog catalog) {
+    String current = currentKey(catalog);
+    if (!current.equals(keyId)) {
+      throw RequestException.refused(
+          "backup repository %s %s. To change the repository's key, run `quorate backup create --change-key`"
+              .formatted(place, mismatch(current)));
+    }
+  }
+
+  private String currentKey(Catalog catalog) {
+    Optional<CatalogEntry> last = Catalog.last(catalog.backups());
+    if (last.isPresent() && last.get().sequence() > 0) {
+      return last.get().keyId();
+    }
+    // Earlier versions added unencrypted backups to encrypted repositories without a warning, so
+    // a later unencrypted backup is no evidence of a deliberate key change.
+    return catalog.unknown().stream()
+        .filter(Catalog.Unknown::otherKey)
+        .filter(other -> keyId.isEmpty() || last.map(other::mayBeNewerThan).orElse(true))
+        .max(Comparator.comparing(Catalog.Unknown::id))
+        .map(other -> other.encrypted() ? UNKNOWN_KEY : "")
+        .orElse(keyId);
+  }
+
+  private String mismatch(String required) {
+    if (required.isEmpty()) {
+      return "is not encrypted, but a key was given; omit --key-file (backup.key_file on a node)";
+    }
+    String other =
+        required.equals(UNKNOWN_KEY) ? " with another key, or damaged" : " with another key";
+    return "is encrypted%s; pass its key with --key-file (backup.key_file on a node)"
+        .formatted(keyId.isEmpty() ? ", but no key was given" : other);
+  }
+
+  // ---- choosing a backup ----
+
+  /**
+   * Returns the latest backup on the current timeline. Never falls back to an older backup, because
+   * that would silently lose the writes in between.
+   *
+   * @throws RequestException NOT_FOUND if there is none; DATA_CORRUPT if it cannot be restored;
+   *     REFUSED if it needs another key, or if several clusters are using the repository
    */
   public Backup newest() throws IOException {
-    List<Listed> all = list();
+    Catalog catalog = catalog();
+    Optional<CatalogEntry> latest = latestOnTimeline(catalog, _ -> true);
+    for (Catalog.Unknown unknown : catalog.unknown()) {
+      if (latest.map(unknown::mayBeNewerThan).orElse(true)) {
+        throw problem(unknown);
+      }
+    }
+    return restorable(catalog, latest, "the current timeline");
+  }
+
+  /**
+   * Returns the latest backup on the current timeline that matches a filter.
+   *
+   * @param wanted describes the filter in error messages
+   * @throws RequestException as {@link #newest()}
+   */
+  public Backup newestOnTimeline(String wanted, Predicate<CatalogEntry> filter) throws IOException {
+    Catalog catalog = catalog();
+    return restorable(
+        catalog, latestOnTimeline(catalog, filter), wanted + " on the current timeline");
+  }
+
+  /**
+   * Returns the backup with the highest log index that matches a filter, on any timeline.
+   *
+   * @param wanted describes the filter in error messages
+   * @throws RequestException as {@link #newest()}
+   */
+  public Backup newest(String wanted, Predicate<CatalogEntry> filter) throws IOException {
+    Catalog catalog = catalog();
+    return restorable(
+        catalog,
+        catalog.backups().stream().sorted(Catalog.BY_INDEX.reversed()).filter(filter).findFirst(),
+        wanted);
+  }
+
+  /** Returns the ids of the abandoned backups that were created after the given one. */
+  public List<String> abandonedSince(Backup backup) throws IOException {
+    Catalog catalog = catalog();
+    return catalog.backups().stream()
+        .dropWhile(entry -> !entry.id().equals(backup.id()))
+        .skip(1)
+        .filter(catalog::isAbandoned)
+        .map(CatalogEntry::id)
+        .toList();
+  }
+
+  private Optional<CatalogEntry> latestOnTimeline(Catalog catalog, Predicate<CatalogEntry> filter) {
+    requireReadable(catalog);
+    List<CatalogEntry> candidates =
+        catalog.active().stream()
+            .flatMap(it -> catalog.timeline(it).reversed().stream().filter(filter).limit(1))
+            .distinct()
+            .toList();
+    if (candidates.size() > 1) {
+      throw RequestException.refused(
+          "%s has backups of %d clusters; choose one with --id %s"
+              .formatted(
+                  place,
+                  candidates.size(),
+                  candidates.stream()
+                      .map(CatalogEntry::id)
+                      .sorted()
+                      .collect(Collectors.joining(" or --id "))));
+    }
+    return Catalog.last(candidates);
+  }
+
+  /** Throws DATA_CORRUPT if the most recent catalog entry, possibly a restore, cannot be read. */
+  static void requireReadable(Catalog catalog) {
+    if (!catalog.problem().isEmpty()) {
+      throw RequestException.corrupt(
+          "the current timeline is unknown because %s. Choose a backup with --id, or create a new one"
+              .formatted(catalog.problem()));
+    }
+  }
+
+  private Backup restorable(Catalog catalog, Optional<CatalogEntry> chosen, String wanted)
+      throws IOException {
+    if (chosen.isPresent()) {
+      return requireObjects(readManifest(chosen.get()));
+    }
+    List<Listed> all = list(catalog);
     if (all.isEmpty()) {
       throw RequestException.notFound("there is no backup in " + place);
     }
-    return last(all);
+    throw RequestException.notFound(
+        "no backup in %s matches %s; it contains %s%s"
+            .formatted(
+                place,
+                wanted,
+                all.stream()
+                    .map(each -> each.id + (each.abandoned ? " (abandoned)" : ""))
+                    .collect(Collectors.joining(", ")),
+                all.reversed().stream()
+                    .filter(each -> each.entry == null)
+                    .findFirst()
+                    .map(each -> ". " + each.problem)
+                    .orElse("")));
   }
 
-  /**
-   * The newest one that fits, whatever newer ones cannot be read.
-   *
-   * @param wanted in words, for the failure
-   * @throws RequestException as {@link #newest}
-   */
-  public Backup newest(String wanted, Predicate<Backup> filter) throws IOException {
-    List<Listed> all = list();
-    List<Listed> fitting =
-        all.stream().filter(each -> each.backup != null && filter.test(each.backup)).toList();
-    if (fitting.isEmpty()) {
-      throw RequestException.notFound(
-          "no backup in %s fits %s; there are %s%s"
-              .formatted(
-                  place,
-                  wanted,
-                  all.stream().map(Listed::id).collect(Collectors.joining(", ")),
-                  all.stream()
-                      .filter(each -> each.backup == null)
-                      .reduce((older, newer) -> newer)
-                      .map(each -> ". " + each.problem)
-                      .orElse("")));
-    }
-    return last(fitting);
-  }
-
-  private Backup last(List<Listed> fitting) {
-    Map<String, String> newest = new TreeMap<>(); // by group
-    fitting.forEach(each -> each.group().ifPresent(group -> newest.put(group, each.id)));
-    if (newest.size() > 1) {
-      throw RequestException.refused(
-          "%s has backups of %d clusters: name the one that you mean, --id %s"
-              .formatted(place, newest.size(), String.join(" or --id ", newest.values())));
-    }
-    return whole(fitting.getLast());
-  }
-
-  private static Backup whole(Listed listed) {
-    if (listed.backup == null || !listed.isWhole()) {
+  /** Returns the backup; throws DATA_CORRUPT if one of its objects is missing or truncated. */
+  Backup requireObjects(Backup backup) throws IOException {
+    String missing = missing(backup, place.list(Backup.OBJECTS));
+    if (!missing.isEmpty()) {
       throw RequestException.corrupt(
-          "backup %s cannot be restored: %s".formatted(listed.id, listed.problem));
+          "backup %s cannot be restored: %s".formatted(backup.id(), missing));
     }
-    return listed.backup;
+    return backup;
   }
 
   // ---- what they hold ----
@@ -310,8 +447,13 @@ public final class Backups {
 
   /** What the state in a folder is, by its records. */
   StateProof prove(Path directory) {
+    return prove(directory, new Throttle(0));
+  }
+
+  StateProof prove(Path directory, Throttle throttle) {
     try {
-      return StateProof.of(directory, records -> progress.at("records counted", records, 0));
+      return StateProof.of(
+          directory, records -> progress.at("records counted", records, 0), throttle::acquire);
     } catch (CorruptStateException e) {
       throw RequestException.corrupt(String.valueOf(e.getMessage()));
     }
@@ -330,137 +472,36 @@ public final class Backups {
     }
   }
 
-  // ---- what goes ----
+  // ---- pruning ----
 
   /**
-   * Keeps the newest ones that can be restored, so many of each cluster, and what is newer than
-   * they are: so a new cluster's backups never drive out those of one that is gone.
+   * Keeps the latest {@code keep} restorable backups of each active cluster's timeline and all
+   * backups that are newer than those, and deletes the rest. Also deletes the uploads of failed
+   * backups.
    *
-   * @param unreadable whether those go, too, that cannot be read, with another key for example, and
-   *     are older than all that are to stay. They may be another cluster's
-   * @throws RequestException DATA_CORRUPT: the newest one that would stay of a cluster is damaged,
-   *     and nothing was deleted
+   * @param keep at least 1
+   * @param unreadable whether to delete expired backups that cannot be read, for example because
+   *     they have a former key
+   * @throws RequestException DATA_CORRUPT if the latest backup is damaged, or REFUSED if the key is
+   *     not the repository's; nothing was deleted
    */
   public Pruned prune(int keep, boolean unreadable) throws IOException {
-    return prune(keep, unreadable, null);
+    return new Prune(this, keep, _ -> true, unreadable, null).run();
   }
 
-  /**
-   * @param proved a moment ago, so it is not read again
-   */
-  Pruned prune(int keep, boolean unreadable, @Nullable Backup proved) throws IOException {
-    try (Closeable _ = place.lock(BackupPlace.Work.PRUNE)) {
-      List<Listed> all = list();
-      Map<String, Integer> kept = new HashMap<>();
-      Set<Listed> staying = new HashSet<>();
-      for (Listed each : all.reversed()) {
-        String group = each.group().orElse("");
-        if (kept.getOrDefault(group, 0) < keep || group.isEmpty()) {
-          staying.add(each);
-          if (each.isWhole()) {
-            kept.merge(group, 1, Integer::sum);
-          }
-        }
-      }
-      for (Listed each : all) {
-        if (unreadable && each.backup == null && kept.containsValue(keep)) {
-          staying.remove(each);
-        } else if (staying.contains(each)) {
-          break;
-        }
-      }
-      List<Listed> going = all.stream().filter(each -> !staying.contains(each)).toList();
-      Set<String> groups = new HashSet<>();
-      going.forEach(each -> each.group().ifPresent(groups::add));
-      for (Listed each : all.reversed()) {
-        Backup newest = each.isWhole() ? each.backup : null;
-        if (newest != null && groups.remove(newest.groupId()) && !newest.equals(proved)) {
-          requireHeir(newest);
-        }
-      }
-      return all.isEmpty() ? new Pruned(List.of(), 0, 0, List.of()) : delete(going);
-    }
-  }
-
-  private void requireHeir(Backup newest) throws IOException {
-    try {
-      verify(newest);
-    } catch (RequestException damaged) {
-      throw RequestException.corrupt(
-          "nothing was deleted, since the newest backup cannot be restored: %s. Make a new one first"
-              .formatted(damaged.error().getMessage()));
-    }
-  }
-
-  /**
-   * A file goes only when every manifest that stays is known not to need it. Manifests go last:
-   * they tell the next prune what an interrupted one has left.
-   */
-  private Pruned delete(List<Listed> going) throws IOException {
-    Set<String> names = going.stream().map(each -> each.name).collect(Collectors.toSet());
-    List<Listed> staying = list().stream().filter(each -> !names.contains(each.name)).toList();
-    List<String> unreadable =
-        staying.stream().filter(each -> each.backup == null).map(Listed::id).toList();
-    LongSummaryStatistics files =
-        unreadable.isEmpty() ? deleteFiles(going, staying) : new LongSummaryStatistics();
-    for (String name : names) {
-      place.delete(name);
-    }
-    List<String> ids = going.stream().map(Listed::id).toList();
-    return new Pruned(ids, Math.toIntExact(files.getCount()), files.getSum(), unreadable);
-  }
-
-  /** Returns their sizes. */
-  private LongSummaryStatistics deleteFiles(List<Listed> going, List<Listed> staying)
-      throws IOException {
-    Set<String> used = objects(staying);
-    Set<String> known = objects(going);
-    // Those of another key, too: every backup that is left can be read with this one.
-    boolean isLastOfAnother = going.stream().anyMatch(each -> each.backup == null);
-    BackupPlace all = place.withoutKey();
-    var deleted = new LongSummaryStatistics();
-    for (Map.Entry<String, Long> object : all.list(Backup.OBJECTS).entrySet()) {
-      // Where a lock can run out, what nobody has named yet may be of a backup that is being made.
-      boolean isOver =
-          place.locksAllOut()
-              || known.contains(object.getKey())
-              || (isLastOfAnother && !isOfThisKey(object.getKey()));
-      if (isOver && !used.contains(object.getKey())) {
-        all.delete(object.getKey());
-        deleted.accept(object.getValue());
-      }
-    }
-    return deleted;
-  }
-
-  private boolean isOfThisKey(String object) {
-    return object.matches(place.nameWithoutKey(Backup.OBJECTS + "[0-9a-f]{64}"));
-  }
-
-  /** As they lie there. */
-  private Set<String> objects(List<Listed> of) {
-    return of.stream()
-        .flatMap(each -> Stream.ofNullable(each.backup))
-        .flatMap(backup -> backup.files().stream())
-        .map(file -> place.nameWithoutKey(file.object()))
-        .collect(Collectors.toSet());
-  }
-
-  /**
-   * Makes sure that nobody has deleted a file of a new backup while it was made.
-   *
-   * @throws RequestException DATA_CORRUPT
-   */
-  void requireWhole(Backup backup) throws IOException {
-    String missing = missing(backup, place.list(Backup.OBJECTS));
-    if (!missing.isEmpty()) {
-      throw RequestException.corrupt(
-          "backup %s cannot be restored: %s; was one deleted meanwhile?"
-              .formatted(backup.id(), missing));
-    }
+  /** Prunes only the scheduled backups of the cluster that has just made and verified this one. */
+  Pruned pruneScheduled(int keep, Backup made) throws IOException {
+    Predicate<CatalogEntry> own =
+        entry ->
+            entry.kind() == CatalogEntry.Kind.SCHEDULED && entry.groupId().equals(made.groupId());
+    return new Prune(this, keep, own, false, made).run();
   }
 
   static String manifestName(String id, byte[] json) {
-    return MANIFESTS + id + "." + Sha256.of(json).substring(0, HASH_DIGITS) + ".json";
+    return MANIFESTS + id + manifestSuffix(json);
+  }
+
+  private static String manifestSuffix(byte[] json) {
+    return "." + Sha256.of(json).substring(0, HASH_DIGITS) + ".json";
   }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -15,6 +16,9 @@ import java.util.TreeMap;
 
 /** A folder of backups, on whatever file system. Nothing is made before something is written. */
 final class FolderPlace implements BackupPlace {
+  /** Suffix of a file that is still being copied from another file system. */
+  static final String PARTIAL = "-partial";
+
   private final Path root;
 
   FolderPlace(Path root) {
@@ -27,7 +31,7 @@ final class FolderPlace implements BackupPlace {
     DurableFiles.createDirectories(target.resolveSibling(""));
     Path whole = file;
     if (!Files.getFileStore(file).equals(Files.getFileStore(target.resolveSibling("")))) {
-      whole = Files.createDirectories(scratch()).resolve(file.getFileName() + ".copy");
+      whole = target.resolveSibling(target.getFileName() + PARTIAL);
       Files.copy(file, whole, StandardCopyOption.REPLACE_EXISTING);
     }
     DurableFiles.sync(whole);
@@ -56,7 +60,11 @@ final class FolderPlace implements BackupPlace {
     if (!Files.notExists(folder)) { // one that cannot be read is not an empty one
       try (var files = Files.list(folder)) {
         for (Path file : files.toList()) {
-          sizes.put(prefix + file.getFileName(), Files.size(file));
+          try {
+            sizes.put(prefix + file.getFileName(), Files.size(file));
+          } catch (NoSuchFileException e) {
+            // Another process renamed or deleted it after the listing.
+          }
         }
       }
     }

@@ -1,5 +1,6 @@
 package io.quorate.server.backup;
 
+import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.engine.NewCluster;
 import io.quorate.server.api.RequestException;
@@ -83,6 +84,48 @@ public final class Restore {
     }
     Backups.requireSpace(there, backup.sizeBytes());
     backups.verify(backup);
+  }
+
+  /**
+   * Makes the timeline of a cluster that {@link #into} has created the repository's current one.
+   * Writes nothing if the backup already is the latest, because the default choice then stays the
+   * same until the new cluster's first backup.
+   *
+   * @param groupId as returned by {@link #into}
+   * @return whether the current timeline changed
+   * @throws IOException if the repository is not writable; the new cluster's first backup then
+   *     records the restore
+   */
+  public boolean recordNewCluster(String groupId) throws IOException {
+    Catalog catalog = backups.catalog();
+    CatalogEntry entry = entry(catalog);
+    if (catalog.isOnlyLatest(entry)) {
+      return false;
+    }
+    backups.catalogStore().add(entry.restoredAs(groupId, 1, catalog.nextSequence()));
+    return true;
+  }
+
+  /**
+   * Records that the backup's cluster was restored in place, which abandons its later backups.
+   *
+   * @param epoch the epoch that the restore began
+   * @throws IOException if the repository is not writable; the cluster's next backup then records
+   *     the restore
+   */
+  public void recordInPlace(long epoch) throws IOException {
+    Catalog catalog = backups.catalog();
+    backups
+        .catalogStore()
+        .add(entry(catalog).restoredAs(backup.groupId(), epoch, catalog.nextSequence()));
+  }
+
+  /** Falls back to the manifest if the backup was pruned during the restore. */
+  private CatalogEntry entry(Catalog catalog) {
+    return catalog.backups().stream()
+        .filter(entry -> entry.id().equals(backup.id()) && entry.groupId().equals(backup.groupId()))
+        .findAny()
+        .orElseGet(() -> CatalogEntry.derive(backup, "", backups.keyId()));
   }
 
   private void requireKnown() {
@@ -220,9 +263,11 @@ public final class Restore {
     }
   }
 
-  private static Checkpoint begin(Path copy, Path first) {
+  private Checkpoint begin(Path copy, Path first) throws IOException {
+    Catalog catalog = backups.catalog();
+    var origin = new Timeline(entry(catalog).timeline().segments(), catalog.nextSequence());
     try {
-      return NewCluster.begin(copy, first);
+      return NewCluster.begin(copy, first, Bytes.wrap(Backup.toJson(origin)));
     } catch (CorruptStateException e) {
       throw RequestException.corrupt(String.valueOf(e.getMessage()));
     }

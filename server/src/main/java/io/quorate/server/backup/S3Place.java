@@ -308,11 +308,6 @@ final class S3Place implements BackupPlace {
     };
   }
 
-  @Override
-  public boolean locksAllOut() {
-    return false;
-  }
-
   private void limitUpload(AwsRequestOverrideConfiguration.Builder request) {
     requireLock(request.apiCallAttemptTimeout(uploads.partTimeout()));
   }
@@ -355,7 +350,7 @@ final class S3Place implements BackupPlace {
           .formatted(cause);
     } else if (cause.startsWith("Unable to load credentials")) {
       return "no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,"
-                 + " select a profile with AWS_PROFILE, or attach an IAM role";
+          + " select a profile with AWS_PROFILE, or attach an IAM role";
     }
     String message = failure instanceof SdkException sdk ? sdk.rawMessage() : cause;
     return Objects.requireNonNullElse(message, cause);

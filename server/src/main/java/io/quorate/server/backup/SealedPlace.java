@@ -27,6 +27,10 @@ final class SealedPlace implements BackupPlace {
     this.seal = seal;
   }
 
+  String keyId() {
+    return seal.id();
+  }
+
   @Override
   public void put(String name, Path file) throws IOException {
     Path sealed = file.resolveSibling(file.getFileName() + ".sealed");
@@ -117,11 +121,6 @@ final class SealedPlace implements BackupPlace {
         scratch.close();
       }
     };
-  }
-
-  @Override
-  public boolean locksAllOut() {
-    return place.locksAllOut();
   }
 
   @Override

@@ -7,6 +7,7 @@
  * <pre>
  * objects/SHA-256             the files of all backups, each content once
  * backups/ID.HASH.json        one {@link io.quorate.server.backup.Backup}: which files, and what they add up to
+ * catalog/SEQ.HASH.json       one {@link io.quorate.server.backup.CatalogEntry} per backup or restore: timeline, key id, creator
  * running/KIND-UUID           in a bucket: the {@link io.quorate.server.backup.Marker} of a backup or prune at work
  * </pre>
  *

@@ -473,7 +473,15 @@ final class Keys {
           "backup.keep",
           integer(0, 1_000_000),
           7,
-          "how many backups stay, the newest ones; 0 = all, without the right to delete");
+          "number of scheduled backups to keep; manual backups are never deleted; 0 disables"
+              + " pruning");
+  static final Key<Long> BACKUP_RATE =
+      constant(
+          "backup.rate_bytes_per_second",
+          bytes(0, 1024 * GIB)
+              .where("0, or a size from 1MiB to 1TiB", rate -> rate == 0 || rate >= MIB),
+          NodeConfig.Backup.DEFAULT_MIB_PER_SECOND * MIB,
+          "rate limit for copying, storing and verifying a scheduled backup; 0 = no limit");
   static final Key<String> BACKUP_KEY_FILE =
       constant(
           "backup.key_file",
@@ -483,7 +491,7 @@ final class Keys {
   static final Key<String> BACKUP_REPORT_URL =
       constant(
           "backup.report_url",
-          Types.LINE,
+          Types.HTTP_URL,
           "",
           "http address that is called after each good backup, for a monitor that notices when the"
               + " calls stop");

@@ -168,10 +168,15 @@ public record NodeConfig(
    *
    * @param to the place; empty = none are made
    * @param keep 0 = nothing is deleted
+   * @param bytesPerSecond 0 for no rate limit
    * @param keyFile empty = they are not encrypted
    * @param reportUrl empty = nobody is told
    */
-  public record Backup(String to, Duration every, int keep, String keyFile, String reportUrl) {}
+  public record Backup(
+      String to, Duration every, int keep, long bytesPerSecond, String keyFile, String reportUrl) {
+    /** The default rate limit of manual and scheduled backups. */
+    public static final int DEFAULT_MIB_PER_SECOND = 64;
+  }
 
   /**
    * Who leads next, and how fast.
@@ -275,6 +280,7 @@ public record NodeConfig(
             from.get(Keys.BACKUP_TO),
             from.get(Keys.BACKUP_EVERY),
             from.get(Keys.BACKUP_KEEP),
+            from.get(Keys.BACKUP_RATE),
             from.get(Keys.BACKUP_KEY_FILE),
             from.get(Keys.BACKUP_REPORT_URL)),
         new Election(

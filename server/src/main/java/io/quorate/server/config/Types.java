@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,6 +35,10 @@ final class Types {
   static final Type<String> LINE =
       new Type<>("", Function.identity(), Function.identity())
           .where("one line", text -> text.lines().count() <= 1);
+
+  /** Empty means none. */
+  static final Type<String> HTTP_URL =
+      LINE.where("a URL that begins with http:// or https://", Types::isHttpUrl);
 
   /** Empty = nowhere in particular. */
   static final Type<String> PLACE =
@@ -79,6 +84,11 @@ final class Types {
           members -> members.stream().map(Member::toString).collect(Collectors.joining(",")));
 
   private Types() {}
+
+  private static boolean isHttpUrl(String text) {
+    return text.isEmpty()
+        || (text.matches("(?i)https?://.+") && URI.create(text).getHost() != null);
+  }
 
   static Type<Integer> integer(int min, int max) {
     return new Type<>("", Integer::valueOf, value -> Integer.toString(value))

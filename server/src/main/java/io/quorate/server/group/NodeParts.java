@@ -1,5 +1,6 @@
 package io.quorate.server.group;
 
+import io.quorate.proto.v1.BackupStatus;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.disk.DiskGuard;
 import io.quorate.server.link.HelloClientGrpc;
@@ -9,14 +10,17 @@ import io.quorate.server.topology.NodeProfile;
 import io.quorate.server.topology.bootstrap.HelloService;
 import io.quorate.server.topology.identity.DataDirectory;
 import io.quorate.server.transfer.TransferConfig;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * What the groups of a node share.
  *
  * @param members channels to the members of the node's cluster, by address
  * @param checkpointBytesSent since the start
+ * @param backups the state of the backup schedule; empty if there is none
  * @param removed told why, once, when the cluster says that it removed this node
  */
 public record NodeParts(
@@ -31,4 +35,5 @@ public record NodeParts(
     TransferConfig transfer,
     Rollbacks rollbacks,
     LongSupplier checkpointBytesSent,
+    Supplier<Optional<BackupStatus>> backups,
     Consumer<String> removed) {}

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -478,15 +479,15 @@ class BackupsTest {
     Backup backup = backup().backup();
     backups.verify(backup);
     assertTrue(backup().copiedBytes() < backup.sizeBytes() / 10, "copied again");
-    assertTrue(plain.list().getFirst().problem().contains("name the file with its key"));
+    assertTrue(plain.list().getFirst().problem().contains("no key was given"));
     assertTrue(
         failure(() -> plain.newest("--id " + backup.id(), each -> each.id().equals(backup.id())))
             .error()
             .getMessage()
-            .contains("name the file with its key"));
+            .contains("no key was given"));
     Backups stranger = Backups.at(place.toString(), other, Progress.NONE);
     assertTrue(stranger.list().getFirst().problem().contains("another key"));
-    assertEquals(0, stranger.prune(1, false).files());
+    assertEquals(ErrorCode.REFUSED, failure(() -> stranger.prune(1, false)).error().getCode());
     for (String name : new FolderPlace(place).list(Backup.OBJECTS).keySet()) {
       byte[] bytes = Files.readAllBytes(place.resolve(name));
       bytes[bytes.length / 2]++;
@@ -502,7 +503,7 @@ class BackupsTest {
     Set<String> former = new FolderPlace(place).list(Backup.OBJECTS).keySet();
     node.put("key", "later"); // ids sort by second, and then by index
     backups = Backups.at(place.toString(), key("present", "b"), Progress.NONE);
-    backup();
+    new BackupRun(backups, node, new BackupRun.Options(false, true, 0)).run(node.asSource());
     assertEquals(0, backups.prune(2, true).files());
     Backups.Pruned pruned = backups.prune(1, false);
     assertEquals(List.of(), pruned.backups(), "they may be another cluster's");
@@ -511,6 +512,86 @@ class BackupsTest {
     assertEquals(former.size(), backups.prune(1, true).files());
     assertTrue(Collections.disjoint(former, new FolderPlace(place).list(Backup.OBJECTS).keySet()));
     backups.verify(backups.newest());
+  }
+
+  @Test
+  void aKeyMismatchIsRefusedBeforeAnythingIsWritten() throws Exception {
+    Path[] keys = {null, key("first", "a"), key("second", "b")};
+    for (int used = 0; used < keys.length; used++) {
+      Path repository = temp.resolve("repository" + used);
+      backups = Backups.at(repository.toString(), keys[used], Progress.NONE);
+      backup();
+      var objects = new FolderPlace(repository).list(Backup.OBJECTS);
+      for (int given : List.of((used + 1) % keys.length, (used + 2) % keys.length)) {
+        backups = Backups.at(repository.toString(), keys[given], Progress.NONE);
+        assertEquals(ErrorCode.REFUSED, failure(this::backup).error().getCode());
+        assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+        assertEquals(ErrorCode.REFUSED, failure(() -> backups.prune(1, true)).error().getCode());
+        assertEquals(objects, new FolderPlace(repository).list(Backup.OBJECTS));
+      }
+    }
+  }
+
+  /** Some S3 servers drop an object as soon as another upload to its name begins. */
+  @Test
+  void anObjectThatAConcurrentBackupStoredIsNotUploadedAgain() throws Exception {
+    backup();
+    Set<String> stored = new FolderPlace(place).list(Backup.OBJECTS).keySet();
+    Files.delete(place.resolve(backups.list().getFirst().name())); // as if it were not finished
+    var guarded =
+        (BackupPlace)
+            Proxy.newProxyInstance(
+                BackupPlace.class.getClassLoader(),
+                new Class<?>[] {BackupPlace.class},
+                (_, method, arguments) -> {
+                  if (method.getName().equals("put")) {
+                    assertFalse(stored.contains(arguments[0].toString()), "uploaded again");
+                  }
+                  return method.invoke(new FolderPlace(place), arguments);
+                });
+    backups.verify(
+        new BackupRun(new Backups(guarded, Progress.NONE), node).run(node.asSource()).backup());
+  }
+
+  @Test
+  void aDamagedRestoreRecordDoesNotMakeAnAbandonedBackupTheLatest() throws Exception {
+    Backup good = backup().backup();
+    node.put("key", "damaged");
+    backup();
+    new Restore(backups, good).recordInPlace(2);
+    Files.writeString(place.resolve(new FolderPlace(place).list("catalog/").lastKey()), "{}");
+
+    backups = Backups.at(place.toString(), null, Progress.NONE);
+    assertEquals(ErrorCode.DATA_CORRUPT, failure(backups::newest).error().getCode());
+    assertEquals(ErrorCode.DATA_CORRUPT, failure(() -> backups.prune(1, false)).error().getCode());
+    assertEquals(good, backups.newest("--id", each -> each.id().equals(good.id())));
+  }
+
+  @Test
+  void theDefaultIsRefusedWhileAClusterAndItsRestoredCopyBothWriteBackups() throws Exception {
+    var restore = new Restore(backups, backup().backup());
+    String group = restore.into(List.of(config("n1")));
+    try (var copy = new SourceNode(temp.resolve("restored/n1/groups").resolve(group), group, 2)) {
+      node.put("key", "production");
+      Backup production = backup().backup();
+      copy.put("key", "test");
+      new BackupRun(backups, copy).run(copy.asSource());
+
+      assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+      backups.prune(1, false);
+      backups.verify(production);
+    }
+  }
+
+  @Test
+  void theRateLimitCoversCopyingStoringAndVerifying() throws Exception {
+    putAll(node, new Random(1), IntStream.range(0, 4000).toArray());
+    long rate = 8 << 20;
+    long started = System.nanoTime();
+    var options = new BackupRun.Options(false, false, rate);
+    Backup backup = new BackupRun(backups, node, options).run(node.asSource()).backup();
+    double seconds = (System.nanoTime() - started) / 1e9;
+    assertTrue(seconds > 2.0 * backup.sizeBytes() / rate, seconds + " s for " + backup.sizeBytes());
   }
 
   private Path key(String name, String digit) throws IOException {

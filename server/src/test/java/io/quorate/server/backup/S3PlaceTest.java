@@ -13,6 +13,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.server.api.RequestException;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -326,19 +327,17 @@ class S3PlaceTest {
   }
 
   @Test
-  void filesOfAFormerKeyGoAndThoseOfABackupThatIsBeingMadeStay() throws Exception {
+  void pruneDeletesTheObjectsOfAFormerKey() throws Exception {
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
       var _ = new BackupRun(sealed("a"), node).run(node.asSource());
       Set<String> former = Set.copyOf(place.list(Backup.OBJECTS).keySet());
       node.put("key", "later"); // ids sort by second, and then by index
       Backups present = sealed("b");
-      var _ = new BackupRun(present, node).run(node.asSource());
-      String begun = present.place().nameWithoutKey(Backup.OBJECTS + "0".repeat(64));
-      place.put(begun, Files.write(temp.resolve("file"), new byte[1]));
+      var _ =
+          new BackupRun(present, node, new BackupRun.Options(false, true, 0)).run(node.asSource());
       assertEquals(former.size(), present.prune(1, true).files());
       assertTrue(Collections.disjoint(former, place.list(Backup.OBJECTS).keySet()));
-      assertTrue(place.list(Backup.OBJECTS).containsKey(begun));
       present.verify(present.newest());
     }
   }
@@ -415,6 +414,23 @@ class S3PlaceTest {
   }
 
   @Test
+  void pruneDeletesTheUploadsOfFailedBackupsButNoForeignObjects() throws Exception {
+    try (var failing = new SourceNode(temp.resolve("n2"));
+        var node = new SourceNode(temp.resolve("n3"))) {
+      failing.put("key", "never backed up");
+      denied = "PUT .*/backups/.*";
+      assertThrows(IOException.class, () -> backup(another(), failing));
+      denied = "";
+      node.put("key", "value");
+      Backup good = backup(another(), node);
+      place.write(Backup.OBJECTS + "README", new byte[1]);
+      assertTrue(another().prune(1, false).files() > 0);
+      assertEquals(good.files().size() + 1, place.list(Backup.OBJECTS).size());
+      another().verify(good);
+    }
+  }
+
+  @Test
   void aMarkerThatNobodyRenewsRunsOut() throws Exception {
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
@@ -469,7 +485,11 @@ class S3PlaceTest {
                       && (arguments == null || arguments[0].toString().matches(name))) {
                     meanwhile.execute();
                   }
-                  return method.invoke(place, arguments);
+                  try {
+                    return method.invoke(place, arguments);
+                  } catch (InvocationTargetException e) {
+                    throw e.getCause();
+                  }
                 }),
         Progress.NONE);
   }

@@ -1,5 +1,6 @@
 package io.quorate.server.backup;
 
+import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
@@ -11,6 +12,8 @@ import io.quorate.server.transfer.ChunkStream;
 import io.quorate.server.transfer.Manifest;
 import io.quorate.server.transfer.StateCheckpoints;
 import io.quorate.server.transfer.TransferConfig;
+import io.quorate.store.Checkpoint;
+import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,6 +29,8 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
 
   final Map<Long, String> digests = new ConcurrentHashMap<>();
   private final String id = CheckpointServer.idForBackup();
+  private final String groupId;
+  private final long term;
   private final Engine engine;
   private final CheckpointServer checkpoints;
 
@@ -37,6 +42,30 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   }
 
   SourceNode(Path folder, StoreOptions options) throws IOException {
+    this(folder, options, GROUP, 7);
+  }
+
+  /** Opens the state in {@code directory/state} as a member that writes entries of this term. */
+  SourceNode(Path directory, String groupId, long term) throws IOException {
+    this(directory, StoreOptions.SMALL, groupId, term);
+  }
+
+  /**
+   * Returns a node that continues from a backup in a later epoch, without telling the repository.
+   */
+  static SourceNode inEpoch(long epoch, Path directory, Backups backups, Backup backup)
+      throws IOException {
+    Path copy = directory.resolve("copy");
+    new Restore(backups, backup).copyTo(copy, 0);
+    new StateDirectory(directory.resolve("state")).install(Checkpoint.read(copy));
+    return new SourceNode(
+        directory, backup.groupId(), (epoch - 1) * TermHistory.TERMS_OF_AN_EPOCH + 1);
+  }
+
+  private SourceNode(Path folder, StoreOptions options, String groupId, long term)
+      throws IOException {
+    this.groupId = groupId;
+    this.term = term;
     engine = Engine.open(folder.resolve("state"), options);
     var origin =
         new CheckpointServer.Origin(
@@ -56,12 +85,12 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   /** In one entry. */
   void put(List<KvOperation.Put> puts) {
     long index = Math.max(0, engine.applied().index()) + 1;
-    engine.apply(7, index, new Entry(index, index, puts.stream().map(Proposed::of).toList()));
+    engine.apply(term, index, new Entry(index, index, puts.stream().map(Proposed::of).toList()));
     digests.put(index, engine.digest().root());
   }
 
   BackupRun.Source asSource() {
-    return new BackupRun.Source("test", GROUP, "n2", "n2:7400", engine.applied().index());
+    return new BackupRun.Source("test", groupId, "n2", "n2:7400", engine.applied().index());
   }
 
   @Override

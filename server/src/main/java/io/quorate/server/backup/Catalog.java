@@ -1,0 +1,222 @@
+package io.quorate.server.backup;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * An immutable snapshot of a repository's history, and the rules that decide which timeline is
+ * current and which backups have expired. See docs/design/040-backup-timelines.md.
+ *
+ * <p>Entries of one cluster are ordered by log position, and entries of different clusters by
+ * sequence number. No rule depends on a clock, except among backups that predate the catalog.
+ */
+final class Catalog {
+  /** The order in which entries were written. */
+  private static final Comparator<CatalogEntry> BY_SEQUENCE =
+      Comparator.comparingLong(CatalogEntry::sequence).thenComparing(CatalogEntry::id);
+
+  /** The order along a timeline. The log index continues across every kind of restore. */
+  static final Comparator<CatalogEntry> BY_INDEX =
+      Comparator.comparingLong(CatalogEntry::index).thenComparing(BY_SEQUENCE);
+
+  private final List<CatalogEntry> backups;
+  private final List<Unknown> unknown;
+  private final long nextSequence;
+  private final String problem;
+  private final List<Cluster> clusters;
+  private final List<Cluster> active;
+
+  /**
+   * A manifest that has no entry and cannot be read.
+   *
+   * @param encrypted whether it is encrypted
+   * @param damage what is wrong with its content; empty if it could not be decrypted
+   */
+  record Unknown(String id, String manifest, boolean encrypted, String damage) {
+    /** Returns whether it appears to need a different key, or none. */
+    boolean otherKey() {
+      return damage.isEmpty();
+    }
+
+    /** After the upgrade the key can only change explicitly, so another key is a former one. */
+    boolean mayBeNewerThan(CatalogEntry entry) {
+      return !(otherKey() && entry.sequence() > 0) && id.compareTo(entry.id()) > 0;
+    }
+  }
+
+  /**
+   * The entries of one cluster.
+   *
+   * @param head the entry with the highest log position, which defines the cluster's timeline
+   * @param root the original cluster, shared by all that were restored from it
+   * @param start the sequence at which it was restored; 0 if it was bootstrapped empty
+   * @param last the highest sequence of its entries
+   */
+  record Cluster(CatalogEntry head, String root, long start, long last, boolean hasBackups) {
+    static Cluster of(List<CatalogEntry> entries) {
+      CatalogEntry last = Collections.max(entries, BY_SEQUENCE);
+      CatalogEntry first =
+          entries.stream().filter(entry -> entry.sequence() > 0).min(BY_SEQUENCE).orElse(last);
+      return new Cluster(
+          Collections.max(
+              entries, Comparator.comparingLong(CatalogEntry::term).thenComparing(BY_INDEX)),
+          first.timeline().root(),
+          first.timeline().startSequence(),
+          last.sequence(),
+          entries.stream().anyMatch(CatalogEntry::describesBackup));
+    }
+
+    String groupId() {
+      return head.groupId();
+    }
+
+    /**
+     * A related cluster takes over if it was restored after this one's last entry. A cluster
+     * without backups may be a restore test, so it yields to any later entry.
+     */
+    boolean isReplacedBy(Cluster other) {
+      return root.equals(other.root) && (hasBackups ? other.start : other.last) > last;
+    }
+
+    boolean contains(CatalogEntry backup) {
+      return head.timeline().contains(backup.groupId(), backup.term(), backup.index());
+    }
+  }
+
+  /**
+   * @param entries restores, and backups whose manifest exists
+   * @param problem why the most recent entry cannot be read; empty if it can
+   */
+  Catalog(List<CatalogEntry> entries, List<Unknown> unknown, long nextSequence, String problem) {
+    this.backups =
+        entries.stream().filter(CatalogEntry::describesBackup).sorted(BY_SEQUENCE).toList();
+    this.unknown = List.copyOf(unknown);
+    this.nextSequence = nextSequence;
+    this.problem = problem;
+    this.clusters =
+        entries.stream().collect(groupingBy(CatalogEntry::groupId)).values().stream()
+            .map(Cluster::of)
+            .toList();
+    this.active =
+        clusters.stream()
+            .filter(cluster -> clusters.stream().noneMatch(cluster::isReplacedBy))
+            .toList();
+  }
+
+  /** Returns all backups in the order in which they were written. */
+  List<CatalogEntry> backups() {
+    return backups;
+  }
+
+  List<Unknown> unknown() {
+    return unknown;
+  }
+
+  long nextSequence() {
+    return nextSequence;
+  }
+
+  String problem() {
+    return problem;
+  }
+
+  /** Returns the clusters that have not been replaced. If there is one, its timeline is current. */
+  List<Cluster> active() {
+    return active;
+  }
+
+  /** Returns the backups on a cluster's timeline, oldest first, including inherited ones. */
+  List<CatalogEntry> timeline(Cluster cluster) {
+    return backups.stream().filter(cluster::contains).sorted(BY_INDEX).toList();
+  }
+
+  Optional<Cluster> cluster(String groupId) {
+    return clusters.stream().filter(cluster -> cluster.groupId().equals(groupId)).findAny();
+  }
+
+  /** Returns whether a backup is on no active cluster's timeline. */
+  boolean isAbandoned(CatalogEntry backup) {
+    return active.stream().noneMatch(cluster -> cluster.contains(backup));
+  }
+
+  /** Returns whether a backup is the latest on the timeline of every related active cluster. */
+  boolean isOnlyLatest(CatalogEntry backup) {
+    return backups.contains(backup)
+        && active.stream()
+            .filter(cluster -> cluster.root.equals(root(backup)))
+            .allMatch(cluster -> last(timeline(cluster)).equals(Optional.of(backup)));
+  }
+
+  /** Returns whether a cluster was replaced only by restores that have not been backed up yet. */
+  boolean isReplacedProvisionally(Cluster cluster) {
+    return !active.contains(cluster)
+        && clusters.stream().filter(cluster::isReplacedBy).noneMatch(Cluster::hasBackups);
+  }
+
+  /**
+   * The result of applying a retention count.
+   *
+   * @param expired the backups to delete
+   * @param successors backups that must be verified before anything is deleted
+   * @param satisfied whether some timeline has as many restorable backups as were asked for
+   */
+  record Retention(Set<CatalogEntry> expired, Set<CatalogEntry> successors, boolean satisfied) {}
+
+  /**
+   * Keeps the last {@code keep} counted backups of each active timeline and everything newer. An
+   * abandoned backup therefore expires only when {@code keep} newer ones exist, which leaves time
+   * to undo a mistaken restore.
+   *
+   * @param counted which backups count toward {@code keep}
+   * @param deletable which backups may expire
+   */
+  Retention retain(int keep, Predicate<CatalogEntry> counted, Predicate<CatalogEntry> deletable) {
+    Set<CatalogEntry> expired = new HashSet<>(backups.stream().filter(deletable).toList());
+    // The last backup written defines the repository's key.
+    last(backups).ifPresent(expired::remove);
+    List<CatalogEntry> latest = new ArrayList<>();
+    boolean satisfied = false;
+    for (Cluster cluster : active) {
+      List<CatalogEntry> timeline = timeline(cluster);
+      List<CatalogEntry> counting = timeline.stream().filter(counted).toList();
+      Optional<CatalogEntry> oldestKept =
+          counting.size() < keep
+              ? Optional.empty()
+              : Optional.of(counting.get(counting.size() - keep));
+      satisfied |= oldestKept.isPresent();
+      last(counting).ifPresent(latest::add);
+      expired.removeIf(
+          backup -> {
+            boolean onTimeline = cluster.contains(backup);
+            var order = onTimeline ? BY_INDEX : BY_SEQUENCE;
+            return (onTimeline || isResponsibleFor(cluster, backup))
+                && oldestKept.map(oldest -> order.compare(backup, oldest) >= 0).orElse(true);
+          });
+    }
+    Set<String> affected = new HashSet<>(expired.stream().map(this::root).toList());
+    latest.removeIf(backup -> !affected.contains(root(backup)));
+    return new Retention(expired, Set.copyOf(latest), satisfied);
+  }
+
+  /** Returns whether the backup belongs to this active cluster or to a related, replaced one. */
+  private boolean isResponsibleFor(Cluster cluster, CatalogEntry backup) {
+    Cluster owner = cluster(backup.groupId()).orElseThrow();
+    return owner.equals(cluster) || (owner.root.equals(cluster.root) && !active.contains(owner));
+  }
+
+  private String root(CatalogEntry backup) {
+    return cluster(backup.groupId()).orElseThrow().root;
+  }
+
+  static Optional<CatalogEntry> last(List<CatalogEntry> entries) {
+    return entries.reversed().stream().findFirst();
+  }
+}

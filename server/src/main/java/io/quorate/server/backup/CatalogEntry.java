@@ -1,0 +1,99 @@
+package io.quorate.server.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.quorate.cluster.TermHistory;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * A backup or a restore in a repository's history. Entries are never encrypted, so that the history
+ * remains readable after a key change. They contain no user data.
+ *
+ * @param sequence higher than that of every entry that existed when this one was written; 0 for a
+ *     backup that predates the catalog
+ * @param id the backup that was created or restored
+ * @param manifest the name of that backup's manifest
+ * @param created ISO 8601
+ * @param keyId identifies the backup's encryption key; empty if it is not encrypted
+ * @param groupId the cluster that was backed up or restored into
+ * @param term of the backup's last log entry; for a restore, the term before the new epoch's first
+ * @param index of the backup's last log entry
+ * @param timeline the log entries that the backup contains
+ */
+@JsonIgnoreProperties(ignoreUnknown = true)
+public record CatalogEntry(
+    int format,
+    long sequence,
+    Kind kind,
+    String id,
+    String manifest,
+    String created,
+    String keyId,
+    String groupId,
+    long term,
+    long index,
+    Timeline timeline) {
+  static final int FORMAT = 1;
+
+  /** What caused an entry. */
+  public enum Kind {
+    @JsonProperty("manual")
+    MANUAL,
+    @JsonProperty("scheduled")
+    SCHEDULED,
+    /** A backup that predates the catalog. Such entries are derived, never stored. */
+    @JsonProperty("unknown")
+    UNKNOWN,
+    @JsonProperty("restore")
+    RESTORE
+  }
+
+  static CatalogEntry of(
+      Backup backup, String manifest, long sequence, Kind kind, String keyId, Timeline timeline) {
+    return new CatalogEntry(
+        FORMAT,
+        sequence,
+        kind,
+        backup.id(),
+        manifest,
+        backup.created(),
+        keyId,
+        backup.groupId(),
+        backup.term(),
+        backup.index(),
+        timeline);
+  }
+
+  /** Derives the entry of a backup that has none, assuming that its cluster never lost entries. */
+  static CatalogEntry derive(Backup backup, String manifest, String keyId) {
+    var span = new TermHistory.Span(0, backup.term(), backup.index());
+    return of(
+        backup, manifest, 0, Kind.UNKNOWN, keyId, Timeline.of(backup.groupId(), List.of(span)));
+  }
+
+  /** Returns the entry that records a restore of this backup as an epoch of the given cluster. */
+  CatalogEntry restoredAs(String target, long epoch, long newSequence) {
+    return new CatalogEntry(
+        FORMAT,
+        newSequence,
+        Kind.RESTORE,
+        id,
+        manifest,
+        Instant.now().toString(),
+        keyId,
+        target,
+        (epoch - 1) * TermHistory.TERMS_OF_AN_EPOCH,
+        index,
+        target.equals(groupId) ? timeline : new Timeline(timeline.segments(), newSequence));
+  }
+
+  /** Returns {@link #created} as an instant. */
+  public Instant time() {
+    return Instant.parse(created);
+  }
+
+  boolean describesBackup() {
+    return kind != Kind.RESTORE;
+  }
+}

@@ -1,0 +1,150 @@
+package io.quorate.server.backup;
+
+import java.util.Optional;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.quorate.server.api.RequestException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes a repository's catalog. Not thread-safe.
+ *
+ * <p>Each entry is an object named {@code catalog/SEQUENCE.HASH.json}. It is written once, so no
+ * conditional write is needed and it can be cached by name: reloading an unchanged catalog lists
+ * two prefixes and reads nothing.
+ */
+final class CatalogStore {
+  private static final Logger LOG = LoggerFactory.getLogger(CatalogStore.class);
+
+  static final String PREFIX = "catalog/";
+  private static final Pattern NAME =
+      Pattern.compile(PREFIX + "([0-9]{10,18})\\.([0-9a-f]{16})\\.json");
+
+  private final BackupPlace place;
+  private final String keyId;
+
+  /** Stored entries by their name, and derived entries by the name of their manifest. */
+  private final Map<String, CatalogEntry> cache = new HashMap<>();
+
+  private final Map<String, Catalog.Unknown> unreadable = new HashMap<>();
+
+  CatalogStore(BackupPlace place, String keyId) {
+    this.place = place;
+    this.keyId = keyId;
+  }
+
+  Catalog load() throws IOException {
+    // An entry is written before its manifest and deleted after it, so list the manifests first.
+    Set<String> manifests = new HashSet<>(place.withoutKey().list(Backups.MANIFESTS).keySet());
+    Set<String> names = place.withoutKey().list(PREFIX).keySet();
+    cache.keySet().removeIf(name -> !names.contains(name) && !manifests.contains(name));
+    unreadable.keySet().retainAll(manifests);
+    List<CatalogEntry> entries = new ArrayList<>();
+    long sequence = 0;
+    String problem = "";
+    for (String name : names) { // sorted, and therefore in sequence order
+      Matcher parts = NAME.matcher(name);
+      if (!parts.matches()) {
+        continue;
+      }
+      sequence = Math.max(sequence, Long.parseLong(parts.group(1)));
+      try {
+        CatalogEntry entry = read(name, parts.group(2));
+        if (!entry.describesBackup() || manifests.remove(entry.manifest())) {
+          entries.add(entry);
+          problem = "";
+        }
+      } catch (NoSuchFileException e) {
+        LOG.debug("{} was pruned after it was listed", name, e);
+      } catch (JsonProcessingException | IllegalArgumentException e) {
+        problem = "%s in %s cannot be read: %s".formatted(name, place, e.getMessage());
+      }
+    }
+    List<Catalog.Unknown> unknown = new ArrayList<>();
+    for (String manifest : manifests) {
+      derive(manifest);
+      Optional.ofNullable(cache.get(manifest)).ifPresent(entries::add);
+      Optional.ofNullable(unreadable.get(manifest)).ifPresent(unknown::add);
+    }
+    return new Catalog(entries, unknown, sequence + 1, problem);
+  }
+
+  private CatalogEntry read(String name, String hash) throws IOException {
+    CatalogEntry entry = cache.get(name);
+    if (entry == null) {
+      byte[] json = place.withoutKey().read(name);
+      if (!Sha256.of(json).startsWith(hash)) {
+        throw new IllegalArgumentException("its content does not match the checksum in its name");
+      }
+      entry = Backup.parse(json, CatalogEntry.FORMAT, CatalogEntry.class);
+      cache.put(name, entry);
+    }
+    return entry;
+  }
+
+  /** Caches what the manifest itself says about a backup that has no entry. */
+  private void derive(String manifest) throws IOException {
+    Matcher parts = Backups.MANIFEST.matcher(manifest);
+    if (!parts.matches() || cache.containsKey(manifest) || unreadable.containsKey(manifest)) {
+      return;
+    }
+    String id = parts.group(1);
+    byte[] json;
+    try {
+      json = place.withoutKey().read(manifest);
+      if (Seal.isOn(json) == keyId.isEmpty()) {
+        unreadable.put(manifest, new Catalog.Unknown(id, manifest, Seal.isOn(json), ""));
+        return;
+      }
+      json = keyId.isEmpty() ? json : place.read(manifest);
+    } catch (NoSuchFileException pruned) {
+      return;
+    } catch (RequestException undecryptable) {
+      unreadable.put(manifest, new Catalog.Unknown(id, manifest, true, ""));
+      return;
+    }
+    try {
+      cache.put(
+          manifest, CatalogEntry.derive(Backups.parseManifest(manifest, json), manifest, keyId));
+    } catch (RequestException e) {
+      String damage = e.error().getMessage();
+      unreadable.put(manifest, new Catalog.Unknown(id, manifest, !keyId.isEmpty(), damage));
+    }
+  }
+
+  /** Stores an entry. Needs no lock; concurrent writers may use the same sequence number. */
+  void add(CatalogEntry entry) throws IOException {
+    byte[] json = Backup.toJson(entry);
+    String name =
+        String.format(Locale.ROOT, "%s%010d.%.16s.json", PREFIX, entry.sequence(), Sha256.of(json));
+    try (var scratch = new LocalScratch()) {
+      Path file = Files.write(scratch.folder().resolve("entry.json"), json);
+      place.withoutKey().put(name, file);
+    }
+  }
+
+  /** Deletes the entries of pruned and failed backups. The caller holds the prune lock. */
+  void deleteObsolete() throws IOException {
+    Set<CatalogEntry> current = new HashSet<>(load().backups());
+    for (Map.Entry<String, CatalogEntry> stored : cache.entrySet()) {
+      if (stored.getKey().startsWith(PREFIX)
+          && stored.getValue().describesBackup()
+          && !current.contains(stored.getValue())) {
+        place.withoutKey().delete(stored.getKey());
+      }
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.quorate.server.backup;
+
+import com.google.common.util.concurrent.RateLimiter;
+import io.quorate.server.transfer.CheckpointSource;
+import io.quorate.server.transfer.Chunk;
+import io.quorate.server.transfer.ChunkStream;
+import io.quorate.server.transfer.Manifest;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the rate at which a backup copies, stores and verifies data, which bounds the CPU time and
+ * I/O that it takes from a node on the same machine. Thread-safe.
+ */
+final class Throttle {
+  private static final int PERMIT_BYTES = 1024;
+
+  private final @Nullable RateLimiter limiter;
+
+  /** A rate of 0 means no limit. */
+  Throttle(long bytesPerSecond) {
+    limiter =
+        bytesPerSecond == 0 ? null : RateLimiter.create((double) bytesPerSecond / PERMIT_BYTES);
+  }
+
+  /** Blocks until the bytes of earlier calls are within the rate. */
+  void acquire(long bytes) {
+    if (limiter != null) {
+      limiter.acquire(Math.clamp(Math.ceilDiv(bytes, PERMIT_BYTES), 1, Integer.MAX_VALUE));
+    }
+  }
+
+  /** Returns a view of the source whose downloads count toward the limit. */
+  CheckpointSource limit(CheckpointSource source) {
+    return new CheckpointSource() {
+      @Override
+      public Manifest open(String address, String groupId) throws IOException {
+        return source.open(address, groupId);
+      }
+
+      @Override
+      public ChunkStream read(String address, String checkpointId, String file, long offset)
+          throws IOException {
+        return limit(source.read(address, checkpointId, file, offset));
+      }
+
+      @Override
+      public void close(String address, String checkpointId) {
+        source.close(address, checkpointId);
+      }
+    };
+  }
+
+  private ChunkStream limit(ChunkStream stream) {
+    return new ChunkStream() {
+      @Override
+      public Optional<Chunk> next() throws IOException {
+        Optional<Chunk> chunk = stream.next();
+        chunk.ifPresent(received -> acquire(received.data().remaining()));
+        return chunk;
+      }
+
+      @Override
+      public void close() {
+        stream.close();
+      }
+    };
+  }
+}

@@ -1,0 +1,63 @@
+package io.quorate.server.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.quorate.cluster.TermHistory;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The log entries that produced a state, across epochs and across restores into new clusters.
+ *
+ * <p>A cluster never uses a term twice, so a group id, a term and an index identify a log entry. An
+ * entry that is not covered by a segment was lost in a forced promotion, discarded by a restore, or
+ * written later.
+ *
+ * @param segments oldest first; never empty
+ * @param startSequence the catalog sequence at which the last cluster was restored from a backup; 0
+ *     if it was bootstrapped empty
+ */
+@JsonIgnoreProperties(ignoreUnknown = true)
+public record Timeline(List<Segment> segments, long startSequence) {
+  /** One cluster's entries with a term in the inclusive range, up to {@code lastIndex}. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  public record Segment(String groupId, long firstTerm, long lastTerm, long lastIndex) {}
+
+  public Timeline {
+    if (segments.isEmpty()) {
+      throw new IllegalArgumentException("a timeline needs at least one segment");
+    }
+    segments = List.copyOf(segments);
+  }
+
+  /** Returns the timeline of a cluster that was bootstrapped empty. */
+  static Timeline of(String groupId, List<TermHistory.Span> spans) {
+    return new Timeline(
+        spans.stream()
+            .map(span -> new Segment(groupId, span.firstTerm(), span.lastTerm(), span.lastIndex()))
+            .toList(),
+        0);
+  }
+
+  /** Returns this timeline followed by the entries of a cluster that was restored from it. */
+  Timeline followedBy(Timeline restored, long startSequence) {
+    List<Segment> all = new ArrayList<>(segments);
+    all.addAll(restored.segments);
+    return new Timeline(all, startSequence);
+  }
+
+  /** Returns whether the log entry contributed to the state. */
+  public boolean contains(String groupId, long term, long index) {
+    return segments.stream()
+        .anyMatch(
+            segment ->
+                segment.groupId.equals(groupId)
+                    && segment.firstTerm <= term
+                    && term <= segment.lastTerm
+                    && index <= segment.lastIndex);
+  }
+
+  /** Returns the group id of the original cluster, from which all later ones were restored. */
+  String root() {
+    return segments.getFirst().groupId;
+  }
+}

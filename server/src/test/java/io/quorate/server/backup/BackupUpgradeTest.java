@@ -1,0 +1,82 @@
+package io.quorate.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.server.api.RequestException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.zip.ZipInputStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Opens repositories that were written before the catalog existed: "plain" with backups at indexes
+ * 1 and 2, and "encrypted" with one backup whose key is 64 times "a".
+ */
+class BackupUpgradeTest {
+  @TempDir Path temp;
+
+  @BeforeEach
+  void unpack() throws IOException {
+    try (var zip = new ZipInputStream(getClass().getResourceAsStream("before-catalog.zip"))) {
+      for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        Path file = temp.resolve(entry.getName());
+        Files.createDirectories(file.getParent());
+        Files.copy(zip, file);
+      }
+    }
+  }
+
+  @Test
+  void oldBackupsRestoreFollowTimelinesAndAreLeftAloneByTheSchedule() throws Exception {
+    Backups backups = open("plain", null);
+    Backup second = backups.newest();
+    assertEquals(2, second.index());
+    backups.verify(second);
+
+    Backup first = backups.newest("--index 1", each -> each.index() == 1);
+    try (var node = SourceNode.inEpoch(2, temp.resolve("node"), backups, first)) {
+      new Restore(backups, first).recordInPlace(2);
+      assertEquals(first, backups.newest());
+      assertEquals(List.of(second.id()), backups.abandonedSince(first));
+      node.put("key", "after the upgrade");
+      var run = new BackupRun(backups, node, BackupRun.Options.scheduled(0));
+      Backup made = run.run(node.asSource()).backup();
+
+      assertEquals(List.of(), backups.pruneScheduled(1, made).backups());
+      assertEquals(List.of(first.id(), second.id()), backups.prune(1, false).backups());
+      assertEquals(made, backups.newest());
+    }
+  }
+
+  @Test
+  void anOldRepositoryKnowsItsKey() throws Exception {
+    Backups encrypted = open("encrypted", "a");
+    encrypted.verify(encrypted.newest());
+    try (var node = SourceNode.inEpoch(2, temp.resolve("node"), encrypted, encrypted.newest())) {
+      node.put("key", "after the upgrade");
+      for (Backups wrong :
+          List.of(open("encrypted", null), open("encrypted", "b"), open("plain", "a"))) {
+        assertThrows(RequestException.class, () -> new BackupRun(wrong, node).run(node.asSource()));
+      }
+      Backups changed = open("encrypted", "b");
+      var run = new BackupRun(changed, node, new BackupRun.Options(false, true, 0));
+      Backup made = run.run(node.asSource()).backup();
+
+      assertEquals(made, changed.newest());
+      assertEquals(0, changed.prune(1, false).files());
+      assertEquals(1, changed.prune(1, true).backups().size());
+      changed.verify(made);
+    }
+  }
+
+  private Backups open(String name, @Nullable String digit) throws IOException {
+    Path key = digit == null ? null : Files.writeString(temp.resolve("key"), digit.repeat(64));
+    return Backups.at(temp.resolve(name).toString(), key, Progress.NONE);
+  }
+}
