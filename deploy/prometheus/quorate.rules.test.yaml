@@ -54,3 +54,33 @@ tests:
               description: quorate status says why.
       - eval_time: 20s
         alertname: QuorateNotWritable
+  - interval: 1m
+    input_series:
+      # n1 is a witness and knows no backup; n2 fails after 20 minutes.
+      - series: 'quorate_backup_age_seconds{cluster="c", node="n1"}'
+        values: 'Inf+0x50'
+      - series: 'quorate_backup_age_seconds{cluster="c", node="n2"}'
+        values: '0+60x50'
+      - series: 'quorate_backup_interval_seconds{cluster="c", node="n2"}'
+        values: '600+0x50'
+      - series: 'quorate_backup_failures_total{cluster="c", node="n2"}'
+        values: '0+0x15 1+0x35'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QuorateBackupOverdue
+      - eval_time: 10m
+        alertname: QuorateBackupFailing
+      - eval_time: 20m
+        alertname: QuorateBackupFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: n2}
+            exp_annotations:
+              summary: A scheduled backup failed on n2
+              description: See quorate status or the node's log for the error.
+      - eval_time: 40m
+        alertname: QuorateBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: c}
+            exp_annotations:
+              summary: c has no recent backup
+              description: quorate status shows the latest backup and any errors.

@@ -41,3 +41,18 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} takes no writes"
           description: "quorate status says why."
+      - alert: QuorateBackupOverdue
+        # Only nodes with backup.to report these metrics. The age is +Inf until a backup is known.
+        expr: min by (cluster) (quorate_backup_age_seconds) > 1.5 * max by (cluster) (quorate_backup_interval_seconds)
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.cluster }} has no recent backup"
+          description: "quorate status shows the latest backup and any errors."
+      - alert: QuorateBackupFailing
+        # A node retries a failed backup at least once an hour.
+        expr: sum by (cluster, node) (increase(quorate_backup_failures_total[2h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A scheduled backup failed on {{ $labels.node }}"
+          description: "See quorate status or the node's log for the error."

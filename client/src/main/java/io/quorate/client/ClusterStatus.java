@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param warnings what works, and not as well as it should
  * @param replication only with one primary, and while a node that knows of it answers
  * @param atRisk empty = nothing, or no leader is known
+ * @param backup empty if no reachable node has a backup schedule
  */
 public record ClusterStatus(
     String cluster,
@@ -31,6 +33,7 @@ public record ClusterStatus(
     List<String> warnings,
     Optional<Replication> replication,
     Optional<AtRisk> atRisk,
+    Optional<Backup> backup,
     List<NodeStatus> nodes) {
 
   /**
@@ -55,6 +58,22 @@ public record ClusterStatus(
    * @param primary its name, also while it does not answer; empty where several members vote
    */
   public record Replication(String mode, int syncQuorum, int members, int wanted, String primary) {}
+
+  /**
+   * The state of scheduled backups. Current errors appear in {@link ClusterStatus#warnings}.
+   *
+   * @param repository the value of {@code backup.to}
+   * @param interval the value of {@code backup.every}
+   * @param latestId the latest restorable backup on the cluster's timeline; empty if none is known
+   * @param age of that backup; empty if none is known
+   * @param failures failed attempts on all reachable nodes since they started
+   */
+  public record Backup(
+      String repository,
+      Duration interval,
+      String latestId,
+      Optional<Duration> age,
+      long failures) {}
 
   public ClusterStatus {
     successors = List.copyOf(successors);

@@ -1,6 +1,8 @@
 package io.quorate.embedded;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.server.backup.Backups;
@@ -16,6 +18,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BackupScheduleTest {
   @Test
+  void aReportUrlWithoutASchemeIsRejected() {
+    var builder = Quorate.embedded().set("backup.report_url", "hc-ping.com/check");
+    var failure = assertThrows(RuntimeException.class, () -> builder.start().close());
+    assertTrue(String.valueOf(failure.getMessage()).contains("https://"), failure::toString);
+  }
+
+  @Test
   void aNodeMakesBackupsByItselfAndTellsTheMonitor(@TempDir Path place) throws Exception {
     var told = new CountDownLatch(1);
     var monitor = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -29,13 +38,17 @@ class BackupScheduleTest {
         });
     monitor.start();
     Files.createFile(place.resolve("LOCK")); // as the first backup leaves it, which is made by hand
-    try (var _ =
+    try (var node =
         Quorate.embedded()
             .set("backup.to", place.toString())
             .set("backup.every", "1m")
             .set("backup.report_url", "http://127.0.0.1:" + monitor.getAddress().getPort())
             .start()) {
       assertEquals(true, told.await(60, TimeUnit.SECONDS));
+      var status = node.client().admin().status().backup().orElseThrow();
+      assertEquals(
+          Backups.at(place.toString(), null, Progress.NONE).newest().id(), status.latestId());
+      assertTrue(status.age().isPresent());
     } finally {
       monitor.stop(0);
     }

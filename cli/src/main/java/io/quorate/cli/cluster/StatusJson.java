@@ -3,6 +3,7 @@ package io.quorate.cli.cluster;
 import io.quorate.cli.output.Json;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's status as JSON. Its names are a contract: add, never rename. */
@@ -25,6 +26,7 @@ final class StatusJson {
         .add("group_id", status.groupId())
         .add("replication", status.replication().map(StatusJson::replication).orElse(null))
         .add("at_risk", status.atRisk().map(StatusJson::atRisk).orElse(null))
+        .add("backup", status.backup().map(StatusJson::backup).orElse(null))
         .add("nodes", status.nodes().stream().map(node -> node(status, node)).toList());
   }
 
@@ -34,6 +36,15 @@ final class StatusJson {
         .add("sync_quorum", rule.syncQuorum())
         .add("members", rule.members())
         .add("wanted", rule.wanted());
+  }
+
+  private static Json.Fields backup(ClusterStatus.Backup backup) {
+    return Json.fields()
+        .add("repository", backup.repository())
+        .add("interval_ms", backup.interval().toMillis())
+        .add("latest_id", Names.orNull(backup.latestId()))
+        .add("age_ms", backup.age().map(Duration::toMillis).orElse(null))
+        .add("failures", backup.failures());
   }
 
   private static Json.Fields atRisk(ClusterStatus.AtRisk risk) {

@@ -122,9 +122,21 @@ final class StatusTable {
             risk.ageMs() < 0 ? "" : ", for up to " + risk.ageMs() + " ms");
   }
 
+  private static String backup(ClusterStatus.Backup backup) {
+    return backup
+        .age()
+        .map(
+            age ->
+                "latest backup: %s in %s, %dh%02dm old"
+                    .formatted(
+                        backup.latestId(), backup.repository(), age.toHours(), age.toMinutesPart()))
+        .orElse("latest backup: none found yet in " + backup.repository());
+  }
+
   private static String reasons(ClusterStatus status) {
     var text = new StringBuilder();
     status.atRisk().ifPresent(risk -> text.append(atRisk(status.leader(), risk)));
+    status.backup().ifPresent(backup -> text.append(backup(backup)).append('\n'));
     status.warnings().forEach(warning -> text.append(warning).append('\n'));
     for (var node : status.nodes()) {
       if (!node.reason().isEmpty())

@@ -31,7 +31,17 @@ final class DecodeStatus {
             ? Optional.of(replication(status.getReplication()))
             : Optional.empty(),
         status.hasAtRisk() ? Optional.of(atRisk(status.getAtRisk())) : Optional.empty(),
+        status.hasBackup() ? Optional.of(backup(status.getBackup())) : Optional.empty(),
         status.getNodesList().stream().map(DecodeStatus::node).toList());
+  }
+
+  private static ClusterStatus.Backup backup(io.quorate.proto.v1.BackupStatus backup) {
+    return new ClusterStatus.Backup(
+        backup.getRepository(),
+        Duration.ofMillis(backup.getIntervalMs()),
+        backup.getLatestId(),
+        backup.hasAgeMs() ? Optional.of(Duration.ofMillis(backup.getAgeMs())) : Optional.empty(),
+        backup.getFailures());
   }
 
   private static ClusterStatus.AtRisk atRisk(io.quorate.proto.v1.AtRisk risk) {

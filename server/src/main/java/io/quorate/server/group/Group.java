@@ -430,6 +430,7 @@ public final class Group implements AutoCloseable {
                   status.setReplicationLogSize(config.replication().logSize());
                   membersToHold.status().ifPresent(status::setReplication);
                   details.addTo(status);
+                  node.backups().get().ifPresent(status::setBackup);
                   status.setAnswersTentatively(answersTentatively());
                 },
                 config.membership().replaceAfter(),
@@ -485,6 +486,7 @@ public final class Group implements AutoCloseable {
             offered.by(Engine::settledCheckpoint),
             () -> replicator.log().startIndex() - 1);
     bindMetrics(node.checkpointBytesSent());
+    metrics.backups(node.backups());
   }
 
   /** With elected leaders a majority has each write anyway. */

@@ -16,6 +16,7 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.proto.v1.AtRisk;
+import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.server.api.Reads;
 import io.quorate.server.api.Writes;
@@ -290,6 +291,31 @@ public final class Metrics implements AutoCloseable {
     counter("quorate.transfer.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
     counter("quorate.transfer.received.bytes", "Checkpoint bytes received", bytesReceived);
     counter("quorate.transfer.completed", "Checkpoints received and installed", completed);
+  }
+
+  /** Registers the backup schedule's meters, unless the node has no schedule. */
+  public void backups(Supplier<Optional<BackupStatus>> schedule) {
+    if (schedule.get().isEmpty()) {
+      return;
+    }
+    Supplier<BackupStatus> status = () -> schedule.get().orElseThrow();
+    gauge(
+        "quorate.backup.age.seconds",
+        "Age of the latest restorable backup on this cluster's timeline; +Inf if none is known",
+        () ->
+            schedule
+                .get()
+                .filter(BackupStatus::hasAgeMs)
+                .map(it -> it.getAgeMs() / 1e3)
+                .orElse(Double.POSITIVE_INFINITY));
+    gauge(
+        "quorate.backup.interval.seconds",
+        "Configured time between backups",
+        () -> status.get().getIntervalMs() / 1e3);
+    counter(
+        "quorate.backup.failures",
+        "Failed attempts to create or prune a scheduled backup",
+        () -> status.get().getFailures());
   }
 
   /** All of it in Prometheus' text format. */

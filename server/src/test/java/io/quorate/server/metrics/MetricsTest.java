@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.Meter;
 import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.View;
+import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.Operation;
@@ -225,11 +226,23 @@ class MetricsTest {
     metrics.proposals(() -> 0, () -> true);
     metrics.atRisk(Optional::empty);
     metrics.differs(() -> false);
+    metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));
     String text = metrics.scrape();
     var rules = Files.readString(Path.of("..", "deploy", "prometheus", "quorate.rules.yaml"));
     var names = Pattern.compile("quorate_\\w+").matcher(rules).results().toList();
-    assertEquals(7, names.size());
+    assertEquals(10, names.size());
     names.forEach(name -> assertTrue(text.contains("\n" + name.group() + "{"), name::group));
+  }
+
+  @Test
+  void theBackupAgeIsInfiniteUntilABackupIsKnown() {
+    var status = BackupStatus.newBuilder().setIntervalMs(60_000).setFailures(2);
+    metrics.backups(() -> Optional.of(status.build()));
+    assertSample("quorate_backup_age_seconds" + TAGS, "+Inf");
+    status.setAgeMs(1_500);
+    assertSample("quorate_backup_age_seconds" + TAGS, "1.5");
+    assertSample("quorate_backup_interval_seconds" + TAGS, "60.0");
+    assertSample("quorate_backup_failures_total" + TAGS, "2.0");
   }
 
   @Test

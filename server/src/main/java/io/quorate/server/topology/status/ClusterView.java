@@ -213,6 +213,7 @@ record ClusterView(
     leader().ifPresent(leader -> status.setLeader(leader.getId()).setTerm(leader.getTerm()));
     replication().ifPresent(rule -> status.setReplication(rule.toBuilder().setPrimary(primary())));
     leader().filter(NodeStatus::hasAtRisk).ifPresent(it -> status.setAtRisk(it.getAtRisk()));
+    BackupSummary.addTo(status, answers.values());
     return status
         .addAllSuccessors(successors())
         .addAllWarnings(nobodyElse().stream().toList())
