@@ -177,7 +177,8 @@ final class Core {
         new Failure(
             ErrorCode.TIMEOUT,
             call == null || call.isWrite() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
-            "the client's own thread is stalled; does a callback block it?",
+            "the client's I/O thread did not respond before the timeout; the process may be starved"
+                + " of CPU time or paused, or a callback may be blocking the thread",
             true,
             Optional.empty(),
             "",

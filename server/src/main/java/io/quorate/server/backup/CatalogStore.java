@@ -1,6 +1,5 @@
 package io.quorate.server.backup;
 
-import java.util.Optional;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.quorate.server.api.RequestException;
 import java.io.IOException;
@@ -13,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
