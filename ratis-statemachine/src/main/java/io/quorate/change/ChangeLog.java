@@ -122,17 +122,21 @@ public final class ChangeLog {
   }
 
   public void put(KeyValue record, Batch batch) {
-    add(Change.newBuilder().setPut(KeyValueCodec.encode(record)), batch);
+    add(
+        Change.newBuilder().setPut(KeyValueCodec.encode(record)),
+        record.key().size() + record.value().size(),
+        batch);
   }
 
   public void delete(KeyValue record, Batch batch) {
-    add(Change.newBuilder().setDelete(KeyValueCodec.encode(record)), batch);
+    add(Change.newBuilder().setDelete(KeyValueCodec.encode(record)), record.key().size(), batch);
   }
 
   public void lease(long leaseId, long ttlMs, String kind, Batch batch) {
     add(
         Change.newBuilder()
             .setLease(LeaseChange.newBuilder().setLeaseId(leaseId).setTtlMs(ttlMs).setKind(kind)),
+        0,
         batch);
   }
 
@@ -144,6 +148,7 @@ public final class ChangeLog {
                     .setSessionId(sessionId)
                     .setKind(kind)
                     .setSequence(sequence)),
+        0,
         batch);
   }
 
@@ -167,7 +172,7 @@ public final class ChangeLog {
     if (!before.equals(now)) {
       change.setFormerVector(bytes(before)).setVector(bytes(now));
     }
-    add(Change.newBuilder().setDocument(change), batch);
+    add(Change.newBuilder().setDocument(change), document.getSerializedSize(), batch);
   }
 
   private static ByteString bytes(Hash128 hash) {
@@ -179,10 +184,12 @@ public final class ChangeLog {
         Change.newBuilder()
             .setCollection(
                 CollectionChange.newBuilder().setCollection(collection).setDropped(dropped)),
+        collection.getSerializedSize(),
         batch);
   }
 
-  private void add(Change.Builder change, Batch batch) {
+  private void add(Change.Builder change, int payloadBytes, Batch batch) {
+    batch.budget().write(payloadBytes);
     pending.add(change);
     batch.onRollBack(pending::removeLast);
   }

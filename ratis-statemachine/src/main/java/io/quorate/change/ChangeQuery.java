@@ -1,8 +1,14 @@
 package io.quorate.change;
 
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.quorate.command.Bytes;
+import io.quorate.command.DecodedSize;
+import io.quorate.command.Values;
 import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.internal.v1.ChangeSummaries;
+import io.quorate.proto.internal.v1.ChangeSummary;
 import io.quorate.proto.internal.v1.Changes;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
@@ -10,9 +16,12 @@ import io.quorate.store.Reader;
 import io.quorate.store.Space;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** Reads of the change log. */
 public final class ChangeQuery {
+  private static final long SUMMARY_BYTES = 1 << 20;
+
   private ChangeQuery() {}
 
   /**
@@ -22,6 +31,43 @@ public final class ChangeQuery {
    * @param byteBudget stops after the record that reaches it
    */
   public static List<ChangeRecord> from(Reader state, long counter, int limit, long byteBudget) {
+    return read(state, counter, limit, byteBudget, Changes.parser(), Changes::getChangesList);
+  }
+
+  /** Like {@link #from}, but decodes only the fields of {@link ChangeSummary}. */
+  public static List<ChangeRecord> summaries(Reader state, long counter, int limit) {
+    return read(
+        state,
+        counter,
+        limit,
+        SUMMARY_BYTES,
+        DiscardUnknownFieldsParser.wrap(ChangeSummaries.parser()),
+        all -> all.getChangesList().stream().map(ChangeQuery::expand).toList());
+  }
+
+  private static Change expand(ChangeSummary summary) {
+    if (!summary.hasDocument()) {
+      return Change.getDefaultInstance();
+    }
+    var document = summary.getDocument();
+    var change = Change.newBuilder();
+    change
+        .getDocumentBuilder()
+        .setCollection(document.getCollection())
+        .setFormerVector(document.getFormerVector())
+        .setVector(document.getVector())
+        .getDocumentBuilder()
+        .setId(document.getDocument().getId());
+    return change.build();
+  }
+
+  private static <T> List<ChangeRecord> read(
+      Reader state,
+      long counter,
+      int limit,
+      long byteBudget,
+      Parser<T> parser,
+      Function<T, List<Change>> unpack) {
     var records = new ArrayList<ChangeRecord>();
     long[] left = {byteBudget};
     // Starting below the first kept one would step over everything that was trimmed.
@@ -34,7 +80,8 @@ public final class ChangeQuery {
           Keyspace.change(start),
           Bytes.EMPTY,
           (key, value) -> {
-            List<Change> changes = parse(key, value.bytes());
+            state.useBriefly(value.size());
+            List<Change> changes = parse(key, value.bytes(), parser, unpack);
             long first = Keyspace.changeCounter(key) - changes.size() + 1;
             if (!records.isEmpty() && first > records.getLast().counter() + 1) {
               // Files of what has been trimmed meanwhile are gone, and not the oldest first.
@@ -43,7 +90,7 @@ public final class ChangeQuery {
             }
             for (int i = (int) Math.max(0, start - first); i < changes.size(); i++) {
               records.add(new ChangeRecord(first + i, changes.get(i)));
-              left[0] -= changes.get(i).getSerializedSize();
+              left[0] -= heapBytes(changes.get(i));
               if (records.size() >= limit || left[0] <= 0) {
                 return false;
               }
@@ -54,11 +101,17 @@ public final class ChangeQuery {
     return records;
   }
 
-  private static List<Change> parse(Bytes key, Bytes stored) {
+  private static long heapBytes(Change change) {
+    long values = Values.count(change.getDocument().getDocument().getMetadata());
+    return change.getSerializedSize() + values * DecodedSize.OBJECT_BYTES;
+  }
+
+  private static <T> List<Change> parse(
+      Bytes key, Bytes stored, Parser<T> parser, Function<T, List<Change>> unpack) {
     try {
       return isSingle(stored)
           ? List.of(Change.parseFrom(stored.array()))
-          : Changes.parseFrom(stored.array()).getChangesList();
+          : unpack.apply(parser.parseFrom(stored.array()));
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException(
           "change " + Keyspace.changeCounter(key) + " cannot be read: " + e.getMessage());

@@ -84,9 +84,22 @@ public sealed interface DocumentOperation extends Command.Operation {
   /**
    * Deletes those that exist and match the filter; an empty filter matches all. Nothing is deleted
    * when one does not fulfil the precondition.
+   *
+   * @param partial stop at the work limit and report the remaining IDs, instead of being rejected;
+   *     ignored in a transaction and with a precondition
    */
-  record Delete(String collection, List<String> ids, Precondition precondition, Fields filter)
+  record Delete(
+      String collection,
+      List<String> ids,
+      Precondition precondition,
+      Fields filter,
+      boolean partial)
       implements DocumentOperation, KvOperation.Step {
+    /** Creates an atomic delete. */
+    public Delete(String collection, List<String> ids, Precondition precondition, Fields filter) {
+      this(collection, ids, precondition, filter, false);
+    }
+
     public Delete {
       DocumentForm.collectionName(collection);
       ids = ids.stream().distinct().toList();

@@ -28,7 +28,8 @@ final class DocumentOperationCodec {
         DeleteDocuments.newBuilder()
             .setCollection(delete.collection())
             .addAllIds(delete.ids())
-            .setFilter(delete.filter());
+            .setFilter(delete.filter())
+            .setPartial(delete.partial());
     if (!delete.precondition().isNone()) {
       wire.setPrecondition(KvOperationCodec.precondition(delete.precondition()));
     }
@@ -40,6 +41,7 @@ final class DocumentOperationCodec {
         wire.getCollection(),
         wire.getIdsList(),
         KvOperationCodec.precondition(wire.hasPrecondition(), wire.getPrecondition()),
-        wire.getFilter());
+        wire.getFilter(),
+        wire.getPartial());
   }
 }

@@ -9,8 +9,11 @@ import java.util.List;
  * @param timeMs cluster time, stamped by the leader: never goes back within a log
  * @param wallMs the leader's wall clock, for display only
  * @param commands at most {@link Limits#ENTRY_COMMANDS}
+ * @param tentative the leader may acknowledge plain puts before the entry is applied, so the work
+ *     budget must not defer them
  */
-public record Entry(int version, long timeMs, long wallMs, List<Proposed> commands) {
+public record Entry(
+    int version, long timeMs, long wallMs, List<Proposed> commands, boolean tentative) {
   /**
    * The newest version; raised when an older program would compute another state from an entry.
    * What entries of an older one mean never changes: nodes must agree on it.
@@ -67,11 +70,18 @@ public record Entry(int version, long timeMs, long wallMs, List<Proposed> comman
   public Entry withoutData() {
     List<Proposed> rest =
         commands.stream().filter(proposed -> !proposed.command().isOfData()).toList();
-    return rest.size() == commands.size() ? this : new Entry(version, timeMs, wallMs, rest);
+    return rest.size() == commands.size()
+        ? this
+        : new Entry(version, timeMs, wallMs, rest, tentative);
   }
 
   /** An entry of today, where everybody who applies it is of today. */
   public Entry(long timeMs, long wallMs, List<Proposed> commands) {
     this(VERSION, timeMs, wallMs, commands);
+  }
+
+  /** Creates an entry of which no command is acknowledged before it is applied. */
+  public Entry(int version, long timeMs, long wallMs, List<Proposed> commands) {
+    this(version, timeMs, wallMs, commands, false);
   }
 }

@@ -16,7 +16,8 @@ public final class EntryCodec {
         LogEntry.newBuilder()
             .setVersion(entry.version())
             .setTimeMs(entry.timeMs())
-            .setWallMs(entry.wallMs());
+            .setWallMs(entry.wallMs())
+            .setTentative(entry.tentative());
     for (Proposed proposed : entry.commands()) {
       wire.addCommands(encode(proposed));
     }
@@ -58,7 +59,8 @@ public final class EntryCodec {
               command.getAcknowledged(),
               decode(command)));
     }
-    return new Entry(wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands);
+    return new Entry(
+        wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative());
   }
 
   private static LogCommand encode(Proposed proposed) {

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Tells which documents are meant, by their metadata; document.proto has the language. The same on
@@ -24,6 +25,16 @@ public sealed interface Filter {
   }
 
   boolean matches(SortedFields metadata);
+
+  /** Returns the names of the metadata fields that the filter reads. */
+  default Stream<String> fields() {
+    return switch (this) {
+      case And and -> and.parts().stream().flatMap(Filter::fields);
+      case Or or -> or.parts().stream().flatMap(Filter::fields);
+      case Not not -> not.part().fields();
+      case Comparison comparison -> Stream.of(comparison.field());
+    };
+  }
 
   /** Comparisons that every match fulfils; there may be more. */
   List<Comparison> required();

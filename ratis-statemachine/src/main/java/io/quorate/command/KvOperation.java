@@ -36,6 +36,11 @@ public sealed interface KvOperation extends Command.Operation {
       this(key, value, Precondition.NONE, 0, false);
     }
 
+    /** Returns whether no stored key or lease can make this put fail or appear in its result. */
+    public boolean isPlain() {
+      return precondition.isNone() && leaseId == 0 && !returnPrevious;
+    }
+
     @Override
     public int bytes() {
       return key.size() + value.size();

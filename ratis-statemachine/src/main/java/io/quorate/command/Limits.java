@@ -31,6 +31,12 @@ public final class Limits {
   /** Of one field of the metadata. */
   public static final int LIST_VALUES = 1000;
 
+  /**
+   * Metadata and filter values in one write; a list counts as its elements plus one. Checked before
+   * the log only, because entries of older versions may exceed it.
+   */
+  public static final int WRITE_VALUES = 100_000;
+
   /** Values of a document in fields that its collection has an index of. */
   public static final int INDEXED_VALUES = 256;
 

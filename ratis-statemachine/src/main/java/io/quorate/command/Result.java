@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What a command did. The same on every node; remembered for commands that came with a session. */
 public sealed interface Result {
+  
+
   record PutDone(long version, long createIndex, @Nullable KeyValue previous) implements Result {}
 
   record Deleted(boolean deleted, @Nullable KeyValue previous) implements Result {}
@@ -40,10 +42,21 @@ public sealed interface Result {
     }
   }
 
-  record DocumentsDeleted(int deleted) implements Result {}
+  /** {@code remaining}: how many IDs at the end of the list a partial delete did not reach. */
+  record DocumentsDeleted(int deleted, int remaining) implements Result {
+    public DocumentsDeleted(int deleted) {
+      this(deleted, 0);
+    }
+  }
 
   /** A refusal: it changed nothing but itself. */
-  record Rejected(Reason reason, String message, long currentVersion) implements Result {}
+  record Rejected(Reason reason, String message, long currentVersion) implements Result {
+/**
+ * The result of a command that was skipped because its entry's work budget was used up. It had no
+ * effect and is not recorded in its session; the leader proposes it again.
+ */
+public static final Rejected DEFERRED = new Rejected(Reason.OVERLOADED, "earlier operations used up the work budget of the log entry; retry", 0);
+}
 
   record Done() implements Result {}
 
@@ -68,6 +81,7 @@ public sealed interface Result {
     STALE_SEQUENCE,
     ABANDONED,
     OVERLOADED,
-    INVALID
+    INVALID,
+    TOO_LARGE
   }
 }

@@ -70,8 +70,8 @@ public final class ResultCodec {
           wire.getCollectionBuilder().setCollection(collection);
       case Result.DocumentsPut(List<Long> versions, List<Long> createIndexes) ->
           wire.getPutDocumentsBuilder().addAllVersions(versions).addAllCreateIndexes(createIndexes);
-      case Result.DocumentsDeleted(int deleted) ->
-          wire.getDeleteDocumentsBuilder().setDeleted(deleted);
+      case Result.DocumentsDeleted(int deleted, int remaining) ->
+          wire.getDeleteDocumentsBuilder().setDeleted(deleted).setRemaining(remaining);
       case Result.Done() -> wire.getEmptyBuilder();
     }
     return wire.build();
@@ -136,7 +136,9 @@ public final class ResultCodec {
           new Result.DocumentsPut(
               wire.getPutDocuments().getVersionsList(),
               wire.getPutDocuments().getCreateIndexesList());
-      case DELETE_DOCUMENTS -> new Result.DocumentsDeleted(wire.getDeleteDocuments().getDeleted());
+      case DELETE_DOCUMENTS ->
+          new Result.DocumentsDeleted(
+              wire.getDeleteDocuments().getDeleted(), wire.getDeleteDocuments().getRemaining());
       case EMPTY -> new Result.Done();
       case KIND_NOT_SET ->
           throw new InvalidCommandException(
@@ -155,6 +157,7 @@ public final class ResultCodec {
       case ABANDONED -> ErrorCode.ABANDONED;
       case OVERLOADED -> ErrorCode.OVERLOADED;
       case INVALID -> ErrorCode.INVALID_ARGUMENT;
+      case TOO_LARGE -> ErrorCode.TOO_LARGE;
     };
   }
 

@@ -117,4 +117,26 @@ public final class Values {
     }
     return Integer.compare(one.length(), other.length());
   }
+
+  /** Counts all values, including lists, objects and what they contain. */
+  public static int count(Fields fields) {
+    int count = 0;
+    for (Field field : fields.getFieldsList()) {
+      count += count(field.getValue());
+    }
+    return count;
+  }
+
+  private static int count(Value value) {
+    if (value.hasObject()) {
+      return 1 + count(value.getObject());
+    }
+    int count = 1;
+    if (value.hasList()) {
+      for (Value each : value.getList().getValuesList()) {
+        count += count(each);
+      }
+    }
+    return count;
+  }
 }

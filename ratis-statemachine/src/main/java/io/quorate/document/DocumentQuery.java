@@ -6,6 +6,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
+import io.quorate.command.TooLargeException;
 import io.quorate.command.Values;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.Document;
@@ -36,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 public final class DocumentQuery {
   private static final int USUAL_LIMIT = 100;
 
-  /** Of an answer; it ends after the document that reaches it. */
-  static final int ANSWER_BYTES = 3 << 20;
+  /** Heap per vector component in a reply: its floats, and their boxed form for JSON. */
+  private static final int COMPONENT_BYTES = 28;
 
   /** Code points of a text by which documents are ordered. */
   private static final int ORDERED_POINTS = 256;
@@ -79,6 +80,7 @@ public final class DocumentQuery {
         Keyspace.collection(request.getFrom()),
         Keyspace.COLLECTIONS.prefixEnd(),
         (key, value) -> {
+          state.retain(4L * value.size());
           found.add(StoredCollection.decode(value.bytes()));
           return found.size() <= Limits.DOCUMENTS;
         });
@@ -125,7 +127,7 @@ public final class DocumentQuery {
     }
     StoredCollection collection = collection(state, request.getCollection());
     var list = DocumentList.newBuilder();
-    long bytes = 0;
+    var size = new ReplySize();
     for (String id : request.getIdsList()) {
       DocumentRecord record = DocumentRecord.find(state, collection.keyOf(id));
       if (record != null) {
@@ -133,10 +135,12 @@ public final class DocumentQuery {
             request.getIdsOnly()
                 ? idOnly(id, record)
                 : full(state, collection, id, record, request.getVectors());
-        bytes += document.getSerializedSize();
-        if (bytes > ANSWER_BYTES) {
-          throw new InvalidCommandException(
-              "these documents exceed " + ANSWER_BYTES + " bytes; ask for fewer");
+        size.add(document, document);
+        if (size.isTooLarge()) {
+          throw new TooLargeException(
+              "the documents exceed the reply limit of "
+                  + ReplySize.LIMITS
+                  + "; request fewer IDs");
         }
         list.addDocuments(document);
       }
@@ -154,11 +158,13 @@ public final class DocumentQuery {
 
   static Document full(
       Reader state, StoredCollection collection, String id, DocumentRecord record, boolean vector) {
+    state.retain(record.heapBytes());
     Document.Builder document = record.describe(id).setMetadata(record.fields());
     document.setVectorOmitted(!vector && record.hasVector());
     if (vector && record.hasVector()) {
       Bytes stored = state.get(Space.VECTOR, collection.vectorKeyOf(id));
       if (stored != null) {
+        state.retain((long) COMPONENT_BYTES * collection.options().getDimension());
         for (float number : Similarity.numbers(stored)) {
           document.addVector(number);
         }
@@ -184,9 +190,9 @@ public final class DocumentQuery {
             ? first(state, collection, filter, after, limit, pause)
             : first(state, collection, filter, order, after, limit, pause);
     var list = DocumentList.newBuilder();
-    long bytes = 0;
+    var size = new ReplySize();
     for (Field each : found) {
-      if (list.getDocumentsCount() == limit || bytes > ANSWER_BYTES) {
+      if (list.getDocumentsCount() == limit || size.isFull()) {
         list.setNextPage(query.concat(found.get(list.getDocumentsCount() - 1).toByteString()));
         break;
       }
@@ -198,7 +204,7 @@ public final class DocumentQuery {
           request.getIdsOnly()
               ? idOnly(id, record)
               : full(state, collection, id, record, request.getVectors());
-      bytes += document.getSerializedSize();
+      size.add(document, document);
       list.addDocuments(document);
     }
     return list.build();
@@ -344,7 +350,7 @@ public final class DocumentQuery {
       for (Bytes id : indexed.tailSet(from)) {
         pauseAt(++seen, pause);
         DocumentRecord document = DocumentRecord.find(state, prefix.plus(id));
-        if (document != null && !visitIfMatching(id, document, filter, visitor)) {
+        if (document != null && !visitIfMatching(state, id, document, filter, visitor)) {
           return;
         }
       }
@@ -358,7 +364,11 @@ public final class DocumentQuery {
         (key, value) -> {
           pauseAt(++seen[0], pause);
           return visitIfMatching(
-              key.from(prefix.size()), DocumentRecord.decode(value.bytes()), filter, visitor);
+              state,
+              key.from(prefix.size()),
+              DocumentRecord.decode(value.bytes()),
+              filter,
+              visitor);
         });
   }
 
@@ -369,8 +379,8 @@ public final class DocumentQuery {
   }
 
   private static boolean visitIfMatching(
-      Bytes id, DocumentRecord document, Filter filter, Visitor visitor) {
-    Fields metadata = document.fields();
+      Reader state, Bytes id, DocumentRecord document, Filter filter, Visitor visitor) {
+    Fields metadata = document.fields(state);
     return !filter.matches(metadata) || visitor.visit(id, document, metadata);
   }
 }

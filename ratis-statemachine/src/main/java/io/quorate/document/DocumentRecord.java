@@ -1,14 +1,21 @@
 package io.quorate.document;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
+import io.quorate.command.DecodedSize;
+import io.quorate.command.Values;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Hash128;
 import io.quorate.store.Longs;
 import io.quorate.store.Reader;
 import io.quorate.store.Space;
+import io.quorate.store.WorkBudget;
+import java.io.IOException;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +33,9 @@ record DocumentRecord(
     Hash128 vector,
     Bytes metadata) {
   private static final int HEADER = 3 * 8 + 2 * Hash128.BYTES;
+
+  /** Up to this size, decoding needs too little memory to be worth estimating. */
+  private static final int SMALL_METADATA = 8 << 10;
 
   static @Nullable DocumentRecord find(Reader state, Bytes key) {
     Bytes stored = state.get(Space.DOCUMENT, key);
@@ -57,12 +67,61 @@ record DocumentRecord(
     return !vectorHash.equals(Hash128.ZERO);
   }
 
+  /** Estimates the heap that the decoded metadata needs. */
+  long heapBytes() {
+    try {
+      long objects =
+          DecodedSize.objects(
+              Fields.getDescriptor(), CodedInputStream.newInstance(metadata.array()));
+      return 3L * metadata.size() + objects * DecodedSize.OBJECT_BYTES;
+    } catch (IOException e) {
+      throw new CorruptStateException("a document cannot be read: " + e.getMessage());
+    }
+  }
+
+  /** Decodes the metadata for a caller that drops it before reading the next document. */
+  Fields fields(Reader state) {
+    if (metadata.size() > SMALL_METADATA) {
+      state.useBriefly(heapBytes());
+    }
+    return fields();
+  }
+
   Fields fields() {
     try {
       return Fields.parseFrom(metadata.array());
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException("a document cannot be read: " + e.getMessage());
     }
+  }
+
+  /**
+   * Decodes only the named fields. The others are skipped, so the cost does not depend on how many
+   * values they have.
+   */
+  Fields fields(Set<String> names, WorkBudget budget) {
+    var selected = Fields.newBuilder();
+    if (names.isEmpty()) {
+      return selected.build();
+    }
+    try {
+      CodedInputStream in = CodedInputStream.newInstance(metadata.array());
+      while (in.readTag() != 0) {
+        int size = in.readRawVarint32();
+        int start = in.getTotalBytesRead();
+        in.readTag(); // the name is never empty, and is encoded first
+        if (names.contains(in.readString())) {
+          selected.addFields(Field.parser().parseFrom(metadata.array(), start, size));
+        }
+        in.skipRawBytes(start + size - in.getTotalBytesRead());
+        budget.decode(1);
+      }
+    } catch (IOException e) {
+      throw new CorruptStateException("a document cannot be read: " + e.getMessage());
+    }
+    Fields fields = selected.build();
+    budget.compare(Values.count(fields), fields.getSerializedSize());
+    return fields;
   }
 
   /** As clients see it, without metadata and vector. */

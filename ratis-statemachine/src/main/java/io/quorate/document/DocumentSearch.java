@@ -1,6 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.DecodedSize;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.proto.v1.Excerpt;
@@ -108,7 +109,7 @@ public final class DocumentSearch {
       Function<Bytes, DocumentRecord> records,
       @Nullable WordSearch words) {
     var result = SearchResult.newBuilder().setExact(exact);
-    long bytes = 0;
+    var size = new ReplySize();
     for (Found each : found) {
       List<Excerpt> excerpts =
           words == null || request.getIdsOnly() ? List.of() : words.excerpts(each.id());
@@ -119,11 +120,14 @@ public final class DocumentSearch {
               .setDocument(document(each.id().utf8(), records.apply(each.id())))
               .addAllExcerpts(excerpts)
               .build();
-      bytes += hit.getSerializedSize();
-      if (bytes > DocumentQuery.ANSWER_BYTES) {
+      hit.getExcerptsList()
+          .forEach(
+              excerpt -> state.retain(3L * DecodedSize.OBJECT_BYTES * excerpt.getPiecesCount()));
+      size.add(hit, hit.getDocument());
+      if (size.isTooLarge()) {
         throw new InvalidCommandException(
-            "the %d best documents exceed %d bytes; lower k, or request only IDs (SearchOptions.withIdsOnly(), --ids-only or \"ids_only\") and get the documents in batches"
-                .formatted(found.size(), DocumentQuery.ANSWER_BYTES));
+            "the %d best documents exceed %s; lower k, or request only IDs (SearchOptions.withIdsOnly(), --ids-only or \"ids_only\") and get the documents in batches"
+                .formatted(found.size(), ReplySize.LIMITS));
       }
       result.addHits(hit);
     }

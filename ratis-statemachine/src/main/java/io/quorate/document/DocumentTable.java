@@ -6,6 +6,7 @@ import io.quorate.command.DocumentOperation;
 import io.quorate.command.Filter;
 import io.quorate.command.Precondition;
 import io.quorate.command.Result;
+import io.quorate.command.Values;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
@@ -15,14 +16,16 @@ import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Longs;
 import io.quorate.store.Space;
+import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DocumentTable {
   private final Batch batch;
+  private final WorkBudget budget;
   private final DocumentEffects effects;
   private final DeletedVersions deletedVersions;
 
@@ -42,6 +46,7 @@ public final class DocumentTable {
   /** For one entry. */
   public DocumentTable(Batch batch, DocumentEffects effects) {
     this.batch = batch;
+    this.budget = batch.budget();
     this.effects = effects;
     this.deletedVersions = new DeletedVersions(batch);
   }
@@ -121,7 +126,7 @@ public final class DocumentTable {
           keys(space, isStart ? prefix : stopped.from(1), prefix.prefixEnd(), left);
       keys.forEach((key, hash) -> batch.delete(space, key, hash));
       left -= keys.size();
-      if (left == 0) {
+      if (left == 0 || (!keys.isEmpty() && budget.isExhausted())) {
         batch.put(Space.DOCUMENT, dropped, Bytes.wrap(new byte[] {(byte) i}).plus(keys.lastKey()));
         return;
       }
@@ -139,11 +144,15 @@ public final class DocumentTable {
         end,
         (key, value) -> {
           keys.put(key, batch.hasher().compute(space, key, value.bytes().array()));
-          return keys.size() < most;
+          return keys.size() < most && !budget.isExhausted();
         });
     return keys;
   }
 
+  /**
+   * Writes all documents. If the result is a rejection, the caller must roll the batch back. The
+   * budget is checked between documents, so a single document always fits.
+   */
   public Result put(DocumentOperation.Put put) {
     StoredCollection collection = StoredCollection.find(batch, put.collection());
     if (collection == null) {
@@ -154,9 +163,12 @@ public final class DocumentTable {
       if (misfit != null) {
         return new Result.Rejected(Result.Reason.INVALID, misfit, 0);
       }
+      budget.decode(Values.count(document.getMetadata()));
+      budget.vector(document.getVectorCount());
     }
     Result refusal =
-        refusal(collection, put.documents().stream().map(Document::getId), put.precondition());
+        refusal(
+            collection, put.documents().stream().map(Document::getId).toList(), put.precondition());
     if (refusal != null) {
       return refusal;
     }
@@ -164,6 +176,9 @@ public final class DocumentTable {
     var createIndexes = new ArrayList<Long>();
     int created = 0;
     for (Document document : put.documents()) {
+      if (!versions.isEmpty() && budget.isExhausted()) {
+        return budget.rejection();
+      }
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(document.getId()));
       DocumentRecord written = write(collection, document, old);
       versions.add(written.version());
@@ -176,11 +191,14 @@ public final class DocumentTable {
 
   /** Null when all fulfil the precondition. Keeps none of them in memory. */
   private @Nullable Result refusal(
-      StoredCollection collection, Stream<String> ids, Precondition precondition) {
+      StoredCollection collection, List<String> ids, Precondition precondition) {
     if (precondition.isNone()) {
       return null;
     }
-    for (String id : (Iterable<String>) ids::iterator) {
+    for (String id : ids) {
+      if (ids.size() > 1 && budget.isExhausted()) {
+        return budget.rejection();
+      }
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       long version = old == null ? 0 : old.version();
       long createIndex = old == null ? 0 : old.createIndex();
@@ -273,39 +291,67 @@ public final class DocumentTable {
     SortedSet<Bytes> now =
         index.keys(id, metadata == null ? Fields.getDefaultInstance() : metadata);
     SortedSet<Bytes> before =
-        index.keys(id, old == null ? Fields.getDefaultInstance() : old.fields());
+        index.keys(
+            id,
+            old == null
+                ? Fields.getDefaultInstance()
+                : old.fields(Set.copyOf(collection.options().getIndexesList()), budget));
+    budget.compare(now.size(), 0);
+    Bytes value = Bytes.utf8(id);
     for (Bytes key : before) {
       if (!now.contains(key)) {
-        batch.delete(Space.DOCUMENT, key);
+        batch.delete(
+            Space.DOCUMENT, key, batch.hasher().compute(Space.DOCUMENT, key, value.array()));
       }
     }
     for (Bytes key : now) {
       if (!before.contains(key)) {
-        batch.putNew(Space.DOCUMENT, key, Bytes.utf8(id));
+        batch.putNew(Space.DOCUMENT, key, value);
       }
     }
   }
 
-  public Result delete(DocumentOperation.Delete delete) {
+  /**
+   * Deletes documents in the order of their IDs in the request. If the result is a rejection, the
+   * caller must roll the batch back. The first ID is always processed, so any stored document can
+   * be deleted.
+   *
+   * @param partial whether to stop at the work limit instead of rejecting the operation
+   */
+  public Result delete(DocumentOperation.Delete delete, boolean partial) {
     StoredCollection collection = StoredCollection.find(batch, delete.collection());
     if (collection == null) {
       return unknown(delete.collection());
     }
-    Result refusal = refusal(collection, delete.ids().stream(), delete.precondition());
+    Result refusal = refusal(collection, delete.ids(), delete.precondition());
     if (refusal != null) {
       return refusal;
     }
     Filter filter = Filter.of(delete.filter());
+    Set<String> filtered = filter.fields().collect(Collectors.toUnmodifiableSet());
+    int filterValues = Values.count(delete.filter());
+    budget.decode(filterValues);
     int deleted = 0;
+    int remaining = delete.ids().size();
     for (String id : delete.ids()) {
+      if (remaining < delete.ids().size() && budget.isExhausted()) {
+        if (!partial) {
+          return budget.rejection();
+        }
+        break;
+      }
+      remaining--;
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
-      if (old != null && filter.matches(old.fields())) {
-        remove(collection, id, old);
-        deleted++;
+      if (old != null) {
+        budget.compare(filterValues, delete.filter().getSerializedSize());
+        if (filter.matches(old.fields(filtered, budget))) {
+          remove(collection, id, old);
+          deleted++;
+        }
       }
     }
     count(collection, -deleted);
-    return new Result.DocumentsDeleted(deleted);
+    return new Result.DocumentsDeleted(deleted, remaining);
   }
 
   private void remove(StoredCollection collection, String id, DocumentRecord old) {

@@ -1,6 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.DecodedSize;
 import io.quorate.command.Filter;
 import io.quorate.command.Filter.Comparison;
 import io.quorate.command.Values;
@@ -96,7 +97,10 @@ final class FieldIndex {
         start,
         end,
         (key, value) -> {
-          found.add(value.bytes());
+          Bytes id = value.bytes();
+          if (found.add(id)) {
+            state.retain(DecodedSize.OBJECT_BYTES + id.size());
+          }
           return found.size() <= MOST_FOUND;
         });
     return found.size() <= MOST_FOUND;

@@ -9,9 +9,11 @@ import io.quorate.store.Keyspace;
 import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.Space;
+import io.quorate.store.WorkBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +44,9 @@ public record TextFields(long collection, String name, List<String> fields, long
   public SortedMap<String, List<String>> texts(Reader state, String id) {
     DocumentRecord found =
         DocumentRecord.find(state, Keyspace.documents(collection).plus(Bytes.utf8(id)));
-    return found == null ? new TreeMap<>() : texts(found.fields());
+    return found == null
+        ? new TreeMap<>()
+        : texts(found.fields(Set.copyOf(fields), new WorkBudget()));
   }
 
   SortedMap<String, List<String>> texts(Fields metadata) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VectorSearch {
   /** Documents that are read together: each may take a megabyte. */
-  private static final int AT_ONCE = 16;
+  private static final int AT_ONCE = 8;
 
   /** Bytes of a document that is kept until it is asked for again. */
   private static final int SMALL = 4 << 10;
@@ -217,7 +217,7 @@ final class VectorSearch {
           collection.number(),
           vector,
           id -> {
-            found[0] = !isFiltered || filter.matches(record(id).fields());
+            found[0] = !isFiltered || filter.matches(record(id).fields(state));
             return !found[0];
           });
       return found[0];
@@ -240,7 +240,7 @@ final class VectorSearch {
     if (nearest.size() == most && Found.ORDER.compare(candidate, nearest.last()) >= 0) {
       return false;
     }
-    if (!isFiltered || filter.matches(record(id).fields())) {
+    if (!isFiltered || filter.matches(record(id).fields(state))) {
       nearest.add(candidate);
       if (nearest.size() > most) {
         nearest.removeLast();

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.Excerpt;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.store.Reader;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -20,6 +21,10 @@ import java.util.function.Predicate;
 final class WordSearch implements AutoCloseable {
   /** With fewer documents a search reads them all if there is no index. */
   private static final int FEW = 2_000;
+
+  // The heap that Lucene needs while it indexes a document of distinct words, and afterwards.
+  private static final int INDEXING_BYTES_PER_CHARACTER = 16;
+  private static final int INDEX_BYTES_PER_CHARACTER = 4;
 
   private final Reader state;
   private final StoredCollection collection;
@@ -90,11 +95,20 @@ final class WordSearch implements AutoCloseable {
     SortedSet<Bytes> matching = new FieldIndex(collection).find(state, filter);
     Predicate<Bytes> accepts =
         isFiltered ? id -> (matching == null || matching.contains(id)) && matches(id) : id -> true;
-    return index.search(wanted, changed, id -> texts.texts(state, id), most, accepts, pause);
+    return index.search(wanted, changed, this::textsToIndex, most, accepts, pause);
+  }
+
+  /** Reads the texts of a document that this search indexes in memory. */
+  private SortedMap<String, List<String>> textsToIndex(String id) {
+    SortedMap<String, List<String>> found = texts.texts(state, id);
+    long characters = found.values().stream().flatMap(List::stream).mapToLong(String::length).sum();
+    state.useBriefly(characters * INDEXING_BYTES_PER_CHARACTER);
+    state.retain(characters * INDEX_BYTES_PER_CHARACTER);
+    return found;
   }
 
   private boolean matches(Bytes id) {
-    return filter.matches(record(id).fields());
+    return filter.matches(record(id).fields(state));
   }
 
   private DocumentRecord record(Bytes id) {
@@ -103,7 +117,7 @@ final class WordSearch implements AutoCloseable {
 
   /** Where the words are in a document. */
   List<Excerpt> excerpts(Bytes id) {
-    return index.excerpts(wanted, texts.texts(record(id).fields()));
+    return index.excerpts(wanted, texts.texts(state, id.utf8()));
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.quorate.document.DocumentTable;
 import io.quorate.kv.KvSpace;
 import io.quorate.proto.v1.Document;
 import io.quorate.store.Batch;
+import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,8 @@ final class AppliedTransaction {
 
   /**
    * The delete-ranges of one transaction together delete at most {@link Limits#KEYS_PER_CHUNK}
-   * keys; their results say what remains.
+   * keys; their results say what remains. If the result is a rejection, the caller must roll the
+   * batch back.
    */
   static Result apply(
       KvOperation.Transaction transaction, Batch batch, KvSpace kv, DocumentTable documents) {
@@ -41,18 +43,25 @@ final class AppliedTransaction {
   }
 
   private Result apply(KvOperation.Transaction transaction) {
-    boolean succeeded = transaction.compares().stream().allMatch(this::holds);
+    WorkBudget budget = batch.budget();
+    boolean succeeded = true;
+    for (Compare compare : transaction.compares()) {
+      if (budget.isExhausted()) {
+        return budget.rejection();
+      }
+      if (!holds(compare)) {
+        succeeded = false;
+        break;
+      }
+    }
     var results = new ArrayList<Result>();
-    batch.begin();
     for (KvOperation.Step step : succeeded ? transaction.then() : transaction.otherwise()) {
-      Result result = apply(step);
+      Result result = budget.isExhausted() ? budget.rejection() : apply(step);
       if (result instanceof Result.Rejected) {
-        batch.rollBack();
         return result;
       }
       results.add(result);
     }
-    batch.keep();
     return new Result.TransactionDone(succeeded, results);
   }
 
@@ -63,12 +72,14 @@ final class AppliedTransaction {
           case KvOperation.Delete delete -> kv.delete(delete);
           case KvOperation.DeleteRange range -> {
             Result.RangeDeleted done = kv.deleteRange(range, deletesLeft);
+            boolean overBudget =
+                done.more() && done.deleted() < Math.min(range.limit(), deletesLeft);
             deletesLeft -= done.deleted();
-            yield done;
+            yield overBudget ? batch.budget().rejection() : done;
           }
           case KvOperation.Get get -> new Result.Found(kv.get(get.key()));
           case DocumentOperation.Put put -> documents.put(put);
-          case DocumentOperation.Delete delete -> documents.delete(delete);
+          case DocumentOperation.Delete delete -> documents.delete(delete, false);
         };
     resultBytesLeft -= valueBytes(result);
     return resultBytesLeft >= 0
@@ -81,11 +92,15 @@ final class AppliedTransaction {
             0);
   }
 
-  private static long valueBytes(Result result) {
+  /** Returns the size of the stored values that a result contains. */
+  static long valueBytes(Result result) {
     return switch (result) {
       case Result.PutDone put -> size(put.previous());
       case Result.Deleted deleted -> size(deleted.previous());
       case Result.Found found -> size(found.record());
+      case Result.TransactionDone done ->
+          done.results().stream().mapToLong(AppliedTransaction::valueBytes).sum();
+      case Result.Resolved(_, Result recorded, _) when recorded != null -> valueBytes(recorded);
       default -> 0;
     };
   }

@@ -38,6 +38,7 @@ import io.quorate.store.Reader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,6 +111,9 @@ final class Applier {
     }
 
     List<Applied> apply(Entry entry) {
+      if (entry.version() >= Entry.BOUNDED_WORK) {
+        batch.budget().enforce();
+      }
       changes.beginEntry(batch, changeLimits());
       sessions.beginEntry(entry.version());
       sessionIdsNamed = entry.version() >= Entry.SESSION_IDS_NAMED;
@@ -120,7 +124,15 @@ final class Applier {
       }
       var results = new ArrayList<Applied>(entry.commands().size());
       for (int ordinal = 0; ordinal < entry.commands().size(); ordinal++) {
-        results.add(apply(entry.commands().get(ordinal), ordinal));
+        Proposed proposed = entry.commands().get(ordinal);
+        boolean deferred =
+            ordinal > 0 && batch.budget().isEntryFull() && isDeferrable(entry, proposed.command());
+        Applied applied =
+            deferred
+                ? new Applied(Result.Rejected.DEFERRED, batch.index(), false)
+                : apply(proposed, ordinal);
+        batch.budget().result(AppliedTransaction.valueBytes(applied.result()));
+        results.add(applied);
       }
       changes.endEntry(batch, changeLimits());
       sessions.endEntry(batch);
@@ -132,9 +144,18 @@ final class Applier {
       return results;
     }
 
+    /** Cluster commands are cheap, and a put that may be acknowledged already must take effect. */
+    private static boolean isDeferrable(Entry entry, Command command) {
+      return switch (command) {
+        case KvOperation.Put put -> !(entry.tentative() && put.isPlain());
+        case Command.DigestMark _ -> false;
+        default -> command.isOfData();
+      };
+    }
+
     private Applied apply(Proposed proposed, int ordinal) {
       if (proposed.sessionId() == 0) {
-        Result result = execute(proposed, ordinal);
+        Result result = executeWithinBudget(proposed, ordinal);
         changes.endOperation(batch, ordinal, 0, 0, null);
         return new Applied(result, batch.index(), false);
       }
@@ -142,11 +163,40 @@ final class Applier {
       if (answer.isPresent()) {
         return answer.get();
       }
-      Result result = execute(proposed, ordinal);
+      Result result = executeWithinBudget(proposed, ordinal);
+      if (result.equals(Result.Rejected.DEFERRED)) {
+        return new Applied(result, batch.index(), false);
+      }
       OperationResult recorded = ResultCodec.encode(result);
       sessions.record(proposed, recorded, batch);
       changes.endOperation(batch, ordinal, proposed.sessionId(), proposed.sequence(), recorded);
       return new Applied(result, batch.index(), false);
+    }
+
+    /**
+     * Earlier operations of an entry can add to the cost of a later one, for example by deleting
+     * keys that its scan must skip. So only the first operation is rejected for good.
+     */
+    private Result executeWithinBudget(Proposed proposed, int ordinal) {
+      batch.budget().beginOperation();
+      Result result = execute(proposed, ordinal);
+      return ordinal > 0
+              && result instanceof Result.Rejected rejected
+              && rejected.reason() == Result.Reason.TOO_LARGE
+          ? Result.Rejected.DEFERRED
+          : result;
+    }
+
+    /** Undoes the writes of an operation that is rejected partway through. */
+    private Result atomically(Supplier<Result> operation) {
+      batch.begin();
+      Result result = operation.get();
+      if (result instanceof Result.Rejected) {
+        batch.rollBack();
+      } else {
+        batch.keep();
+      }
+      return result;
     }
 
     // No default: a new command does not compile until it is handled.
@@ -156,7 +206,7 @@ final class Applier {
         case KvOperation.Delete delete -> kv.delete(delete);
         case KvOperation.DeleteRange range -> kv.deleteRange(range);
         case KvOperation.Transaction transaction ->
-            AppliedTransaction.apply(transaction, batch, kv, documents);
+            atomically(() -> AppliedTransaction.apply(transaction, batch, kv, documents));
         case LeaseOperation.Grant grant -> leases.grant(grant, derivedId(ordinal));
         case LeaseOperation.KeepAlive keepAlive -> leases.keepAlive(keepAlive);
         case LeaseOperation.Revoke revoke -> leases.revoke(revoke);
@@ -168,8 +218,10 @@ final class Applier {
         case DocumentOperation.CreateCollection create ->
             documents.create(create, derivedId(ordinal));
         case DocumentOperation.DropCollection drop -> documents.drop(drop);
-        case DocumentOperation.Put put -> documents.put(put);
-        case DocumentOperation.Delete delete -> documents.delete(delete);
+        case DocumentOperation.Put put -> atomically(() -> documents.put(put));
+        case DocumentOperation.Delete delete ->
+            atomically(
+                () -> documents.delete(delete, delete.partial() && delete.precondition().isNone()));
         case Command.DeleteDropped command -> documents.deleteDropped(command);
         case Command.ExpireLeases expire -> leases.expire(expire);
         case Command.ExpireSessions expire -> sessions.expire(expire, batch);

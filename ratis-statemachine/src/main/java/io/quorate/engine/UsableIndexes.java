@@ -55,12 +55,15 @@ record UsableIndexes(View view, SearchIndex index) implements Indexes {
       return null;
     }
     while (read < view.operations()) {
-      List<ChangeRecord> changes = view.changes(read + 1, MOST_TOUCHED);
+      List<ChangeRecord> changes = view.changeSummaries(read + 1, MOST_TOUCHED);
       if (changes.isEmpty() || changes.getFirst().counter() != read + 1) {
         return null; // some are trimmed
       }
       touched.addAll(DocumentChanges.of(collection, changes));
       read = changes.getLast().counter();
+      if (touched.size() > MOST_TOUCHED) {
+        return null;
+      }
     }
     if (touched.size() > MOST_TOUCHED) {
       return null;

@@ -34,6 +34,7 @@ import io.quorate.store.Space;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /**
  * The state at one position, whatever is applied later. For one thread at a time, but any thread
@@ -45,15 +46,34 @@ public final class View implements AutoCloseable {
   private static final long CHANGE_BYTES = 4 << 20;
 
   private final Snapshot state;
+
+  /** The snapshot, possibly with a memory limit. */
+  private final Reader reader;
+
   private final Head head;
   private final KvCache cache;
   private final long generation;
 
   View(Snapshot state, Head head, KvCache cache, long generation) {
+    this(state, state, head, cache, generation);
+  }
+
+  private View(Snapshot state, Reader reader, Head head, KvCache cache, long generation) {
     this.state = state;
+    this.reader = reader;
     this.head = head;
     this.cache = cache;
     this.generation = generation;
+  }
+
+  /**
+   * Returns the same view for one request. Its scans and document reads report the heap that they
+   * are about to use. It shares this view's snapshot, so it need not be closed.
+   *
+   * @param reserve accepts a number of bytes, or throws to abort the read
+   */
+  public View metered(LongConsumer reserve) {
+    return new View(state, new MeteredReader(state, reserve), head, cache, generation);
   }
 
   /** The position that it is of. */
@@ -114,7 +134,7 @@ public final class View implements AutoCloseable {
    * @param keysOnly records come with an empty value
    */
   public ScanSlice scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    return KvQuery.scan(state, start, end, limit, byteBudget, keysOnly);
+    return KvQuery.scan(reader, start, end, limit, byteBudget, keysOnly);
   }
 
   /** Roughly. */
@@ -133,22 +153,22 @@ public final class View implements AutoCloseable {
 
   /** See {@link DocumentQuery#collections}. */
   public CollectionList collections(ListCollections request, SearchIndex indexes) {
-    return DocumentQuery.collections(state, request, indexes);
+    return DocumentQuery.collections(reader, request, indexes);
   }
 
   /** See {@link DocumentQuery#get}. */
   public DocumentList documents(GetDocuments request) {
-    return DocumentQuery.get(state, request);
+    return DocumentQuery.get(reader, request);
   }
 
   /** See {@link DocumentQuery#query}. */
   public DocumentList documents(QueryDocuments request, Runnable pause) {
-    return DocumentQuery.query(state, request, pause);
+    return DocumentQuery.query(reader, request, pause);
   }
 
   /** See {@link DocumentSearch#search}. */
   public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {
-    return DocumentSearch.search(state, request, new UsableIndexes(this, index), pause);
+    return DocumentSearch.search(reader, request, new UsableIndexes(this, index), pause);
   }
 
   /** For indexes, which know best what they need. */
@@ -182,6 +202,14 @@ public final class View implements AutoCloseable {
    */
   public List<ChangeRecord> changes(long from, int limit) {
     return ChangeQuery.from(state, from, limit, CHANGE_BYTES);
+  }
+
+  /**
+   * Like {@link #changes}, but returns only what search indexes need: the collection, ID and vector
+   * hashes of changed documents. Other changes are empty.
+   */
+  public List<ChangeRecord> changeSummaries(long from, int limit) {
+    return ChangeQuery.summaries(reader, from, limit);
   }
 
   /** Counter of the oldest change kept; one more than {@link #operations} when there is none. */

@@ -4,6 +4,7 @@ import io.quorate.command.Bytes;
 import io.quorate.store.Batch;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.Space;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +29,12 @@ public final class KvHeaders {
   private static final int FEWEST_SETS = 1 << 8;
   private static final int MOST_SETS = 1 << 15;
 
-  /** Of a place: {@code keyLength:1 key:63 header:48}. */
-  private static final int KEY_BYTES = 63;
+  /** Of a place: {@code keyLength:1 key:59 recordSize:4 header:48}. */
+  private static final int KEY_BYTES = 59;
 
   private static final int KEY_OFFSET = 1;
-  private static final int HEADER_OFFSET = KEY_OFFSET + KEY_BYTES;
+  private static final int SIZE_OFFSET = KEY_OFFSET + KEY_BYTES;
+  private static final int HEADER_OFFSET = SIZE_OFFSET + Integer.BYTES;
   private static final int BYTES = HEADER_OFFSET + KvRecord.HEADER;
 
   /** Of each place: most of its key's hash, and never 0; 0 = free. */
@@ -45,14 +47,19 @@ public final class KvHeaders {
   /** Not private, so that nobody can prove it useless and leave out what {@link #fetch} reads. */
   int fetched;
 
-  /** The first bytes of the key's record; null = not known here. */
-  @Nullable Bytes find(Bytes key) {
+  /** The first bytes of a record, and the size of the whole record. */
+  record Cached(Bytes header, int recordSize) {}
+
+  /** Returns null if the key is not cached. */
+  @Nullable Cached find(Bytes key) {
     int place = placeOf(key, RecordHasher.hash32(key));
     if (place < 0) {
       return null;
     }
     int header = place * BYTES + HEADER_OFFSET;
-    return Bytes.wrap(Arrays.copyOfRange(places, header, header + KvRecord.HEADER));
+    return new Cached(
+        Bytes.wrap(Arrays.copyOfRange(places, header, header + KvRecord.HEADER)),
+        ByteBuffer.wrap(places).getInt(place * BYTES + SIZE_OFFSET));
   }
 
   /**
@@ -83,17 +90,18 @@ public final class KvHeaders {
     int hash = RecordHasher.hash32(key);
     int place = placeOf(key, hash);
     if (record != null && key.size() <= KEY_BYTES) {
-      keep(place < 0 ? newPlace(hash) : place, key, hash, record.array(), 0);
+      keep(place < 0 ? newPlace(hash) : place, key, hash, record.size(), record.array(), 0);
     } else if (place >= 0) {
       marks[place] = 0;
       used--;
     }
   }
 
-  private void keep(int place, Bytes key, int hash, byte[] from, int offset) {
+  private void keep(int place, Bytes key, int hash, int recordSize, byte[] from, int offset) {
     int start = place * BYTES;
     marks[place] = mark(hash);
     places[start] = (byte) key.size();
+    ByteBuffer.wrap(places).putInt(start + SIZE_OFFSET, recordSize);
     System.arraycopy(key.array(), 0, places, start + KEY_OFFSET, key.size());
     System.arraycopy(from, offset, places, start + HEADER_OFFSET, KvRecord.HEADER);
   }
@@ -155,7 +163,8 @@ public final class KvHeaders {
         int from = start + KEY_OFFSET;
         Bytes key = Bytes.wrap(Arrays.copyOfRange(before, from, from + before[start]));
         int hash = RecordHasher.hash32(key);
-        keep(newPlace(hash), key, hash, before, start + HEADER_OFFSET);
+        int recordSize = ByteBuffer.wrap(before).getInt(start + SIZE_OFFSET);
+        keep(newPlace(hash), key, hash, recordSize, before, start + HEADER_OFFSET);
       }
     }
   }

@@ -88,19 +88,24 @@ public final class KvQuery {
    */
   public static ScanSlice scan(
       Reader state, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    var slice = new Slice(limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
+    var slice = new Slice(state, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
     state.scan(Space.KV, start, end, slice);
     return new ScanSlice(slice.records, slice.resume);
   }
 
   private static final class Slice implements Reader.Visitor {
+    /** Heap for the objects of a record and of its wire form. */
+    private static final int RECORD_OVERHEAD = 256;
+
+    private final Reader state;
     private final int limit;
     private final boolean keysOnly;
     private long bytesLeft;
     private final ArrayList<KeyValue> records = new ArrayList<>();
     private Bytes resume = Bytes.EMPTY;
 
-    Slice(int limit, long byteBudget, boolean keysOnly) {
+    Slice(Reader state, int limit, long byteBudget, boolean keysOnly) {
+      this.state = state;
       this.limit = limit;
       this.bytesLeft = byteBudget;
       this.keysOnly = keysOnly;
@@ -116,6 +121,7 @@ public final class KvQuery {
           keysOnly
               ? KvRecord.withoutValue(key, value.head(KvRecord.HEADER))
               : KvRecord.decode(key, value.bytes());
+      state.retain(RECORD_OVERHEAD + 2L * (key.size() + record.value().size()));
       records.add(record);
       bytesLeft -= key.size() + record.value().size();
       return true;

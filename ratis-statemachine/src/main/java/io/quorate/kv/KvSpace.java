@@ -8,7 +8,10 @@ import io.quorate.command.Result;
 import io.quorate.store.Batch;
 import io.quorate.store.DeletedVersions;
 import io.quorate.store.Hash128;
+import io.quorate.store.Reader;
 import io.quorate.store.Space;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,22 +85,54 @@ public final class KvSpace {
   }
 
   /**
-   * Deletes the first keys of the range.
+   * Deletes the first keys of the range, stopping early at the operation's work limit.
    *
    * @param most keys that may be deleted, if that is less than the command's own limit
    */
   public Result.RangeDeleted deleteRange(KvOperation.DeleteRange range, int most) {
     int limit = Math.min(range.limit(), most);
-    ScanSlice first =
-        KvQuery.scan(batch, range.start(), range.end(), Math.max(1, limit), Long.MAX_VALUE, true);
-    if (limit == 0) {
-      // Nothing may be deleted any more: only say whether something is there.
-      Bytes resume = first.records().isEmpty() ? Bytes.EMPTY : first.records().getFirst().key();
-      return new Result.RangeDeleted(0, !resume.isEmpty(), resume);
+    var chunk = new Chunk(limit);
+    batch.scan(Space.KV, range.start(), range.end(), chunk);
+    chunk.headers.forEach(
+        (key, header) -> {
+          batch.setBase(Space.KV, key, Hash128.read(header.array(), 0));
+          remove(KvRecord.withoutValue(key, header));
+        });
+    return new Result.RangeDeleted(chunk.headers.size(), !chunk.resume.isEmpty(), chunk.resume);
+  }
+
+  /** Collects as many keys as one operation may delete. */
+  private final class Chunk implements Reader.Visitor {
+    /** The most records that deleting a key touches: its own, its lease's and the change log's. */
+    private static final int RECORDS_PER_KEY = 5;
+
+    /** How many of those records contain the key. */
+    private static final int COPIES_PER_KEY = 3;
+
+    private final int limit;
+    private final Map<Bytes, Bytes> headers = new LinkedHashMap<>();
+    private long keyBytes;
+    private Bytes resume = Bytes.EMPTY;
+
+    Chunk(int limit) {
+      this.limit = limit;
     }
-    first.records().forEach(this::remove);
-    return new Result.RangeDeleted(
-        first.records().size(), !first.resume().isEmpty(), first.resume());
+
+    @Override
+    public boolean visit(Bytes key, Reader.Value value) {
+      long keys = headers.size();
+      if (keys >= limit
+          || (keys > 0
+              && batch
+                  .budget()
+                  .isExhaustedAfter(RECORDS_PER_KEY * keys, COPIES_PER_KEY * keyBytes))) {
+        resume = key;
+        return false;
+      }
+      headers.put(key, value.head(KvRecord.HEADER));
+      keyBytes += key.size();
+      return true;
+    }
   }
 
   public Result deleteRange(KvOperation.DeleteRange range) {
@@ -110,12 +145,13 @@ public final class KvSpace {
 
   /** All of the record but its value, which comes empty. */
   private @Nullable KeyValue withoutValue(Bytes key) {
-    Bytes known = batch.hasWritten(Space.KV, key) ? null : headers.find(key);
+    KvHeaders.Cached known = batch.hasWritten(Space.KV, key) ? null : headers.find(key);
     if (known == null) {
       return KvQuery.header(batch, key).orElse(null);
     }
-    batch.setBase(Space.KV, key, Hash128.read(known.array(), 0));
-    return KvRecord.withoutValue(key, known);
+    batch.budget().read(key.size() + known.recordSize()); // the same as after a cache miss
+    batch.setBase(Space.KV, key, Hash128.read(known.header().array(), 0));
+    return KvRecord.withoutValue(key, known.header());
   }
 
   private void remove(KeyValue old) {

@@ -71,7 +71,7 @@ public final class LeaseTable {
     long left = command.limit();
     long deleted = 0;
     for (long id : due(command.limit())) {
-      if (left <= 0) {
+      if (left <= 0 || batch.budget().isExhausted()) {
         break;
       }
       Lease lease = Objects.requireNonNull(Lease.read(batch, id), "an expiry without a lease");
@@ -104,15 +104,21 @@ public final class LeaseTable {
 
   /** Deletes keys of an ending lease, and the lease with the last one. */
   private Result.LeaseDone end(Lease ending, int most) {
-    List<Bytes> keys = keys(ending.id(), most);
-    keys.forEach(effects::deleteKey);
+    int deleted = 0;
+    for (Bytes key : keys(ending.id(), most)) {
+      if (deleted > 0 && batch.budget().isExhausted()) {
+        break;
+      }
+      effects.deleteKey(key);
+      deleted++;
+    }
     Lease lease = Objects.requireNonNull(Lease.read(batch, ending.id()));
     if (lease.keys() > 0) {
-      return done(lease, keys.size(), true);
+      return done(lease, deleted, true);
     }
     batch.delete(Space.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));
     batch.delete(Space.LEASE, Keyspace.leaseHeader(lease.id()));
-    return done(lease, keys.size(), false);
+    return done(lease, deleted, false);
   }
 
   private List<Bytes> keys(long leaseId, int most) {

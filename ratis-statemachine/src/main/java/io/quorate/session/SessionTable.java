@@ -162,6 +162,7 @@ public final class SessionTable {
     Bytes value = lastRead;
     if (value == null || !Objects.equals(key, lastReadKey)) {
       value = Objects.requireNonNull(batch.get(Space.SESSION, key));
+      batch.budget().read(value.size());
       lastReadKey = key;
       lastRead = value;
     }
@@ -239,10 +240,11 @@ public final class SessionTable {
   public Result expire(Command.ExpireSessions command, Batch batch) {
     int left = command.limit();
     for (long id : due(batch, command.limit())) {
-      if (left <= 0) {
+      if (left <= 0 || batch.budget().isExhausted()) {
         break;
       }
       Session session = Objects.requireNonNull(find(id, batch), "an expiry without a session");
+      batch.budget().read(session.bytes); // what loading it costs, whether or not it was cached
       if (!session.header.ended()) {
         end(session, "expired", batch);
       }

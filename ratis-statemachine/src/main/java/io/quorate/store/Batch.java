@@ -33,6 +33,7 @@ public final class Batch implements Reader {
   private final RecordHasher hasher;
   private final Map<Space, Slots> slots = new EnumMap<>(Space.class);
   private final List<Appended> appended = new ArrayList<>();
+  private final WorkBudget budget = new WorkBudget();
   private @Nullable Deque<Runnable> undo;
 
   private record Appended(Space space, Bytes key, Bytes value) {}
@@ -75,8 +76,26 @@ public final class Batch implements Reader {
     return hasher;
   }
 
+  /** Returns the entry's budget. The batch reports its own reads and writes to it. */
+  public WorkBudget budget() {
+    return budget;
+  }
+
+  /** Sessions are read only on a cache miss, which differs between nodes and so must not count. */
+  private void countRead(Space space, Bytes key, int valueBytes) {
+    if (space != Space.SESSION) {
+      budget.read(key.size() + valueBytes);
+    }
+  }
+
   @Override
   public @Nullable Bytes get(Space space, Bytes key) {
+    Bytes value = find(space, key);
+    countRead(space, key, value == null ? 0 : value.size());
+    return value;
+  }
+
+  private @Nullable Bytes find(Space space, Bytes key) {
     Slot slot = slots(space).find(key);
     if (slot != null && slot.written) {
       return slot.value;
@@ -95,19 +114,21 @@ public final class Batch implements Reader {
         (end.isEmpty() ? all.tailMap(start, true) : all.subMap(start, true, end, false))
             .entrySet()
             .iterator();
-    var merge = new Merge(mine, visitor);
+    var merge = new Merge(space, mine, visitor);
     store.scan(space, start, end, merge);
     merge.rest();
   }
 
   /** Sees the records on disk and puts the batch's own before, instead of and between them. */
-  private static final class Merge implements Visitor {
+  private final class Merge implements Visitor {
+    private final Space space;
     private final Iterator<Map.Entry<Bytes, Slot>> mine;
     private final Visitor visitor;
     private Map.@Nullable Entry<Bytes, Slot> next;
     private boolean stopped;
 
-    Merge(Iterator<Map.Entry<Bytes, Slot>> mine, Visitor visitor) {
+    Merge(Space space, Iterator<Map.Entry<Bytes, Slot>> mine, Visitor visitor) {
+      this.space = space;
       this.mine = mine;
       this.visitor = visitor;
       advance();
@@ -124,6 +145,7 @@ public final class Batch implements Reader {
     private boolean visitMine(Map.Entry<Bytes, Slot> entry) {
       advance();
       Bytes value = entry.getValue().value;
+      countRead(space, entry.getKey(), value == null ? 0 : value.size());
       stopped = value != null && !visitor.visit(entry.getKey(), new Held(value));
       return !stopped;
     }
@@ -137,6 +159,7 @@ public final class Batch implements Reader {
         }
         own = next;
       }
+      countRead(space, key, value.size());
       if (own != null && own.getKey().equals(key)) {
         return visitMine(own);
       }
@@ -152,6 +175,11 @@ public final class Batch implements Reader {
   }
 
   private record Held(Bytes bytes) implements Value {
+    @Override
+    public int size() {
+      return bytes.size();
+    }
+
     @Override
     public Bytes head(int length) {
       return bytes.size() <= length ? bytes : Bytes.wrap(Arrays.copyOf(bytes.array(), length));
@@ -228,6 +256,7 @@ public final class Batch implements Reader {
   }
 
   private void write(Slot slot, @Nullable Bytes value, @Nullable Hash128 hash) {
+    budget.write(slot.key.size() + (value == null ? 0 : value.size()));
     if (undo != null) {
       boolean written = slot.written;
       Bytes before = slot.value;

@@ -31,6 +31,18 @@ public interface Reader {
     scan(space, prefix, prefix.prefixEnd(), visitor);
   }
 
+  /**
+   * Declares that the caller keeps about this many more bytes on the heap until its request is
+   * answered. A reader that enforces a memory limit throws if they are not available.
+   */
+  default void retain(long heapBytes) {}
+
+  /**
+   * Like {@link #retain}, for memory that is needed only until the next record is read. Only the
+   * largest amount counts.
+   */
+  default void useBriefly(long heapBytes) {}
+
   /** Sees one record after the other. */
   @FunctionalInterface
   interface Visitor {
@@ -40,6 +52,11 @@ public interface Reader {
 
   /** A record's value, copied only when asked for. Valid inside the visit alone. */
   interface Value {
+    /** Returns the size in bytes. The store does so without copying the value. */
+default int size() {
+return bytes().size();
+}
+
     Bytes bytes();
 
     /** Its first bytes, at most this many. */

@@ -382,6 +382,11 @@ public final class RocksStore implements Reader, AutoCloseable {
 
   private record Current(RocksIterator rows) implements Value {
     @Override
+    public int size() {
+      return rows.value(Bytes.EMPTY.array());
+    }
+
+    @Override
     public Bytes bytes() {
       return Bytes.wrap(rows.value());
     }

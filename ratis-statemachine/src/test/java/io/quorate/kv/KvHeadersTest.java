@@ -69,7 +69,7 @@ class KvHeadersTest {
 
   private void check(RocksStore store, Random random) {
     var headers = new KvHeaders();
-    Map<Bytes, Bytes> written = new HashMap<>();
+    Map<Bytes, KvHeaders.Cached> written = new HashMap<>();
     for (int entry = 1; entry < 200; entry++) {
       var batch = new Batch(store, 1, entry, 0, 0, hasher);
       for (int i = random.nextInt(100); i > 0; i--) {
@@ -81,14 +81,17 @@ class KvHeadersTest {
           var value = Bytes.utf8("v" + entry);
           Bytes record = KvRecord.encode(new KeyValue(key, value, i, entry, entry, 0), hasher);
           batch.put(Space.KV, key, record);
-          written.put(key, Bytes.wrap(Arrays.copyOf(record.array(), KvRecord.HEADER)));
+          written.put(
+              key,
+              new KvHeaders.Cached(
+                  Bytes.wrap(Arrays.copyOf(record.array(), KvRecord.HEADER)), record.size()));
         }
       }
       headers.learn(batch);
     }
     int known = 0;
     for (int i = 0; i < KEYS; i++) {
-      Bytes found = headers.find(key(i));
+      KvHeaders.Cached found = headers.find(key(i));
       if (found != null) {
         assertEquals(written.get(key(i)), found);
         known++;

@@ -1,6 +1,11 @@
 package io.quorate.server.api;
 
+import io.quorate.command.Values;
+import io.quorate.proto.v1.DeleteDocuments;
+import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import java.util.List;
@@ -50,5 +55,29 @@ public interface Writes {
           KIND_NOT_SET ->
           false;
     };
+  }
+
+  /** Counts the values in the documents and filters of an operation. */
+  static int metadataValues(Operation operation) {
+    int values = metadataValues(operation.getPutDocuments(), operation.getDeleteDocuments());
+    if (operation.hasTransaction()) {
+      for (var branch :
+          List.of(
+              operation.getTransaction().getThenList(),
+              operation.getTransaction().getOtherwiseList())) {
+        for (TransactionOperation step : branch) {
+          values += metadataValues(step.getPutDocuments(), step.getDeleteDocuments());
+        }
+      }
+    }
+    return values;
+  }
+
+  private static int metadataValues(PutDocuments put, DeleteDocuments delete) {
+    int values = Values.count(delete.getFilter());
+    for (Document document : put.getDocumentsList()) {
+      values += Values.count(document.getMetadata());
+    }
+    return values;
   }
 }

@@ -76,6 +76,7 @@ public final class GrpcEdge {
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .protocolNegotiator(new BoundedConnections(OpenFiles.ofThisProcess()))
             .fallbackHandlerRegistry(registry)
+            .addStreamTracerFactory(InboundLimit.FACTORY)
             .intercept(new RemoteAddress())
             .intercept(group)
             .addService(health.getHealthService())

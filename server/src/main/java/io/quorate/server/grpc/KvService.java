@@ -1,9 +1,14 @@
 package io.quorate.server.grpc;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -16,6 +21,7 @@ import io.quorate.server.api.Call;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.Reads;
+import io.quorate.server.api.RequestMemory;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.api.Writes;
 import io.quorate.server.rpc.Futures;
@@ -30,8 +36,7 @@ import java.util.concurrent.TimeUnit;
  * kv.proto on the wire. {@link #close} ends its streams: it refuses what is new and answers what is
  * under way.
  */
-public final class KvService extends KvGrpc.KvImplBase
-    implements NonBlockingService, AutoCloseable {
+public final class KvService implements NonBlockingService, AutoCloseable {
   /** A scan whose reader takes nothing for this long gives its pinned state back. */
   static final Duration SCAN_STALL = Duration.ofSeconds(60);
 
@@ -39,7 +44,7 @@ public final class KvService extends KvGrpc.KvImplBase
   private final Reads reads;
   private final TopologySource topology;
   private final StatusMapper errors;
-  private final UnaryReplies replies;
+
   private final Duration scanStall;
   private final Set<KvStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -58,12 +63,39 @@ public final class KvService extends KvGrpc.KvImplBase
     this.reads = reads;
     this.topology = topology;
     this.errors = errors;
-    this.replies = new UnaryReplies(errors);
+
     this.scanStall = scanStall;
   }
 
+  /**
+   * Binds the methods of {@link KvGrpc} so that requests arrive encoded; see {@link
+   * RequestDecoder}.
+   */
   @Override
-  public StreamObserver<ClientFrame> stream(StreamObserver<ServerFrame> frames) {
+  public ServerServiceDefinition bindService() {
+    List<ServerMethodDefinition<?, ?>> methods =
+        List.of(
+            bind(KvGrpc.getStreamMethod(), this::stream),
+            bind(KvGrpc.getWriteMethod(), reply -> new SingleRequest<>(reply, errors, this::write)),
+            bind(KvGrpc.getReadMethod(), reply -> new SingleRequest<>(reply, errors, this::read)),
+            bind(KvGrpc.getScanMethod(), pages -> new SingleRequest<>(pages, errors, this::scan)));
+    var descriptor =
+        ServiceDescriptor.newBuilder(KvGrpc.SERVICE_NAME)
+            .setSchemaDescriptor(KvGrpc.getServiceDescriptor().getSchemaDescriptor());
+    methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+    var service = ServerServiceDefinition.builder(descriptor.build());
+    methods.forEach(service::addMethod);
+    return service.build();
+  }
+
+  private static <R> ServerMethodDefinition<ByteString, R> bind(
+      MethodDescriptor<?, R> method, ServerCalls.BidiStreamingMethod<ByteString, R> handler) {
+    return ServerMethodDefinition.create(
+        method.toBuilder(RequestDecoder.ENCODED, method.getResponseMarshaller()).build(),
+        ServerCalls.asyncBidiStreamingCall(handler));
+  }
+
+  private StreamObserver<ByteString> stream(StreamObserver<ServerFrame> frames) {
     KvStream stream =
         new KvStream(
             (ServerCallStreamObserver<ServerFrame>) frames,
@@ -76,41 +108,44 @@ public final class KvService extends KvGrpc.KvImplBase
             streams::remove);
     streams.add(stream);
     stream.open();
+    InboundLimit.onExceeded(stream::abort);
     if (closed) { // close() may have looked before we were added
       stream.drain();
     }
     return stream;
   }
 
-  @Override
-  public void write(WriteRequest request, StreamObserver<WriteReply> reply) {
-    Call call = call(request.getTimeoutMs());
-    replies.send(
-        reply, () -> writes.writeAll(List.of(request), call, Futures.eventLoop()).getFirst());
+  private void write(ByteString encoded, SingleRequest<WriteReply> exchange) {
+    var request =
+        RequestDecoder.decode(encoded, WriteRequest.getDefaultInstance(), exchange.memory());
+    Call call = call(request.getTimeoutMs(), exchange.memory());
+    exchange.reply(writes.writeAll(List.of(request), call, Futures.eventLoop()).getFirst());
   }
 
-  @Override
-  public void read(ReadRequest request, StreamObserver<ReadReply> reply) {
-    Call call = call(request.getOptions().getTimeoutMs());
-    replies.send(reply, () -> reads.read(request, call));
+  private void read(ByteString encoded, SingleRequest<ReadReply> exchange) {
+    var request =
+        RequestDecoder.decode(encoded, ReadRequest.getDefaultInstance(), exchange.memory());
+    exchange.reply(
+        reads.read(request, call(request.getOptions().getTimeoutMs(), exchange.memory())));
   }
 
-  @Override
-  public void scan(ScanRequest request, StreamObserver<ScanPage> pages) {
-    Call call = call(request.getOptions().getTimeoutMs());
-    new ScanStream((ServerCallStreamObserver<ScanPage>) pages, errors, scanStall)
-        .start(() -> reads.scan(request, call));
+  private void scan(ByteString encoded, SingleRequest<ScanPage> exchange) {
+    var request =
+        RequestDecoder.decode(encoded, ScanRequest.getDefaultInstance(), exchange.memory());
+    Call call = call(request.getOptions().getTimeoutMs(), exchange.memory());
+    new ScanStream(exchange, errors, scanStall).start(() -> reads.scan(request, call));
   }
 
   /** The caller's own gRPC deadline counts when it is the earlier one. */
-  private static Call call(int timeoutMs) {
+  private static Call call(int timeoutMs, RequestMemory.Reservation memory) {
     Deadline asked = Deadline.ofRequest(timeoutMs);
     io.grpc.Deadline call = Context.current().getDeadline();
     long left =
         call == null ? Long.MAX_VALUE : Math.max(0, call.timeRemaining(TimeUnit.NANOSECONDS));
     return new Call(
         left < asked.remaining().toNanos() ? Deadline.after(Duration.ofNanos(left)) : asked,
-        caller());
+        caller(),
+        memory);
   }
 
   private static Caller caller() {

@@ -1,8 +1,10 @@
 package io.quorate.server.grpc;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.v1.ClientFrame;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -17,15 +19,15 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.Reads;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemory;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.api.Writes;
 import io.quorate.server.rpc.Futures;
 import io.quorate.server.rpc.StatusMapper;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -46,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * All of it happens in step(), on the event loop of the connection. Completing a request only queues the answer and signals; the step that
  * follows is a task of its own, so what one task completes leaves together.
  */
-final class KvStream implements StreamObserver<ClientFrame> {
+final class KvStream implements StreamObserver<ByteString> {
   /** More requests at a time are answered OVERLOADED. */
   static final int MAX_IN_FLIGHT = 10_000;
 
@@ -77,7 +79,11 @@ final class KvStream implements StreamObserver<ClientFrame> {
    */
   static final int MOST_TOGETHER = 64;
 
-  private record Answer(Reply reply, int size) {}
+  /** A reply keeps the memory of its request until it is handed to the transport. */
+  private record Answer(Reply reply, int size, RequestMemory.Reservation memory) {}
+
+  /** A decoded request, and the memory that it holds until it is answered. */
+  private record Admitted(Request request, RequestMemory.Reservation memory) {}
 
   private final ServerCallStreamObserver<ServerFrame> frames;
   private final Caller caller;
@@ -88,6 +94,12 @@ final class KvStream implements StreamObserver<ClientFrame> {
   private final Consumer<KvStream> onEnd;
   private final Executor loop;
   private final Pump pump;
+
+  /**
+   * Covers the frame that is being dispatched, and the last one that the transport has not sent.
+   */
+  private final RequestMemory.Reservation buffers = RequestMemory.ofThisProcess().open();
+
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
   private final AtomicLong unreadBytes = new AtomicLong();
   private final AtomicInteger inFlight = new AtomicInteger();
@@ -96,17 +108,21 @@ final class KvStream implements StreamObserver<ClientFrame> {
   private final AtomicInteger expectedReadBytes = new AtomicInteger(FIRST_GUESS_BYTES);
 
   /** The frame that was asked for, from its arrival until the pump takes it. */
-  private volatile @Nullable ClientFrame arrived;
+  private volatile @Nullable ByteString arrived;
 
   private volatile boolean topologyChanged = true;
   private volatile boolean draining;
   private volatile boolean halfClosed;
   private volatile boolean cancelled;
+  private volatile @Nullable RequestException aborted;
 
   // Only touched by the pump.
-  private final List<Request> puts = new ArrayList<>();
-  private final List<Request> gets = new ArrayList<>();
-  private Iterator<Request> backlog = Collections.emptyIterator();
+  private final List<Admitted> puts = new ArrayList<>();
+  private final List<Admitted> gets = new ArrayList<>();
+  private CodedInputStream backlog = ByteString.EMPTY.newCodedInput();
+  private @Nullable ByteString nextRequest;
+  private long frameBytes;
+  private int unsentBytes;
   private boolean frameAsked;
   private boolean ended;
   private TopologySource.@Nullable Subscription subscription;
@@ -143,6 +159,13 @@ final class KvStream implements StreamObserver<ClientFrame> {
     frames.setOnCancelHandler(this::cancel);
   }
 
+  /** Ends the stream with an error. Requests in flight are not answered. */
+  void abort(RequestException reason) {
+    // Not the reason's own outcome: writes that are in flight may still be applied.
+    aborted = new RequestException(reason.error().toBuilder().setOutcome(Outcome.UNKNOWN).build());
+    pump.signal();
+  }
+
   /** Refuses new requests; the stream ends when those in flight are answered. */
   void drain() {
     draining = true;
@@ -150,7 +173,7 @@ final class KvStream implements StreamObserver<ClientFrame> {
   }
 
   @Override
-  public void onNext(ClientFrame frame) {
+  public void onNext(ByteString frame) {
     arrived = frame; // the earlier one was taken, else no frame would have been asked for
     pump.signalHere();
   }
@@ -173,16 +196,33 @@ final class KvStream implements StreamObserver<ClientFrame> {
 
   private void step() {
     if (ended) {
-      answers.clear();
+      dropAnswers();
     } else if (cancelled) {
       end();
     } else {
       try {
+        RequestException reason = aborted;
+        if (reason != null) {
+          throw reason;
+        }
         turn();
+        if (!ended) {
+          accountForBuffers();
+        }
       } catch (RuntimeException e) {
         end();
         frames.onError(errors.toStatus(e));
       }
+    }
+  }
+
+  private void accountForBuffers() {
+    if (frames.isReady()) {
+      unsentBytes = 0;
+    }
+    long bytes = (nextRequest == null ? 0 : frameBytes) + unsentBytes;
+    if (bytes != buffers.bytes()) {
+      buffers.resize(bytes);
     }
   }
 
@@ -193,10 +233,10 @@ final class KvStream implements StreamObserver<ClientFrame> {
     send();
     boolean noMoreFrames = halfClosed; // before the last one is taken, else it could be missed
     takeFrame();
-    if (backlog.hasNext()) {
+    if (nextRequest != null) {
       dispatchBacklog();
     }
-    if (backlog.hasNext() || !readerKeepsUp()) {
+    if (nextRequest != null || !readerKeepsUp()) {
       return; // goes on when the transport is ready
     }
     if ((noMoreFrames || draining) && inFlight.get() == 0 && answers.isEmpty()) {
@@ -209,30 +249,69 @@ final class KvStream implements StreamObserver<ClientFrame> {
   }
 
   private void dispatchBacklog() {
-    while (backlog.hasNext() && readerKeepsUp()) {
-      dispatch(backlog.next());
+    try {
+      while (nextRequest != null && readerKeepsUp()) {
+        admit(nextRequest);
+        nextRequest = RequestDecoder.nextRequest(backlog);
+      }
+    } finally { // what was admitted before a malformed request must release its memory
+      write();
+      get();
     }
-    write();
-    get();
+    if (nextRequest == null) {
+      backlog = ByteString.EMPTY.newCodedInput();
+    }
+  }
+
+  private void admit(ByteString encoded) {
+    RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
+    try {
+      if (draining) {
+        throw RequestException.unavailable("this node is shutting down");
+      }
+      if (inFlight.get() >= MAX_IN_FLIGHT) {
+        throw overloaded(MAX_IN_FLIGHT + " requests are in flight on this stream already");
+      }
+      Request request = RequestDecoder.decode(encoded, Request.getDefaultInstance(), memory);
+      if (request.getKindCase() == Request.KindCase.KIND_NOT_SET) {
+        throw RequestException.invalid(
+            "the request is empty, or of a kind that this version does not know");
+      }
+      dispatch(new Admitted(request, memory));
+    } catch (RequestException refused) {
+      memory.close();
+      answer(failed(RequestDecoder.id(encoded), refused), memory);
+    }
   }
 
   private void takeFrame() {
-    ClientFrame frame = arrived;
+    ByteString frame = arrived;
     if (frame != null) {
       arrived = null;
       frameAsked = false;
-      backlog = frame.getRequestsList().iterator();
+      frameBytes = frame.size();
+      backlog = frame.newCodedInput();
+      backlog.enableAliasing(true);
+      nextRequest = RequestDecoder.nextRequest(backlog);
     }
   }
 
   private void end() {
     ended = true;
-    backlog = Collections.emptyIterator();
-    answers.clear();
+    backlog = ByteString.EMPTY.newCodedInput();
+    nextRequest = null;
+    buffers.close();
+    dropAnswers();
     if (subscription != null) {
       subscription.close();
     }
     onEnd.accept(this);
+  }
+
+  private void dropAnswers() {
+    for (Answer next = answers.poll(); next != null; next = answers.poll()) {
+      next.memory().close();
+    }
   }
 
   private void topologyChanged() {
@@ -247,43 +326,28 @@ final class KvStream implements StreamObserver<ClientFrame> {
     return unreadBytes.get() + expected < SLOW_READER_BYTES;
   }
 
-  private void dispatch(Request request) {
-    long id = request.getId();
-    if (draining) {
-      answer(failed(id, RequestException.unavailable("this node is shutting down")));
-    } else if (inFlight.get() >= MAX_IN_FLIGHT) {
-      answer(
-          failed(id, overloaded(MAX_IN_FLIGHT + " requests are in flight on this stream already")));
-    } else {
-      inFlight.incrementAndGet();
-      switch (request.getKindCase()) {
-        case WRITE -> {
-          if (returnsValues(request)) {
-            returningInFlight.incrementAndGet();
-          }
-          puts.add(request);
-        }
-        case READ -> {
-          readsInFlight.incrementAndGet();
-          if (request.getRead().hasGet()) {
-            if (gets.size() >= MOST_TOGETHER
-                || !(gets.isEmpty() || isLike(gets.getFirst(), request))) {
-              get();
-            }
-            gets.add(request);
-          } else {
-            Futures.whenDone(
-                Futures.call(() -> reads.read(request.getRead(), call(List.of(request)))),
-                (reply, failure) -> finishRead(id, reply, failure));
-          }
-        }
-        case KIND_NOT_SET ->
-            finish(
-                failed(
-                    id,
-                    RequestException.invalid(
-                        "the request is empty, or of a kind that this version does not know")));
+  private void dispatch(Admitted admitted) {
+    Request request = admitted.request();
+    inFlight.incrementAndGet();
+    if (request.hasWrite()) {
+      if (returnsValues(request)) {
+        returningInFlight.incrementAndGet();
       }
+      puts.add(admitted);
+      return;
+    }
+    readsInFlight.incrementAndGet();
+    if (request.getRead().hasGet()) {
+      if (gets.size() >= MOST_TOGETHER
+          || !(gets.isEmpty() || isLike(gets.getFirst().request(), request))) {
+        get();
+      }
+      gets.add(admitted);
+    } else {
+      Futures.whenDone(
+          Futures.call(
+              () -> reads.read(request.getRead(), call(List.of(admitted), admitted.memory()))),
+          (reply, failure) -> finishRead(admitted, reply, failure));
     }
   }
 
@@ -304,21 +368,24 @@ final class KvStream implements StreamObserver<ClientFrame> {
     if (puts.isEmpty()) {
       return;
     }
-    List<Request> together = List.copyOf(puts);
+    List<Admitted> together = List.copyOf(puts);
     puts.clear();
-    List<WriteRequest> requests = together.stream().map(Request::getWrite).toList();
+    List<WriteRequest> requests = together.stream().map(each -> each.request().getWrite()).toList();
     var replies =
-        Futures.callAll(requests.size(), () -> writes.writeAll(requests, call(together), loop));
+        Futures.callAll(
+            requests.size(),
+            () -> writes.writeAll(requests, call(together, RequestMemory.unlimited()), loop));
     for (int i = 0; i < replies.size(); i++) {
-      long id = together.get(i).getId();
-      boolean returning = returnsValues(together.get(i));
+      long id = together.get(i).request().getId();
+      boolean returning = returnsValues(together.get(i).request());
+      RequestMemory.Reservation memory = together.get(i).memory();
       Futures.whenDone(
           replies.get(i),
           (reply, failure) -> {
             if (returning) {
               returningInFlight.decrementAndGet();
             }
-            finish(failure == null ? written(id, reply) : failed(id, failure));
+            finish(failure == null ? written(id, reply) : failed(id, failure), memory);
           });
     }
   }
@@ -327,24 +394,30 @@ final class KvStream implements StreamObserver<ClientFrame> {
     if (gets.isEmpty()) {
       return;
     }
-    List<Request> together = List.copyOf(gets);
+    List<Admitted> together = List.copyOf(gets);
     gets.clear();
-    List<ReadRequest> requests = together.stream().map(Request::getRead).toList();
+    List<ReadRequest> requests = together.stream().map(each -> each.request().getRead()).toList();
+    // Covers the values while they are read; afterwards each reply has its own reservation.
+    RequestMemory.Reservation values = RequestMemory.ofThisProcess().open();
     var replies =
-        Futures.callAll(requests.size(), () -> reads.readAll(requests, call(together), loop));
+        Futures.callAll(
+            requests.size(), () -> reads.readAll(requests, call(together, values), loop));
     for (int i = 0; i < replies.size(); i++) {
-      long id = together.get(i).getId();
-      Futures.whenDone(replies.get(i), (reply, failure) -> finishRead(id, reply, failure));
+      Admitted get = together.get(i);
+      Futures.whenDone(replies.get(i), (reply, failure) -> finishRead(get, reply, failure));
     }
+    Futures.whenDone(
+        CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)),
+        (_, _) -> values.close());
   }
 
   /** Until the latest deadline: who waits less has given up by itself. */
-  private Call call(List<Request> together) {
-    Deadline latest = deadline(together.getFirst());
-    for (Request request : together) {
-      latest = latest.orLater(deadline(request));
+  private Call call(List<Admitted> together, RequestMemory.Reservation memory) {
+    Deadline latest = deadline(together.getFirst().request());
+    for (Admitted each : together) {
+      latest = latest.orLater(deadline(each.request()));
     }
-    return new Call(latest, caller);
+    return new Call(latest, caller, memory);
   }
 
   private static Deadline deadline(Request request) {
@@ -355,21 +428,23 @@ final class KvStream implements StreamObserver<ClientFrame> {
   }
 
   /** On any thread. */
-  private void finishRead(long id, ReadReply reply, @Nullable Throwable failure) {
-    finish(failure == null ? read(id, reply) : failed(id, failure));
+  private void finishRead(Admitted admitted, ReadReply reply, @Nullable Throwable failure) {
+    long id = admitted.request().getId();
+    finish(failure == null ? read(id, reply) : failed(id, failure), admitted.memory());
     readsInFlight.decrementAndGet();
     pump.signal();
   }
 
   /** On any thread. */
-  private void finish(Reply reply) {
-    answer(reply); // first: when nothing is in flight, every answer is in the queue
+  private void finish(Reply reply, RequestMemory.Reservation memory) {
+    answer(reply, memory); // first: when nothing is in flight, every answer is in the queue
     inFlight.decrementAndGet();
     pump.signal();
   }
 
-  private void answer(Reply reply) {
-    Answer answer = new Answer(reply, reply.getSerializedSize());
+  private void answer(Reply reply, RequestMemory.Reservation memory) {
+    Answer answer = new Answer(reply, reply.getSerializedSize(), memory);
+    memory.resize(reply.hasRead() ? Math.max(memory.bytes(), answer.size()) : answer.size());
     unreadBytes.addAndGet(answer.size());
     answers.add(answer);
     pump.signal();
@@ -420,10 +495,11 @@ final class KvStream implements StreamObserver<ClientFrame> {
           next = answers.peek()) {
         frame.addReplies(next.reply());
         bytes += next.size();
-        answers.remove();
+        answers.remove().memory().close();
       }
       unreadBytes.addAndGet(-bytes);
       sent += bytes;
+      unsentBytes = bytes;
       if (frame.hasTopology() || bytes > 0) {
         frames.onNext(frame.build());
       }

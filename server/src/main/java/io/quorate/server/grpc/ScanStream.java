@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScanStream {
   private final ServerCallStreamObserver<ScanPage> pages;
+  private final SingleRequest<ScanPage> exchange;
   private final StatusMapper errors;
   private final Duration stall;
   private final Pump pump = new Pump(Futures.SCANS, this::step);
@@ -31,22 +32,23 @@ final class ScanStream {
   private boolean ended;
   private boolean unpinned;
 
-  ScanStream(ServerCallStreamObserver<ScanPage> pages, StatusMapper errors, Duration stall) {
-    this.pages = pages;
+  ScanStream(SingleRequest<ScanPage> exchange, StatusMapper errors, Duration stall) {
+    this.exchange = exchange;
+    this.pages = exchange.stream(pump::signal, this::cancel);
     this.errors = errors;
     this.stall = stall;
   }
 
+  private void cancel() {
+    failure = RequestException.unavailable("the caller has gone");
+    pump.signal();
+  }
+
   void start(Supplier<CompletableFuture<PinnedScan>> open) {
-    pages.setOnReadyHandler(pump::signal);
-    pages.setOnCancelHandler(
-        () -> {
-          failure = RequestException.unavailable("the caller has gone");
-          pump.signal();
-        });
     Futures.whenDone(
         Futures.callOn(Futures.VIRTUAL_THREADS, open),
         (pinned, cause) -> {
+          exchange.finish(); // later pages replace the first one within its reservation
           opened = pinned;
           if (cause != null) {
             failure = cause;

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
+import io.quorate.proto.v1.DeleteDocumentsResult;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DropCollection;
 import io.quorate.proto.v1.Excerpt;
@@ -14,14 +15,18 @@ import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.api.Call;
+import io.quorate.server.api.Cause;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.Futures;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
@@ -420,11 +425,53 @@ final class DocumentRoutes {
     var delete =
         DeleteDocuments.newBuilder()
             .setCollection(request.collection)
-            .addAllIds(request.ids)
-            .setFilter(fields(request.filter));
-    return requests
-        .write(Operation.newBuilder().setDeleteDocuments(delete), request.concern, call)
-        .thenApply(reply -> new DeleteReply(reply.getResult().getDeleteDocuments().getDeleted()));
+            .addAllIds(request.ids.stream().distinct().toList())
+            .setFilter(fields(request.filter))
+            .setPartial(true);
+    return deleteInChunks(delete.build(), request.concern, 0, call);
+  }
+
+  /** Repeats the delete until no ID remains. Each chunk has its own timeout. */
+  private CompletableFuture<DeleteReply> deleteInChunks(
+      DeleteDocuments delete, @Nullable String concern, long deletedBefore, Call call) {
+    return Futures.call(
+            () -> requests.write(Operation.newBuilder().setDeleteDocuments(delete), concern, call))
+        .exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(deleteFailure(deletedBefore, failure)))
+        .thenCompose(
+            reply -> {
+              DeleteDocumentsResult chunk = reply.getResult().getDeleteDocuments();
+              long deleted = deletedBefore + chunk.getDeleted();
+              if (chunk.getRemaining() == 0) {
+                return CompletableFuture.completedFuture(new DeleteReply(deleted));
+              }
+              List<String> rest =
+                  delete
+                      .getIdsList()
+                      .subList(delete.getIdsCount() - chunk.getRemaining(), delete.getIdsCount());
+              return deleteInChunks(
+                  delete.toBuilder().clearIds().addAllIds(rest).build(),
+                  concern,
+                  deleted,
+                  call.withDeadline(Deadline.after(Deadline.DEFAULT)));
+            });
+  }
+
+  /** A delete that is half done is neither applied nor not applied. */
+  private static Throwable deleteFailure(long deletedBefore, Throwable failure) {
+    if (!(Cause.of(failure) instanceof RequestException cause)) {
+      return failure;
+    }
+    var error = cause.error();
+    DeleteDocumentsResult last = error.getWrite().getResult().getDeleteDocuments();
+    if (last.getRemaining() == 0 && (deletedBefore == 0 || error.getOutcome() == Outcome.APPLIED)) {
+      return failure;
+    }
+    String message =
+        "%d or more documents were deleted before the failure; repeat the request to delete the rest: %s"
+            .formatted(deletedBefore + last.getDeleted(), error.getMessage());
+    return new RequestException(
+        error.toBuilder().setOutcome(Outcome.UNKNOWN).setMessage(message).build());
   }
 
   private CompletableFuture<QueryReply> query(QueryRequest request, Call call) {

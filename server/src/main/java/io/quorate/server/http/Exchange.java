@@ -1,11 +1,10 @@
 package io.quorate.server.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Call;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestMemory;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -31,9 +30,12 @@ final class Exchange {
   private static final String JSON = "application/json";
   private static final byte[] NO_FIELDS = {'{', '}'};
 
+  /** A body is held in a growing buffer and an array, and then as strings and as a command. */
+  private static final long BODY_COPIES = 4;
+
   private final HttpConfig config;
   private final Failures failures;
-  private final HeldBytes.Share memory;
+  private final RequestMemory.Reservation memory;
   private final Request request;
   private final Response response;
   private final Callback done;
@@ -41,7 +43,7 @@ final class Exchange {
   Exchange(
       HttpConfig config,
       Failures failures,
-      HeldBytes.Share memory,
+      RequestMemory.Reservation memory,
       Request request,
       Response response,
       Callback done) {
@@ -54,6 +56,9 @@ final class Exchange {
   }
 
   void run(Router router) {
+    // Handlers have deadlines of their own, and a delete in many chunks may outlast the idle
+    // timeout.
+    request.addIdleTimeoutListener(_ -> false);
     CompletableFuture<Answer> answer;
     try {
       answer = answer(router);
@@ -71,11 +76,7 @@ final class Exchange {
 
   /** What was changed is told whatever else is held, and so is how the node is. */
   private Answer hold(Route<?, ?> route, Object content) {
-    Answer answer = Answer.of(content);
-    if (!route.changes() && !route.isPage()) {
-      memory.take(answer.text().length());
-    }
-    return answer;
+    return Answer.of(content, route.changes() || route.isPage() ? bytes -> {} : memory::grow);
   }
 
   private CompletableFuture<Answer> answer(Router router) {
@@ -93,7 +94,9 @@ final class Exchange {
     if (!route.hasBody()) {
       return route
           .handler()
-          .handle(fields(route, parameters), new Call(Deadline.after(Deadline.DEFAULT), caller));
+          .handle(
+              fields(route, parameters),
+              new Call(Deadline.after(Deadline.DEFAULT), caller, memory));
     }
     return (isEmpty() ? CompletableFuture.completedFuture(NO_FIELDS) : body())
         .thenCompose(
@@ -101,8 +104,13 @@ final class Exchange {
                 route
                     .handler()
                     .handle(
-                        Json.body(body, route.takes()),
-                        new Call(Deadline.after(Deadline.DEFAULT), caller)));
+                        decode(body, route.takes()),
+                        new Call(Deadline.after(Deadline.DEFAULT), caller, memory)));
+  }
+
+  private <Q> Q decode(byte[] body, Class<Q> type) {
+    memory.grow(Json.heapBytes(body));
+    return Json.body(body, type);
   }
 
   private boolean isEmpty() {
@@ -136,16 +144,21 @@ final class Exchange {
       throw HttpException.tooLarge(config.bodyBytes());
     }
     if (declared > 0) {
-      memory.take((int) declared); // now: if many came half the way, none would get through
+      memory.grow(BODY_COPIES * declared); // now: if many came half the way, none would get through
     }
     Scheduler.Task limit = within(() -> request.fail(new TimeoutException()));
-    Body body = new Body(request, config.bodyBytes(), declared < 0 ? memory::take : expected -> {});
+    Body body =
+        new Body(
+            request,
+            config.bodyBytes(),
+            declared < 0 ? bytes -> memory.grow(BODY_COPIES * bytes) : expected -> {});
     body.run();
     return body.whenComplete((bytes, failure) -> limit.cancel());
   }
 
   /** Reads what is left of the body before it answers: who still sends does not see an answer. */
   private void finish(Answer answer) {
+    memory.resize(answer.size());
     if (request.getLength() == 0 || request.getHeaders().contains(HttpHeader.EXPECT)) {
       send(answer);
       return;
@@ -167,8 +180,11 @@ final class Exchange {
     response.setStatus(answer.status());
     answer.headers().forEach(response.getHeaders()::put);
     response.getHeaders().put(HttpHeader.CONTENT_TYPE, answer.type());
-    response.write(
-        true, ByteBuffer.wrap(answer.text().getBytes(UTF_8)), Callback.from(limit::cancel, done));
+    response.getHeaders().put(HttpHeader.CONTENT_LENGTH, answer.size());
+    Content.copy(
+        Content.Source.from(answer.body().toArray(ByteBuffer[]::new)),
+        response,
+        Callback.from(limit::cancel, done));
   }
 
   /** What happens after the patience, unless it is cancelled. */

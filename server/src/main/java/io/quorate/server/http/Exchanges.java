@@ -3,6 +3,7 @@ package io.quorate.server.http;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemory;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -17,14 +18,10 @@ final class Exchanges extends Handler.Abstract {
   private final Failures failures;
   private final AtomicInteger inFlight = new AtomicInteger();
 
-  /** JSON takes several times its size while it is read or made. */
-  private final HeldBytes held;
-
   Exchanges(Router router, HttpConfig config, Failures failures) {
     this.router = router;
     this.config = config;
     this.failures = failures;
-    this.held = new HeldBytes(Math.max(config.bodyBytes(), Runtime.getRuntime().maxMemory() / 16));
   }
 
   /** How many requests are not answered yet. */
@@ -52,7 +49,7 @@ final class Exchanges extends Handler.Abstract {
 
   private Exchange begin(Request request, Response response, Callback done) {
     inFlight.incrementAndGet();
-    HeldBytes.Share memory = held.new Share();
+    RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
     return new Exchange(
         config,
         failures,
@@ -62,7 +59,7 @@ final class Exchanges extends Handler.Abstract {
         Callback.from(
             done,
             () -> {
-              memory.release();
+              memory.close();
               inFlight.decrementAndGet();
             }));
   }

@@ -1,7 +1,11 @@
 package io.quorate.server.http;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonStreamContext;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
@@ -15,12 +19,19 @@ import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.type.LogicalType;
+import io.quorate.server.api.RequestException;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
 import java.lang.reflect.RecordComponent;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +64,87 @@ final class Json {
   private static final JsonMapper QUERIES =
       BODIES.rebuild().enable(MapperFeature.ALLOW_COERCION_OF_SCALARS).build();
 
+  // More than any valid request has, apart from and within its vectors.
+  private static final int MAX_TOKENS = 250_000;
+  private static final int MAX_VECTOR_COMPONENTS = 1 << 20;
+
+  // Heap for the JSON tree and for the command that is made of it.
+  private static final int TOKEN_BYTES = 160;
+  private static final int VECTOR_COMPONENT_BYTES = 32;
+
+  /** Only counts tokens, so it keeps no field names. */
+  private static final JsonFactory SCANNER =
+      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+
   private Json() {}
+
+  /**
+   * Estimates the heap that the objects of a decoded body need, without creating them.
+   *
+   * @throws RequestException if the body has too many values to be valid
+   */
+  static long heapBytes(byte[] json) {
+    long tokens = 0;
+    long components = 0;
+    try (JsonParser parser = SCANNER.createParser(json)) {
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        if (token.isNumeric() && isInVector(parser.getParsingContext())) {
+          components++;
+        } else if (!token.isStructEnd()) {
+          tokens++;
+        }
+      }
+    } catch (IOException e) {
+      // Decoding stops at the same token and reports the error.
+    }
+    if (tokens > MAX_TOKENS || components > MAX_VECTOR_COMPONENTS) {
+      throw RequestException.tooLarge(
+          "request has %d JSON names and values and %d vector components, but at most %d and %d are allowed; split it into smaller requests"
+              .formatted(tokens, components, MAX_TOKENS, MAX_VECTOR_COMPONENTS));
+    }
+    return tokens * TOKEN_BYTES + components * VECTOR_COMPONENT_BYTES;
+  }
+
+  /** Matches {@code vector} and {@code documents[].vector}, but no metadata field of that name. */
+  private static boolean isInVector(JsonStreamContext list) {
+    if (!list.inArray() || !"vector".equals(list.getParent().getCurrentName())) {
+      return false;
+    }
+    JsonStreamContext owner = list.getParent().getParent();
+    return owner.inRoot()
+        || (owner.inArray()
+            && list.getNestingDepth() == 4
+            && "documents".equals(owner.getParent().getCurrentName()));
+  }
+
+  /**
+   * Encodes a value as UTF-8, calling {@code reserve} with the size of each part before keeping it.
+   */
+  static List<ByteBuffer> chunks(Object fields, LongConsumer reserve) {
+    var chunks = new ArrayList<ByteBuffer>();
+    var sink =
+        new OutputStream() {
+          @Override
+          public void write(int single) {
+            write(new byte[] {(byte) single}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] bytes, int offset, int length) {
+            reserve.accept(length);
+            chunks.add(ByteBuffer.wrap(Arrays.copyOfRange(bytes, offset, offset + length)));
+          }
+        };
+    // Through a Writer, because Jackson's byte encoder escapes characters outside the BMP.
+    try {
+      BODIES.writeValue(new OutputStreamWriter(sink, StandardCharsets.UTF_8), fields);
+    } catch (IOException e) {
+      throw e.getCause() instanceof RequestException refused
+          ? refused
+          : new IllegalStateException(e);
+    }
+    return chunks;
+  }
 
   static String text(Object fields) {
     try {

@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.command.DecodedSize;
 import io.quorate.proto.internal.v1.ElectionAnswer;
 import io.quorate.proto.internal.v1.ForwardReply;
 import io.quorate.proto.internal.v1.ForwardRequest;
@@ -19,6 +20,8 @@ import io.quorate.server.api.Call;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.Writes;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.Membership;
@@ -272,8 +275,12 @@ public final class LinkHandler implements AutoCloseable {
     }
     Call call =
         new Call(latest, new Caller(Caller.Origin.NODE, replicator.membership().nameOf(peer)));
+    RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
+    memory.grow(writes.stream().mapToLong(LinkHandler::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
-        answers.writes().writeAll(writes, call, Futures.eventLoop()).stream()
+        Futures.callAll(
+                writes.size(), () -> answers.writes().writeAll(writes, call, Futures.eventLoop()))
+            .stream()
             .map(
                 write ->
                     write.handle(
@@ -287,6 +294,7 @@ public final class LinkHandler implements AutoCloseable {
     return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
         .thenApply(
             done -> {
+              memory.close();
               var reply = ForwardReply.newBuilder();
               int room = Dialer.FRAME_BYTES - 1024 * results.size();
               for (CompletableFuture<ForwardResult> result : results) {
@@ -296,6 +304,12 @@ public final class LinkHandler implements AutoCloseable {
               }
               return LinkFrame.newBuilder().setForwarded(reply);
             });
+  }
+
+  /** Estimates the heap of a write until it is applied; a value has about two objects. */
+  private static long heapBytes(WriteRequest write) {
+    return 2L * write.getSerializedSize()
+        + 2L * DecodedSize.OBJECT_BYTES * Writes.metadataValues(write.getOperation());
   }
 
   /** A frame over the limit would break the link and with it everything in flight. */

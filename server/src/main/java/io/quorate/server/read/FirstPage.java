@@ -6,6 +6,7 @@ import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.server.api.Reads;
+import io.quorate.server.api.RequestMemory;
 
 /**
  * The part of a scan that waits for its basis: the first page. What follows is of the same state
@@ -15,8 +16,11 @@ abstract class FirstPage<T> implements Reading<ScanSlice, T> {
   final ScanRange range;
   private final Bytes from;
   private final PageTable pages;
+  private final RequestMemory.Reservation memory;
 
-  private FirstPage(ScanRange range, Bytes from, PageTable pages) {
+  private FirstPage(
+      ScanRange range, Bytes from, PageTable pages, RequestMemory.Reservation memory) {
+    this.memory = memory;
     this.range = range;
     this.from = from;
     this.pages = pages;
@@ -29,7 +33,7 @@ abstract class FirstPage<T> implements Reading<ScanSlice, T> {
 
   @Override
   public ScanSlice read(TakenView taken) {
-    return range.read(taken.view(), from);
+    return range.read(taken.view().metered(memory::grow), from);
   }
 
   PageTable.Pin pin(TakenView taken, Evidence evidence) {
@@ -45,8 +49,13 @@ abstract class FirstPage<T> implements Reading<ScanSlice, T> {
   static final class OfRead extends FirstPage<ReadReply> {
     private final boolean pinned;
 
-    OfRead(ScanRange range, Bytes from, boolean pinned, PageTable pages) {
-      super(range, from, pages);
+    OfRead(
+        ScanRange range,
+        Bytes from,
+        boolean pinned,
+        PageTable pages,
+        RequestMemory.Reservation memory) {
+      super(range, from, pages, memory);
       this.pinned = pinned;
     }
 
@@ -68,8 +77,9 @@ abstract class FirstPage<T> implements Reading<ScanSlice, T> {
   static final class OfStream extends FirstPage<Reads.PinnedScan> {
     private final ReadFailures failures;
 
-    OfStream(ScanRange range, PageTable pages, ReadFailures failures) {
-      super(range, range.start(), pages);
+    OfStream(
+        ScanRange range, PageTable pages, ReadFailures failures, RequestMemory.Reservation memory) {
+      super(range, range.start(), pages, memory);
       this.failures = failures;
     }
 

@@ -8,6 +8,7 @@ import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KeyValueCodec;
 import io.quorate.command.Limits;
+import io.quorate.command.TooLargeException;
 import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.View;
@@ -18,8 +19,10 @@ import io.quorate.proto.v1.MultiGetResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.api.Call;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemory;
 import java.util.List;
 import java.util.Optional;
 
@@ -38,9 +41,9 @@ sealed interface Query {
   /**
    * Of anything but a scan. Throws INVALID_ARGUMENT or TOO_LARGE for what can never be answered.
    */
-  static Query of(ReadRequest request, Deadline deadline) {
+  static Query of(ReadRequest request, Call call) {
     return switch (request.getKindCase()) {
-      case GET -> new One(key(request.getGet().getKey()));
+      case GET -> new One(key(request.getGet().getKey()), call.memory());
       case MULTI_GET -> {
         if (request.getMultiGet().getKeysCount() > MOST_KEYS) {
           throw RequestException.tooLarge(
@@ -49,7 +52,8 @@ sealed interface Query {
                   + MOST_KEYS
                   + " are allowed");
         }
-        yield new Several(request.getMultiGet().getKeysList().stream().map(Query::key).toList());
+        yield new Several(
+            request.getMultiGet().getKeysList().stream().map(Query::key).toList(), call.memory());
       }
       case LEASE_GET -> new OneLease(request.getLeaseGet().getLeaseId());
       case LEASE_LIST -> {
@@ -59,7 +63,7 @@ sealed interface Query {
             limit == 0 ? MOST_LEASES : (int) Math.min(limit, MOST_LEASES));
       }
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
-          new Documents(request, deadline);
+          new Documents(request, call.deadline());
       case SCAN -> throw new IllegalArgumentException("a scan is not a query");
       case KIND_NOT_SET ->
           throw RequestException.invalid(
@@ -75,7 +79,11 @@ sealed interface Query {
     return KeyValueCodec.bytes(wire);
   }
 
-  static GetResult result(Optional<KeyValue> found) {
+  /**
+   * Converts a record for a reply, and reserves the memory that it holds until the reply is sent.
+   */
+  static GetResult result(Optional<KeyValue> found, RequestMemory.Reservation memory) {
+    found.ifPresent(record -> memory.grow(record.key().size() + record.value().size()));
     return found
         .map(record -> GetResult.newBuilder().setFound(true).setKv(encode(record)).build())
         .orElseGet(GetResult::getDefaultInstance);
@@ -92,10 +100,10 @@ sealed interface Query {
   }
 
   /** A key. */
-  record One(Bytes key) implements Query {
+  record One(Bytes key, RequestMemory.Reservation memory) implements Query {
     @Override
     public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
-      reply.setGet(result(view.get(key)));
+      reply.setGet(result(view.get(key), memory));
     }
 
     @Override
@@ -105,9 +113,9 @@ sealed interface Query {
   }
 
   /** Keys of one state, in the order asked for. */
-  record Several(List<Bytes> keys) implements Query {
-    /** Values of a mebibyte each fit into memory so many times. */
-    private static final int AT_ONCE = 16;
+  record Several(List<Bytes> keys, RequestMemory.Reservation memory) implements Query {
+    /** Values are read before their memory is reserved, and each may have 1 MiB. */
+    private static final int AT_ONCE = 4;
 
     @Override
     public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
@@ -122,7 +130,7 @@ sealed interface Query {
             throw RequestException.tooLarge(
                 "the values of these keys exceed " + MOST_BYTES + " bytes; ask for fewer keys");
           }
-          results.addResults(result(found));
+          results.addResults(result(found, memory));
         }
       }
       reply.setMultiGet(results);
@@ -148,6 +156,8 @@ sealed interface Query {
           default ->
               reply.setSearch(view.search(request.getSearchDocuments(), indexes, this::checkTime));
         }
+      } catch (TooLargeException e) {
+        throw RequestException.tooLarge(String.valueOf(e.getMessage()));
       } catch (InvalidCommandException e) {
         throw RequestException.invalid(String.valueOf(e.getMessage()));
       } catch (NoSuchCollectionException e) {

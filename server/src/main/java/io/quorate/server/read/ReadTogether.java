@@ -6,6 +6,7 @@ import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * of them. What can never be answered fails alone.
  */
 final class ReadTogether implements Reading<List<ReadReply.Builder>, List<ReadReply>> {
+  /** Values are read before their memory is reserved, and each may have 1 MiB. */
+  private static final int AT_ONCE = 16;
+
+  private final RequestMemory.Reservation memory;
   private final List<Bytes> keys = new ArrayList<>();
 
   /** Of the keys, in their order. */
@@ -24,7 +29,8 @@ final class ReadTogether implements Reading<List<ReadReply.Builder>, List<ReadRe
 
   private final List<CompletableFuture<ReadReply>> answers = new ArrayList<>();
 
-  ReadTogether(List<ReadRequest> gets) {
+  ReadTogether(List<ReadRequest> gets, RequestMemory.Reservation memory) {
+    this.memory = memory;
     for (ReadRequest get : gets) {
       var answer = new CompletableFuture<ReadReply>();
       answers.add(answer);
@@ -58,13 +64,18 @@ final class ReadTogether implements Reading<List<ReadReply.Builder>, List<ReadRe
     if (keys.size() == 1) {
       replies.add(reply(taken.view().get(keys.getFirst())));
     } else {
-      taken.view().getAll(keys).forEach(found -> replies.add(reply(found)));
+      for (int from = 0; from < keys.size(); from += AT_ONCE) {
+        taken
+            .view()
+            .getAll(keys.subList(from, Math.min(keys.size(), from + AT_ONCE)))
+            .forEach(found -> replies.add(reply(found)));
+      }
     }
     return replies;
   }
 
-  private static ReadReply.Builder reply(Optional<KeyValue> found) {
-    return ReadReply.newBuilder().setGet(Query.result(found));
+  private ReadReply.Builder reply(Optional<KeyValue> found) {
+    return ReadReply.newBuilder().setGet(Query.result(found, memory));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.quorate.server.read;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.IndexBehindException;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
@@ -40,6 +41,12 @@ public final class Reader implements Reads, AutoCloseable {
 
   /** The same for an index, which has better things to do than to be asked. */
   private static final Duration INDEXING = Duration.ofMillis(100);
+
+  /** How long a read waits before it tries again to reserve memory. */
+  private static final Duration MEMORY_RETRY = Duration.ofMillis(100);
+
+  /** With less time left, the read is refused instead, so that the caller learns the reason. */
+  private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(1);
 
   private final Consensus replicator;
   private final ReadBarrier barrier;
@@ -139,19 +146,19 @@ public final class Reader implements Reads, AutoCloseable {
 
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, Call call) {
-    return Futures.callOn(threads, () -> read(request, call.deadline()));
+    return Futures.callOn(threads, () -> dispatch(request, call));
   }
 
-  private CompletableFuture<ReadReply> read(ReadRequest request, Deadline deadline) {
+  private CompletableFuture<ReadReply> dispatch(ReadRequest request, Call call) {
     return failures.guard(
         () -> {
           if (request.hasScan()) {
-            return readPage(request.getScan(), request.getOptions(), deadline);
+            return readPage(request.getScan(), request.getOptions(), call);
           }
-          Query query = Query.of(request, deadline);
+          Query query = Query.of(request, call);
           return serve(
               request.getOptions(),
-              deadline,
+              call,
               new Reading<ReadReply.Builder, ReadReply>() {
                 @Override
                 public boolean isLong() {
@@ -161,7 +168,10 @@ public final class Reader implements Reads, AutoCloseable {
                 @Override
                 public ReadReply.Builder read(TakenView taken) {
                   var reply = ReadReply.newBuilder();
-                  query.answer(taken.view(), replica.indexes(taken.generation()), reply);
+                  query.answer(
+                      taken.view().metered(call.memory()::grow),
+                      replica.indexes(taken.generation()),
+                      reply);
                   return reply;
                 }
 
@@ -177,13 +187,12 @@ public final class Reader implements Reads, AutoCloseable {
   @Override
   public List<CompletableFuture<ReadReply>> readAll(
       List<ReadRequest> gets, Call call, Executor answering) {
-    var together = new ReadTogether(gets);
+    var together = new ReadTogether(gets, call.memory());
     if (!together.isEmpty()) {
       threads.execute(
           () ->
               Futures.whenDone(
-                  failures.guard(
-                      () -> serve(gets.getFirst().getOptions(), call.deadline(), together)),
+                  failures.guard(() -> serve(gets.getFirst().getOptions(), call, together)),
                   (replies, failure) ->
                       Futures.answer(answering, () -> together.complete(replies, failure))));
     }
@@ -200,17 +209,20 @@ public final class Reader implements Reads, AutoCloseable {
           }
           return serve(
               request.getOptions(),
-              call.deadline(),
-              new FirstPage.OfStream(ScanRange.of(replicator.groupId(), request), pages, failures));
+              call,
+              new FirstPage.OfStream(
+                  ScanRange.of(replicator.groupId(), request), pages, failures, call.memory()));
         });
   }
 
   private CompletableFuture<ReadReply> readPage(
-      ScanRequest request, ReadOptions options, Deadline deadline) {
+      ScanRequest request, ReadOptions options, Call call) {
     ScanRange range = ScanRange.of(replicator.groupId(), request);
     if (request.getPage().isEmpty()) {
       return serve(
-          options, deadline, new FirstPage.OfRead(range, range.start(), request.getPin(), pages));
+          options,
+          call,
+          new FirstPage.OfRead(range, range.start(), request.getPin(), pages, call.memory()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (request.getRelease()) {
@@ -220,21 +232,20 @@ public final class Reader implements Reads, AutoCloseable {
     }
     return token.isPinned()
         ? CompletableFuture.supplyAsync(() -> pages.find(token), longReads)
-            .thenCompose(
-                pin -> pin.inTurn(() -> pinnedPage(range, token, pin, deadline), longReads))
+            .thenCompose(pin -> pin.inTurn(() -> pinnedPage(range, token, pin, call), longReads))
         : serve(
             options,
-            deadline,
-            new FirstPage.OfRead(range, token.resume(), request.getPin(), pages));
+            call,
+            new FirstPage.OfRead(range, token.resume(), request.getPin(), pages, call.memory()));
   }
 
   private static ReadReply pinnedPage(
-      ScanRange range, PageToken token, PageTable.Pin pin, Deadline deadline) {
-    if (deadline.isPast()) { // It has been asked for again, most likely.
+      ScanRange range, PageToken token, PageTable.Pin pin, Call call) {
+    if (call.deadline().isPast()) { // It has been asked for again, most likely.
       throw RequestException.timeout(
           Outcome.NOT_APPLIED, "the deadline passed while earlier pages of this scan were read");
     }
-    var slice = pin.read(view -> range.read(view, token.resume()));
+    var slice = pin.read(view -> range.read(view.metered(call.memory()::grow), token.resume()));
     ScanPage.Builder page = ScanRange.page(slice);
     Bytes resume = slice.resume();
     if (resume.isEmpty()) {
@@ -245,42 +256,54 @@ public final class Reader implements Reads, AutoCloseable {
     return ReadReply.newBuilder().setScan(page).setEvidence(pin.evidence()).build();
   }
 
-  private <B, T> CompletableFuture<T> serve(
-      ReadOptions options, Deadline deadline, Reading<B, T> reading) {
-    return serve(options, deadline, reading, false);
+  private <B, T> CompletableFuture<T> serve(ReadOptions options, Call call, Reading<B, T> reading) {
+    return serve(options, call, reading, false);
   }
 
   private <B, T> CompletableFuture<T> serve(
-      ReadOptions options, Deadline deadline, Reading<B, T> reading, boolean strict) {
-    CompletableFuture<Basis> basis = barrier.await(options, deadline, strict);
+      ReadOptions options, Call call, Reading<B, T> reading, boolean strict) {
+    CompletableFuture<Basis> basis = barrier.await(options, call.deadline(), strict);
     boolean atOnce = basis.isDone() && !reading.isLong();
     return atOnce
-        ? basis.thenCompose(reached -> readOn(reached, options, deadline, reading, strict))
+        ? basis.thenCompose(reached -> readOn(reached, options, call, reading, strict))
         : basis.thenComposeAsync(
-            reached -> readOn(reached, options, deadline, reading, strict),
+            reached -> readOn(reached, options, call, reading, strict),
             reading.isLong() ? longReads : shortReads);
   }
 
   private <B, T> CompletableFuture<T> readOn(
-      Basis basis, ReadOptions options, Deadline deadline, Reading<B, T> reading, boolean strict) {
+      Basis basis, ReadOptions options, Call call, Reading<B, T> reading, boolean strict) {
     long generation = replica.generation();
     try (TakenView taken = new TakenView(replica.view(), generation)) {
       if (taken.view().applied().index() < basis.index() || replica.generation() != generation) {
-        return later(deadline, LATER).thenCompose(_ -> serve(options, deadline, reading, strict));
+        return later(call.deadline(), LATER)
+            .thenCompose(_ -> serve(options, call, reading, strict));
       }
+      long reserved = call.memory().bytes();
       B answer;
       try {
         answer = reading.read(taken);
+      } catch (RequestException refused) {
+        // Waiting while holding memory could deadlock, so the read releases it and starts over.
+        call.memory().resize(reserved);
+        if (refused.error().getCode() != ErrorCode.OVERLOADED
+            || call.deadline().remaining().compareTo(MEMORY_RETRY_MARGIN) < 0) {
+          throw refused;
+        }
+        return later(call.deadline(), MEMORY_RETRY)
+            .thenCompose(_ -> serve(options, call, reading, strict));
       } catch (IndexBehindException notYet) {
-        if (deadline.remaining().compareTo(INDEXING.multipliedBy(2)) < 0) {
+        call.memory().resize(reserved);
+        if (call.deadline().remaining().compareTo(INDEXING.multipliedBy(2)) < 0) {
           throw RequestException.timeout(Outcome.NOT_APPLIED, String.valueOf(notYet.getMessage()));
         }
-        return later(deadline, INDEXING)
-            .thenCompose(_ -> serve(options, deadline, reading, strict));
+        return later(call.deadline(), INDEXING)
+            .thenCompose(_ -> serve(options, call, reading, strict));
       }
       var staleness = barrier.staleness(basis, taken.view());
       if (staleness.isEmpty()) {
-        return serve(options, deadline, reading, true);
+        call.memory().resize(reserved);
+        return serve(options, call, reading, true);
       }
       return CompletableFuture.completedFuture(
           reading.finish(answer, taken, evidences.of(taken.view(), basis, staleness.getAsLong())));

@@ -26,6 +26,9 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
   static final int PAGE_BYTES = 1 << 20;
   static final int MOST_PAGE_BYTES = 4 << 20;
 
+  /** Limits the heap of a page of small records, whose objects are much larger than their bytes. */
+  static final int MAX_PAGE_RECORDS = 32_768;
+
   static ScanRange of(String group, ScanRequest request) {
     long budget = Integer.toUnsignedLong(request.getPageBytes());
     if (budget > MOST_PAGE_BYTES) {
@@ -75,7 +78,8 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
     if (!end.isEmpty() && from.compareTo(end) >= 0) {
       return new ScanSlice(java.util.List.of(), Bytes.EMPTY);
     }
-    return view.scan(from, end, most, pageBytes, keysOnly);
+    int records = most == 0 ? MAX_PAGE_RECORDS : Math.min(most, MAX_PAGE_RECORDS);
+    return view.scan(from, end, records, pageBytes, keysOnly);
   }
 
   static ScanPage.Builder page(ScanSlice slice) {

@@ -254,7 +254,7 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
       if (next > view.operations()) {
         return;
       }
-      List<ChangeRecord> changes = view.changes(next, CHANGES);
+      List<ChangeRecord> changes = view.changeSummaries(next, CHANGES);
       if (changes.isEmpty()) {
         return;
       }

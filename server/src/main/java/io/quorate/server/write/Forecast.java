@@ -3,7 +3,6 @@ package io.quorate.server.write;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.Proposed;
 import io.quorate.command.SessionOperation;
 import io.quorate.session.SessionRoom;
@@ -136,9 +135,6 @@ public final class Forecast {
   }
 
   private static boolean isPlainPut(Proposed proposed) {
-    return proposed.command() instanceof KvOperation.Put put
-        && put.precondition().equals(Precondition.NONE)
-        && put.leaseId() == 0
-        && !put.returnPrevious();
+    return proposed.command() instanceof KvOperation.Put put && put.isPlain();
   }
 }

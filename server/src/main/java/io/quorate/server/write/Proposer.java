@@ -36,6 +36,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,6 +46,9 @@ import org.jspecify.annotations.Nullable;
  * Packs the commands of many clients into log entries, on the leader. What costs in Raft is the
  * entry, not the command in it: what comes while as many entries are under way as may be shares the
  * next one, so under load entries grow, and a lone command does not wait for company.
+ *
+ * <p>How much work a command causes is known only when it is applied. Commands that an entry
+ * deferred because its work budget was used up are proposed again, ahead of the queue.
  *
  * <p>Threads: {@code quorate-proposer} drains the queue, stamps and submits; each caller hears of
  * its commands on a thread that it names, so that the apply thread never runs its code; the ticker
@@ -99,6 +103,9 @@ public final class Proposer implements AutoCloseable {
   /** What says who must hold the others: it overtakes all, which may wait for nothing else. */
   private final Queue<Item> first = new ConcurrentLinkedQueue<>();
 
+  /** Commands that an entry deferred, oldest first. */
+  private final Queue<Item> deferred = new ConcurrentLinkedQueue<>();
+
   /** Wakes the drainer when something has entered the queue, or an entry is done. */
   private final Semaphore entered = new Semaphore(0);
 
@@ -134,6 +141,13 @@ public final class Proposer implements AutoCloseable {
 
     /** Its caller takes an answer before the commit. Set before it is proposed. */
     boolean acceptsTentative;
+
+    /**
+     * 0 until it is deferred; then the most commands that its next entry may have. Without this
+     * limit, a backlog of expensive commands would be logged again and again, once for each of
+     * them.
+     */
+    private int retryBatchSize;
 
     /** Place in its entry. */
     private int place;
@@ -306,7 +320,7 @@ public final class Proposer implements AutoCloseable {
   }
 
   public int queued() {
-    return queue.size();
+    return queue.size() + deferred.size();
   }
 
   private void drain() {
@@ -336,7 +350,11 @@ public final class Proposer implements AutoCloseable {
     boolean free =
         (submitted.size() < bounds.entriesInFlight() || (answersEarly && mayRunAhead()))
             && submitted.stream().noneMatch(Batch::isAlone);
-    return alone == null && free ? queue.poll() : alone;
+    if (alone != null || !free) {
+      return alone;
+    }
+    Item retried = deferred.poll();
+    return retried != null ? retried : queue.poll();
   }
 
   private boolean mayRunAhead() {
@@ -370,7 +388,7 @@ public final class Proposer implements AutoCloseable {
 
   private Batch pack(Item first) {
     Batch batch = new Batch(entryVersion.getAsInt());
-    for (Item item = first; item != null; item = following(batch)) {
+    for (Item item = first; item != null; item = following(batch, first.retryBatchSize)) {
       queuedBytes.addAndGet(-item.bytes);
       if (item.turns(Fate.WAITING, Fate.SUBMITTED)) {
         if (item.proposed.command().since() <= batch.version) {
@@ -389,15 +407,20 @@ public final class Proposer implements AutoCloseable {
             + " upgrade them");
   }
 
-  private @Nullable Item following(Batch batch) {
-    Item head = queue.peek();
+  private @Nullable Item following(Batch batch, int retryBatchSize) {
+    Queue<Item> source = retryBatchSize > 0 ? deferred : queue;
+    int limit =
+        retryBatchSize > 0
+            ? Math.min(retryBatchSize, bounds.entryCommands())
+            : bounds.entryCommands();
+    Item head = source.peek();
     if (head == null
         || batch.isAlone()
-        || batch.items.size() >= bounds.entryCommands()
+        || batch.items.size() >= limit
         || (!batch.items.isEmpty() && batch.bytes + head.bytes > bounds.entryBytes())) {
       return null;
     }
-    return queue.poll();
+    return source.poll();
   }
 
   private void submit(Batch batch) {
@@ -417,12 +440,35 @@ public final class Proposer implements AutoCloseable {
         committed.whenComplete(
             (result, failure) -> {
               submitted.remove(batch);
+              if (result != null) {
+                requeueDeferred(batch, result.results());
+              }
               entered.release();
               batch.byCaller.forEach(
                   (answering, items) ->
                       Futures.answer(
                           answering, () -> items.forEach(item -> item.complete(result, failure))));
             });
+  }
+
+  /** Moves the commands that the entry deferred from the batch back into the queue. */
+  private void requeueDeferred(Batch batch, List<Applied> results) {
+    Predicate<Item> isDeferred = item -> Result.Rejected.DEFERRED.equals(results.get(item.place).result());
+    List<Item> again = batch.items.stream().filter(isDeferred).toList();
+    if (again.isEmpty()) {
+      return;
+    }
+    batch.byCaller.values().forEach(items -> items.removeIf(isDeferred));
+    for (Item item : again) {
+      item.retryBatchSize = 2 * Math.max(1, batch.items.size() - again.size());
+      if (item.turns(Fate.SUBMITTED, Fate.WAITING)) { // otherwise it has timed out
+        queuedBytes.addAndGet(item.bytes);
+        deferred.add(item);
+      }
+    }
+    if (closed) {
+      refuseWaiting();
+    }
   }
 
   private CompletableFuture<Committed> proposeEarly(Batch batch, Entry entry) {
@@ -465,7 +511,8 @@ public final class Proposer implements AutoCloseable {
         // The clock of an earlier term may be ahead of what others have logged since.
         leadership.ready() ? clock.now() : lastLoggedMs.getAsLong(),
         wallMs.getAsLong(),
-        batch.items.stream().map(item -> item.proposed).toList());
+        batch.items.stream().map(item -> item.proposed).toList(),
+        answersEarly && batch.version >= Entry.BOUNDED_WORK);
   }
 
   private void sweep() {
@@ -484,7 +531,7 @@ public final class Proposer implements AutoCloseable {
   }
 
   private Stream<Item> waiting() {
-    return Stream.of(first.stream(), queue.stream(), Stream.ofNullable(held))
+    return Stream.of(first.stream(), deferred.stream(), queue.stream(), Stream.ofNullable(held))
         .flatMap(Function.identity());
   }
 
@@ -492,7 +539,9 @@ public final class Proposer implements AutoCloseable {
     if (!item.turns(Fate.WAITING, Fate.GIVEN_UP)) {
       return false;
     }
-    if (queue.remove(item) || first.remove(item)) { // else the drainer has it, and counts it
+    if (queue.remove(item)
+        || first.remove(item)
+        || deferred.remove(item)) { // else the drainer has it, and counts it
       queuedBytes.addAndGet(-item.bytes);
     }
     return true;

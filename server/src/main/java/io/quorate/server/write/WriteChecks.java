@@ -2,6 +2,7 @@ package io.quorate.server.write;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.InvalidCommandException;
+import io.quorate.command.Limits;
 import io.quorate.command.OperationCodec;
 import io.quorate.command.Proposed;
 import io.quorate.command.TooLargeException;
@@ -11,6 +12,7 @@ import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.Writes;
 import java.util.List;
 
 /**
@@ -23,6 +25,12 @@ public record WriteChecks(int valueBytes) {
   public Proposed decode(WriteRequest request) {
     Operation operation = request.getOperation();
     checkValues(operation);
+    int values = Writes.metadataValues(operation);
+    if (values > Limits.WRITE_VALUES) {
+      throw RequestException.tooLarge(
+          "write has %d metadata and filter values, but at most %d are allowed; split it into smaller writes"
+              .formatted(values, Limits.WRITE_VALUES));
+    }
     checkConcern(request.getConcern());
     try {
       var command = OperationCodec.decode(operation);

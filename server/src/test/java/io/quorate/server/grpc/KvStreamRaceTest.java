@@ -38,7 +38,7 @@ class KvStreamRaceTest {
     for (int id = 1; id <= FRAMES; id++) {
       assertTrue(transport.asked.tryAcquire(20, TimeUnit.SECONDS), "no further frame is asked for");
       ClientFrame frame = ClientFrame.newBuilder().addRequests(Edge.write(id)).build();
-      loop.execute(() -> stream.onNext(frame));
+      loop.execute(() -> stream.onNext(frame.toByteString()));
     }
     loop.execute(stream::onCompleted);
     assertTrue(transport.completed.tryAcquire(20, TimeUnit.SECONDS), "the stream does not end");

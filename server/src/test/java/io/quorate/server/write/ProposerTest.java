@@ -317,4 +317,29 @@ class ProposerTest {
     CompletionException failure = assertThrows(CompletionException.class, write::join);
     return assertInstanceOf(RequestException.class, failure.getCause());
   }
+
+  @Test
+  void deferredCommandsAreProposedAgainInSmallEntries() {
+    group.proposals =
+        entry -> {
+          entries.add(entry);
+          var results =
+              new ArrayList<>(
+                  Collections.nCopies(
+                      entry.commands().size(), new Applied(Result.Rejected.DEFERRED, 1, false)));
+          results.set(0, APPLIED);
+          return CompletableFuture.completedFuture(
+              new Committed(new TermIndex(2, entries.size()), results));
+        };
+    group.become(new Leadership(Role.LEADER, 2, "a", false));
+    var placed =
+        Stream.generate(() -> proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))))
+            .limit(8)
+            .toList();
+    group.leads(2);
+    placed.forEach(each -> assertEquals(APPLIED, each.join().applied()));
+    assertEquals(
+        List.of(8, 2, 2, 2, 2, 2, 2, 1),
+        entries.stream().map(entry -> entry.commands().size()).toList());
+  }
 }

@@ -1,0 +1,129 @@
+package io.quorate.store;
+
+import io.quorate.command.Result;
+import java.util.Locale;
+
+/**
+ * Counts the work of one log entry, so that applying it takes bounded CPU time and memory. See
+ * design record 035.
+ *
+ * <p>The count decides results, so it must be the same on every node. It covers logical reads and
+ * writes and never depends on time, caches or the layout of files. <b>The limits, the weights and
+ * the places that report work are part of entry version 7: changing any of them needs a new entry
+ * version.</b>
+ *
+ * <p>Only used by the apply thread.
+ */
+public final class WorkBudget {
+  /** The limit for one operation. A unit is the cost of reading or writing one small record. */
+  public static final int OPERATION_UNITS = 16_384;
+
+  /** An entry starts no further operation once it has used this many units. */
+  public static final int ENTRY_UNITS = 6_144;
+
+  // Weights, in fractions of a unit.
+  private static final long UNIT = 2048;
+  private static final long BYTE_READ = 1;
+  private static final long BYTE_WRITTEN = 2;
+  private static final long BYTE_COMPARED = 8;
+  private static final long VALUE_DECODED = UNIT / 16;
+  private static final long VALUE_COMPARED = UNIT / 4;
+  private static final long VECTOR_COMPONENT = UNIT / 128;
+
+  private boolean enforced;
+  private long used;
+
+  // Of the current operation.
+  private long usedBefore;
+  private long recordsRead;
+  private long bytesRead;
+  private long recordsWritten;
+  private long bytesWritten;
+  private long values;
+
+  /** Turns the limits on. Entries of older versions are applied without limits. */
+  public void enforce() {
+    enforced = true;
+  }
+
+  /** Starts counting toward the limit of the next operation. */
+  public void beginOperation() {
+    usedBefore = used;
+    recordsRead = 0;
+    bytesRead = 0;
+    recordsWritten = 0;
+    bytesWritten = 0;
+    values = 0;
+  }
+
+  /** Counts one record that was read. */
+  public void read(long bytes) {
+    recordsRead++;
+    bytesRead += bytes;
+    used += UNIT + bytes * BYTE_READ;
+  }
+
+  /** Counts one record that was written or deleted. */
+  public void write(long bytes) {
+    recordsWritten++;
+    bytesWritten += bytes;
+    used += UNIT + bytes * BYTE_WRITTEN;
+  }
+
+  /** Counts the result of an operation, which is kept in memory and may be stored twice. */
+  public void result(long bytes) {
+    used += 2 * bytes * BYTE_WRITTEN;
+  }
+
+  /** Counts metadata values that were decoded or encoded. */
+  public void decode(long count) {
+    values += count;
+    used += count * VALUE_DECODED;
+  }
+
+  /** Counts metadata values that were sorted or compared, and their total size. */
+  public void compare(long count, long bytes) {
+    values += count;
+    used += count * VALUE_COMPARED + bytes * BYTE_COMPARED;
+  }
+
+  /** Counts a vector that was validated, normalized and hashed. */
+  public void vector(int dimensions) {
+    used += dimensions * VECTOR_COMPONENT;
+  }
+
+  /** Returns whether the current operation has used up its budget. */
+  public boolean isExhausted() {
+    return isExhaustedAfter(0, 0);
+  }
+
+  /** Returns whether the operation's budget would be used up after writing this much more. */
+  public boolean isExhaustedAfter(long records, long bytes) {
+    return enforced
+        && used - usedBefore + records * UNIT + bytes * BYTE_WRITTEN >= OPERATION_UNITS * UNIT;
+  }
+
+  /** Returns whether the remaining operations of the entry must be deferred. */
+  public boolean isEntryFull() {
+    return enforced && used >= ENTRY_UNITS * UNIT;
+  }
+
+  /** Returns the result of an atomic operation that cannot finish within its budget. */
+  public Result.Rejected rejection() {
+    return new Result.Rejected(
+        Result.Reason.TOO_LARGE,
+        String.format(
+            Locale.ROOT,
+            "operation exceeds the work limit of %,d units per log entry: it was stopped after"
+                + " reading %,d records (%,d bytes), writing %,d records (%,d bytes) including"
+                + " index records, and processing %,d metadata values; nothing was changed, split"
+                + " it into smaller operations",
+            OPERATION_UNITS,
+            recordsRead,
+            bytesRead,
+            recordsWritten,
+            bytesWritten,
+            values),
+        0);
+  }
+}

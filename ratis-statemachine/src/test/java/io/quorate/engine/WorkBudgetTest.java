@@ -1,0 +1,321 @@
+package io.quorate.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Applied;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.EntryCodec;
+import io.quorate.command.KvOperation;
+import io.quorate.command.LeaseOperation;
+import io.quorate.command.Precondition;
+import io.quorate.command.Proposed;
+import io.quorate.command.Result;
+import io.quorate.command.SessionOperation;
+import io.quorate.document.SearchIndex;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Field;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.Value;
+import io.quorate.proto.v1.Values;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The work of a log entry is bounded, whatever is stored and whatever shares the entry. */
+class WorkBudgetTest {
+  private static final Bytes MEBIBYTE = Bytes.wrap(new byte[1 << 20]);
+
+  @TempDir Path directory;
+  private Driver driver;
+
+  @BeforeEach
+  void createCollection() {
+    driver = new Driver(directory);
+    driver.run(
+        new DocumentOperation.CreateCollection(
+            Collection.newBuilder().setName("c").addIndexes("f0").build()));
+  }
+
+  @AfterEach
+  void close() {
+    try (View view = driver.engine.view()) {
+      assertTrue(view.scrub().clean(), "the digest matches the records");
+    } finally {
+      driver.close();
+    }
+  }
+
+  @Test
+  void aPutWithTooManyIndexRecordsIsRejectedWhole() {
+    assertTooLarge(driver.run(put(0, 100, tags(0))));
+    assertEquals(0, documents());
+  }
+
+  @Test
+  void anEntryOfAnOlderVersionHasNoBudget() {
+    assertInstanceOf(Result.DocumentsPut.class, runAsVersion6(put(0, 100, tags(0))));
+    assertEquals(100, documents());
+  }
+
+  @Test
+  void aSmallUpsertOverHeavyDocumentsIsRejectedWhole() {
+    runAsVersion6(put(0, 100, tags(0)));
+    assertTooLarge(driver.run(put(0, 100, Fields.getDefaultInstance())));
+  }
+
+  @Test
+  void anAtomicDeleteOfHeavyDocumentsIsRejectedWhole() {
+    runAsVersion6(put(0, 100, tags(0)));
+    assertTooLarge(
+        driver.run(
+            new DocumentOperation.Delete(
+                "c", ids(0, 100), Precondition.NONE, Fields.getDefaultInstance())));
+    assertEquals(100, documents());
+  }
+
+  @Test
+  void filterEvaluationCounts() {
+    driver.run(
+        new DocumentOperation.CreateCollection(Collection.newBuilder().setName("lists").build()));
+    Fields lists = lists(1, 1000, 0);
+    runAsVersion6(new DocumentOperation.Put("lists", documents(0, 200, lists), Precondition.NONE));
+    Fields filter =
+        Fields.newBuilder()
+            .addFields(Field.newBuilder().setName("f0").setValue(Value.newBuilder().setInteger(-1)))
+            .build();
+    assertTooLarge(
+        driver.run(new DocumentOperation.Delete("lists", ids(0, 200), Precondition.NONE, filter)));
+  }
+
+  @Test
+  void aTransactionIsRejectedWhole() {
+    var steps = new ArrayList<KvOperation.Step>();
+    steps.add(new KvOperation.Put(Bytes.utf8("marker"), Bytes.EMPTY));
+    IntStream.range(0, 100).forEach(i -> steps.add(put(i, i + 1, tags(0))));
+    assertTooLarge(driver.run(new KvOperation.Transaction(List.of(), steps, List.of())));
+    try (View view = driver.engine.view()) {
+      assertTrue(view.get(Bytes.utf8("marker")).isEmpty());
+    }
+    assertEquals(0, documents());
+  }
+
+  @Test
+  void aRangeDeleteOfLargeValuesContinuesInChunks() {
+    putLargeValues(0);
+    var all = new KvOperation.DeleteRange(Bytes.EMPTY, Bytes.EMPTY, 1000);
+    assertTooLarge(driver.run(new KvOperation.Transaction(List.of(), List.of(all), List.of())));
+    var first = (Result.RangeDeleted) driver.run(all);
+    assertTrue(first.more());
+    int deleted = first.deleted();
+    for (var last = first; last.more(); deleted += last.deleted()) {
+      last =
+          (Result.RangeDeleted)
+              driver.run(new KvOperation.DeleteRange(last.resume(), Bytes.EMPTY, 1000));
+    }
+    assertEquals(40, deleted);
+  }
+
+  @Test
+  void aLeaseWithLargeValuesEndsInChunks() {
+    driver.run(new LeaseOperation.Grant(7, 60_000));
+    putLargeValues(7);
+    var last = (Result.LeaseDone) driver.run(new LeaseOperation.Revoke(7));
+    assertTrue(last.more());
+    long deleted = last.keysDeleted();
+    while (last.more()) {
+      last = (Result.LeaseDone) driver.run(new Command.ExpireLeases(1000));
+      deleted += last.keysDeleted();
+    }
+    assertEquals(40, deleted);
+  }
+
+  @Test
+  void aDroppedCollectionOfLargeDocumentsIsDeletedInChunks() {
+    Fields text =
+        Fields.newBuilder()
+            .addFields(
+                Field.newBuilder()
+                    .setName("text")
+                    .setValue(Value.newBuilder().setText("x".repeat(1_000_000))))
+            .build();
+    IntStream.range(0, 40).forEach(i -> driver.run(put(i, i + 1, text)));
+    driver.run(new DocumentOperation.DropCollection("c"));
+    driver.run(new Command.DeleteDropped(1000));
+    assertTrue(driver.engine.hasDropped());
+    IntStream.range(0, 5).forEach(_ -> driver.run(new Command.DeleteDropped(1000)));
+    assertFalse(driver.engine.hasDropped());
+  }
+
+  @Test
+  void sessionsWithLargeResultsExpireInChunks() {
+    driver.run(new KvOperation.Put(Bytes.utf8("k"), MEBIBYTE));
+    var read =
+        new KvOperation.Transaction(
+            List.of(), List.of(new KvOperation.Get(Bytes.utf8("k"))), List.of());
+    IntStream.range(0, 40).forEach(_ -> driver.run(driver.openSession(), 1, 0, read));
+    driver.timeMs += 365L * 24 * 3600 * 1000;
+    driver.run(new Command.ExpireSessions(1000));
+    assertTrue(driver.engine.nextSessionExpiryMs() <= driver.timeMs);
+    IntStream.range(0, 5).forEach(_ -> driver.run(new Command.ExpireSessions(1000)));
+    assertEquals(Long.MAX_VALUE, driver.engine.nextSessionExpiryMs());
+  }
+
+  @Test
+  void anOperationBehindAHeavyOneIsDeferredAndNotRecordedInItsSession() {
+    long session =
+        ((Result.SessionOpened) driver.run(new SessionOperation.Open("test"))).sessionId();
+    var second = new Proposed(session, 2, 0, put(30, 60, tags(0)));
+    List<Applied> results = driver.entry(new Proposed(session, 1, 0, put(0, 30, tags(0))), second);
+    assertInstanceOf(Result.DocumentsPut.class, results.get(0).result());
+    assertTrue(Driver.reasonIs(results.get(1).result(), Result.Reason.OVERLOADED));
+    assertEquals(30, documents());
+
+    assertInstanceOf(Result.DocumentsPut.class, driver.entry(second).getFirst().result());
+    assertEquals(60, documents());
+  }
+
+  @Test
+  void theBudgetDoesNotDependOnWhatANodeHasCached() {
+    putLargeValues(0);
+    long warm = overwritten(0, 20);
+    driver.engine.flush();
+    driver.close();
+    driver = new Driver(directory);
+    assertEquals(warm, overwritten(20, 40));
+    assertTrue(warm < 20);
+  }
+
+  @Test
+  void aPartialDeleteReportsTheRemainingIds() {
+    runAsVersion6(put(0, 100, tags(0)));
+    var first = deletePartially(ids(0, 100));
+    assertEquals(100 - first.deleted(), first.remaining());
+    assertTrue(first.remaining() > 0);
+    for (var last = first; last.remaining() > 0; ) {
+      last = deletePartially(ids(100 - last.remaining(), 100));
+    }
+    assertEquals(0, documents());
+  }
+
+  @Test
+  void theLargestDocumentOfAnOlderVersionCanBeDeleted() {
+    runAsVersion6(
+        put(
+            0,
+            1,
+            tags(0).toBuilder()
+                .addAllFields(lists(200, 1000, 0).getFieldsList().subList(1, 200))
+                .build()));
+    var filter = Fields.newBuilder();
+    for (int i = 0; i < 200; i++) {
+      filter.addFieldsBuilder().setName("f" + i).getValueBuilder().setInteger(1);
+    }
+    assertEquals(
+        new Result.DocumentsDeleted(1),
+        driver.run(
+            new DocumentOperation.Delete("c", ids(0, 1), Precondition.NONE, filter.build())));
+  }
+
+  @Test
+  void aPutThatMayHaveBeenAcknowledgedIsNeverDeferred() {
+    var commands =
+        List.of(
+            Proposed.of(put(0, 30, tags(0))),
+            Proposed.of(new KvOperation.Put(key(0), Bytes.EMPTY)));
+    var entry =
+        EntryCodec.decode(EntryCodec.encode(new Entry(Entry.VERSION, 1, 1, commands, true)));
+    assertInstanceOf(
+        Result.PutDone.class, driver.engine.apply(1, ++driver.index, entry).getLast().result());
+  }
+
+  private Result.DocumentsDeleted deletePartially(List<String> ids) {
+    return (Result.DocumentsDeleted)
+        driver.run(
+            new DocumentOperation.Delete(
+                "c", ids, Precondition.NONE, Fields.getDefaultInstance(), true));
+  }
+
+  /** Overwrites large values in one entry, and returns how many of the puts took effect. */
+  private long overwritten(int from, int to) {
+    return driver
+        .entry(
+            IntStream.range(from, to)
+                .mapToObj(i -> Proposed.of(new KvOperation.Put(key(i), Bytes.EMPTY)))
+                .toArray(Proposed[]::new))
+        .stream()
+        .filter(applied -> applied.result() instanceof Result.PutDone)
+        .count();
+  }
+
+  private void putLargeValues(long lease) {
+    for (int i = 0; i < 40; i++) {
+      driver.run(new KvOperation.Put(key(i), MEBIBYTE, Precondition.NONE, lease, false));
+    }
+  }
+
+  private static Bytes key(int number) {
+    return Bytes.utf8("key-" + (100 + number));
+  }
+
+  private Result runAsVersion6(Command command) {
+    var entry = new Entry(Entry.TEXTS, driver.timeMs, driver.timeMs, List.of(Proposed.of(command)));
+    return driver.engine.apply(1, ++driver.index, entry).getFirst().result();
+  }
+
+  private long documents() {
+    try (View view = driver.engine.view()) {
+      return view.collections(ListCollections.newBuilder().setName("c").build(), SearchIndex.NONE)
+          .getCollections(0)
+          .getDocuments();
+    }
+  }
+
+  private static void assertTooLarge(Result result) {
+    assertEquals(Result.Rejected.class, result.getClass());
+    var rejected = (Result.Rejected) result;
+    assertEquals("TOO_LARGE", rejected.reason().name());
+    assertTrue(rejected.message().contains("work limit"), rejected.message());
+  }
+
+  private static DocumentOperation.Put put(int from, int to, Fields metadata) {
+    return new DocumentOperation.Put("c", documents(from, to, metadata), Precondition.NONE);
+  }
+
+  private static List<Document> documents(int from, int to, Fields metadata) {
+    return ids(from, to).stream()
+        .map(id -> Document.newBuilder().setId(id).setMetadata(metadata).build())
+        .toList();
+  }
+
+  private static List<String> ids(int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> "id-" + i).toList();
+  }
+
+  /** The most values that a document may have in indexed fields. */
+  private static Fields tags(int first) {
+    return lists(1, 256, first);
+  }
+
+  private static Fields lists(int fields, int values, int first) {
+    var list = Values.newBuilder();
+    IntStream.range(0, values).forEach(i -> list.addValuesBuilder().setInteger(first + i));
+    Value value = Value.newBuilder().setList(list).build();
+    var metadata = Fields.newBuilder();
+    IntStream.range(0, fields)
+        .forEach(i -> metadata.addFieldsBuilder().setName("f" + i).setValue(value));
+    return metadata.build();
+  }
+}

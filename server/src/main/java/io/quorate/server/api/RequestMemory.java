@@ -1,0 +1,111 @@
+package io.quorate.server.api;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+/**
+ * Limits the memory that requests and replies hold at the same time, across gRPC, HTTP and writes
+ * forwarded by other nodes. A request reserves memory before it allocates it, and is refused with
+ * {@code OVERLOADED} if none is available. See design record 035.
+ *
+ * <p>Two rules keep the limit from starving anything. A request may exceed the limit while the
+ * others hold at most a quarter of it, so every valid request succeeds on an idle node. And small
+ * requests have an allowance of their own, so large ones cannot lock them out.
+ *
+ * <p>Thread-safe.
+ */
+public final class RequestMemory {
+  private static final RequestMemory PROCESS =
+      new RequestMemory(Runtime.getRuntime().maxMemory() / 4);
+
+  private static final int SMALL_BYTES = 16 << 10;
+  private static final int RETRY_AFTER_MS = 50;
+
+  private final long limit;
+
+  @GuardedBy("this")
+  private long reserved;
+
+  /** The part of {@link #reserved} that small requests hold. */
+  @GuardedBy("this")
+  private long reservedBySmall;
+
+  /** Creates a pool of this many bytes. */
+  public RequestMemory(long limit) {
+    this.limit = limit;
+  }
+
+  /** Returns the pool that all nodes of this process share: a quarter of the heap. */
+  public static RequestMemory ofThisProcess() {
+    return PROCESS;
+  }
+
+  /** Returns a reservation that is never refused and counts toward no shared limit. */
+  public static Reservation unlimited() {
+    return new RequestMemory(Long.MAX_VALUE).open();
+  }
+
+  /** Returns an empty reservation, which the caller must close. */
+  public Reservation open() {
+    return new Reservation();
+  }
+
+  /** Returns the bytes that are reserved now. */
+  public synchronized long reserved() {
+    return reserved;
+  }
+
+  private synchronized void resize(Reservation reservation, long bytes) {
+    reserved += bytes - reservation.bytes;
+    reservedBySmall += small(bytes) - small(reservation.bytes);
+    reservation.bytes = bytes;
+  }
+
+  private static long small(long bytes) {
+    return bytes <= SMALL_BYTES ? bytes : 0;
+  }
+
+  private synchronized void grow(Reservation reservation, long more) {
+    long wanted = reservation.bytes + more;
+    boolean admitted =
+        reserved + more <= limit
+            || reserved - reservation.bytes <= limit / 4
+            || (wanted <= SMALL_BYTES && reservedBySmall + more <= limit / 4);
+    if (!admitted) {
+      throw RequestException.overloaded(
+          RETRY_AFTER_MS,
+          "requests in progress hold %d bytes of memory and the limit is %d (a quarter of the heap); retry later, or send fewer large requests at once"
+              .formatted(reserved, limit));
+    }
+    resize(reservation, wanted);
+  }
+
+  /** The memory of one request. Thread-safe. */
+  public final class Reservation implements AutoCloseable {
+    private volatile long bytes;
+
+    private Reservation() {}
+
+    /**
+     * Reserves more memory.
+     *
+     * @throws RequestException {@code OVERLOADED} if other requests hold too much
+     */
+    public void grow(long more) {
+      RequestMemory.this.grow(this, more);
+    }
+
+    /** Sets the size regardless of the limit, for memory that is already allocated or freed. */
+    public void resize(long newBytes) {
+      RequestMemory.this.resize(this, newBytes);
+    }
+
+    public long bytes() {
+      return bytes;
+    }
+
+    @Override
+    public void close() {
+      resize(0);
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.quorate.server.api;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.proto.v1.ErrorCode;
+import org.junit.jupiter.api.Test;
+
+class RequestMemoryTest {
+  private static final long MIB = 1 << 20;
+  private final RequestMemory memory = new RequestMemory(4 * MIB);
+
+  @Test
+  void aRequestIsRefusedUntilOthersReleaseTheirMemory() {
+    var first = memory.open();
+    var second = memory.open();
+    first.grow(3 * MIB);
+    var refused = assertThrows(RequestException.class, () -> second.grow(2 * MIB));
+    assertEquals(ErrorCode.OVERLOADED, refused.error().getCode());
+    assertEquals(3 * MIB, memory.reserved());
+    first.close();
+    second.grow(2 * MIB);
+    second.close();
+    assertEquals(0, memory.reserved());
+  }
+
+  @Test
+  void oneRequestMayExceedTheLimitWithoutLockingOutSmallOnes() {
+    memory.open().grow(10 * MIB);
+    assertThrows(RequestException.class, () -> memory.open().grow(MIB));
+    for (int i = 0; i < 1024; i++) {
+      memory.open().grow(1024);
+    }
+    assertThrows(RequestException.class, () -> memory.open().grow(1024));
+  }
+}
