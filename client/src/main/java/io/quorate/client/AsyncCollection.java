@@ -35,6 +35,9 @@ public interface AsyncCollection {
 
   CompletableFuture<DocumentsWritten> upsert(List<Document> documents);
 
+  /** Writes any number of documents; see {@link Collection#upsertAll}. */
+  CompletableFuture<DocumentsWritten> upsertAll(List<Document> documents);
+
   default CompletableFuture<DocumentsWritten> upsert(Document document) {
     return upsert(List.of(document));
   }
@@ -55,6 +58,9 @@ public interface AsyncCollection {
   CompletableFuture<DocumentPage> getAll(List<String> ids);
 
   CompletableFuture<DocumentsDeleted> delete(List<String> ids);
+
+  /** Deletes any number of documents; see {@link Collection#deleteAll}. */
+  CompletableFuture<DocumentsDeleted> deleteAll(List<String> ids);
 
   CompletableFuture<DocumentsDeleted> deleteWhere(Filter filter);
 

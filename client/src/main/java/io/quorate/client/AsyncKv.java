@@ -2,6 +2,8 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -85,4 +87,10 @@ public interface AsyncKv {
   CompletableFuture<ScanPage> scanPage(ScanOptions options, String page);
 
   CompletableFuture<TransactionResult> transaction(Transaction transaction);
+
+  /** Stores any number of values; see {@link Kv#putAll}. */
+  CompletableFuture<Optional<WriteInfo>> putAll(Map<Bytes, Bytes> entries);
+
+  /** Reads any number of keys; see {@link Kv#getAll}. */
+  CompletableFuture<List<Optional<KeyValue>>> getAll(List<Bytes> keys);
 }

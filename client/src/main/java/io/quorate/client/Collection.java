@@ -75,6 +75,17 @@ public interface Collection {
    */
   DocumentsWritten upsert(List<Document> documents);
 
+  /**
+   * Creates or replaces any number of documents, in order. The list is split by count, by size and
+   * by the work limit of a log entry. Each request is atomic and has its own timeout.
+   *
+   * @return the versions of all documents, and the last request's acknowledgment
+   * @throws TooLargeException if a single document exceeds a limit
+   * @throws OutcomeUnknownException if a request fails after others succeeded; the message says how
+   *     many documents were written, and the call may be repeated
+   */
+  DocumentsWritten upsertAll(List<Document> documents);
+
   default DocumentsWritten upsert(Document document) {
     return upsert(List.of(document));
   }
@@ -115,12 +126,32 @@ public interface Collection {
   Optional<Document> get(String id);
 
   /**
-   * Those that exist, in this order, of one state, with their vectors: at most 1,000, and 3 MiB.
+   * Reads documents with their vectors, in the order of the IDs. Absent documents are left out.
+   *
+   * <p>Up to 1,000 documents, 3 MiB and 300,000 metadata values are read from one snapshot. More
+   * are read in several requests, which may see different snapshots; the timeout applies to each,
+   * and the evidence is that of the last.
    */
   DocumentPage getAll(List<String> ids);
 
-  /** Atomically; at most 1,000. Those that do not exist are not counted. */
+  /**
+   * Deletes documents. Absent documents are not counted, and an empty list changes nothing.
+   *
+   * <p>The delete is atomic if it fits the work limit of one log entry. Otherwise it continues in
+   * chunks, each with its own timeout. Use a {@link Transaction} to require atomicity.
+   *
+   * @param ids at most 1,000; see {@link #deleteAll} for more
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; repeat the call
+   */
   DocumentsDeleted delete(List<String> ids);
+
+  /**
+   * Deletes any number of documents, in as many requests as necessary. Not atomic; the timeout
+   * applies to each request.
+   *
+   * @throws OutcomeUnknownException if a request fails after others succeeded; repeat the call
+   */
+  DocumentsDeleted deleteAll(List<String> ids);
 
   default DocumentsDeleted delete(String... ids) {
     return delete(List.of(ids));

@@ -2,6 +2,8 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Keys and values. An immutable view, for all threads; every method blocks until done and throws
@@ -92,8 +94,9 @@ public interface Kv {
   }
 
   /**
-   * Deletes the keys of [start, end), in order, at most 1,000 atomically at a time. When a chunk
-   * fails after others were deleted the outcome is UNKNOWN, and the call may be repeated.
+   * Deletes the keys of [start, end), in order, in atomic chunks of at most 1,000 keys, each with
+   * its own timeout. When a chunk fails after others were deleted the outcome is UNKNOWN, and the
+   * call may be repeated.
    *
    * @throws IllegalArgumentException when one of them is empty, which is most likely a mistake;
    *     {@link #deleteFrom} and {@link #deleteAll} delete without an end
@@ -132,4 +135,22 @@ public interface Kv {
   ScanPage scanPage(ScanOptions options, String page);
 
   TransactionResult transaction(Transaction transaction);
+
+  /**
+   * Stores any number of values, in as many transactions as the limits require. Not atomic; the
+   * timeout applies to each transaction.
+   *
+   * @return the acknowledgment of the last transaction; empty if the map is empty
+   * @throws OutcomeUnknownException if a transaction fails after others succeeded; the call may be
+   *     repeated
+   */
+  Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries);
+
+  /**
+   * Reads any number of keys, in as many requests as the limits require. Unlike {@link #multiGet},
+   * it may see several snapshots. The timeout applies to each request.
+   *
+   * @return the records in the order of the keys; empty where a key does not exist
+   */
+  List<Optional<KeyValue>> getAll(List<Bytes> keys);
 }

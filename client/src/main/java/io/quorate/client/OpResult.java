@@ -30,7 +30,17 @@ public sealed interface OpResult {
     }
   }
 
-  record DeleteDocuments(long deleted) implements OpResult {}
+  /**
+   * Documents that were deleted.
+   *
+   * @param remaining how many IDs were left for a later request; always 0 in a transaction
+   */
+  record DeleteDocuments(long deleted, int remaining) implements OpResult {
+    /** Creates the result of a complete delete. */
+    public DeleteDocuments(long deleted) {
+      this(deleted, 0);
+    }
+  }
 
   /** A collection that was created or dropped. */
   record CollectionChange(CollectionInfo collection) implements OpResult {}

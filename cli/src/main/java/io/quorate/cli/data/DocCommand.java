@@ -267,7 +267,7 @@ public final class DocCommand extends Noun {
       var from = write.of(client.collection(collection));
       DocumentsDeleted deleted;
       try {
-        deleted = ids.isEmpty() ? from.deleteWhere(which) : from.delete(ids);
+        deleted = ids.isEmpty() ? from.deleteWhere(which) : from.deleteAll(ids);
       } catch (IllegalArgumentException e) {
         throw usage(String.valueOf(e.getMessage()).replace("Filter.all()", "--all"));
       }

@@ -192,7 +192,7 @@ final class DocImport extends ClientVerb {
     if (documents.isEmpty()) return;
     if (inFlight.size() == window) collect(progress);
     var ids = documents.stream().map(Document::id).collect(Collectors.toSet());
-    inFlight.add(new Sent(ids, into.upsert(List.copyOf(documents))));
+    inFlight.add(new Sent(ids, into.upsertAll(List.copyOf(documents))));
     documents.clear();
   }
 

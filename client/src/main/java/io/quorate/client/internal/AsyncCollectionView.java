@@ -82,7 +82,9 @@ record AsyncCollectionView(Core core, DocumentCalls calls, View view) implements
 
   @Override
   public CompletableFuture<DocumentPage> getAll(List<String> ids) {
-    return run(0, scope -> calls.get(view, ids, scope));
+    return Batches.gets(ids)
+        .sendAsync(batch -> run(0, scope -> calls.get(view, batch, scope)))
+        .thenApply(Batches::page);
   }
 
   @Override
@@ -148,5 +150,15 @@ record AsyncCollectionView(Core core, DocumentCalls calls, View view) implements
   public CompletableFuture<DocumentsWritten> updateMetadata(
       String id, Map<String, ?> set, List<String> remove) {
     return run(0, scope -> calls.updateMetadata(view, id, set, remove, scope));
+  }
+
+  @Override
+  public CompletableFuture<DocumentsWritten> upsertAll(List<Document> documents) {
+    return Batches.upserts(documents).sendAsync(this::upsert).thenApply(Batches::written);
+  }
+
+  @Override
+  public CompletableFuture<DocumentsDeleted> deleteAll(List<String> ids) {
+    return Batches.deletes(ids).sendAsync(this::delete).thenApply(Batches::deleted);
   }
 }

@@ -7,6 +7,7 @@ import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
 import io.quorate.client.GetResult;
+import io.quorate.client.KeyValue;
 import io.quorate.client.MultiGetResult;
 import io.quorate.client.PutOptions;
 import io.quorate.client.PutResult;
@@ -17,8 +18,11 @@ import io.quorate.client.Token;
 import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteConcern;
+import io.quorate.client.WriteInfo;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -111,5 +115,19 @@ record AsyncKvView(Core core, KvCalls kv, View view) implements AsyncKv {
   @Override
   public CompletableFuture<TransactionResult> transaction(Transaction transaction) {
     return run(Sizes.of(transaction), scope -> kv.transaction(view, transaction, scope));
+  }
+
+  @Override
+  public CompletableFuture<Optional<WriteInfo>> putAll(Map<Bytes, Bytes> entries) {
+    return entries.isEmpty()
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : Batches.puts(entries)
+            .sendAsync(batch -> transaction(Batches.transaction(batch)))
+            .thenApply(Batches::lastWrite);
+  }
+
+  @Override
+  public CompletableFuture<List<Optional<KeyValue>>> getAll(List<Bytes> keys) {
+    return Batches.keys(keys).sendAsync(this::multiGet).thenApply(Batches::values);
   }
 }

@@ -93,7 +93,8 @@ record CollectionView(Core core, DocumentCalls calls, View view) implements Coll
 
   @Override
   public DocumentPage getAll(List<String> ids) {
-    return run(0, scope -> calls.get(view, ids, scope));
+    return Batches.page(
+        Batches.gets(ids).send(batch -> run(0, scope -> calls.get(view, batch, scope))));
   }
 
   @Override
@@ -156,5 +157,15 @@ record CollectionView(Core core, DocumentCalls calls, View view) implements Coll
   @Override
   public DocumentsWritten updateMetadata(String id, Map<String, ?> set, List<String> remove) {
     return run(0, scope -> calls.updateMetadata(view, id, set, remove, scope));
+  }
+
+  @Override
+  public DocumentsWritten upsertAll(List<Document> documents) {
+    return Batches.written(Batches.upserts(documents).send(this::upsert));
+  }
+
+  @Override
+  public DocumentsDeleted deleteAll(List<String> ids) {
+    return Batches.deleted(Batches.deletes(ids).send(this::delete));
   }
 }

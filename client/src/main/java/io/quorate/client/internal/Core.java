@@ -162,12 +162,17 @@ final class Core {
   }
 
   private static <T> T get(CompletableFuture<T> result, Scope scope) throws InterruptedException {
-    try {
-      return result.get(scope.deadline() - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS);
-    } catch (ExecutionException failed) {
-      throw rethrown(failed);
-    } catch (TimeoutException late) {
-      throw stalled(scope.current());
+    while (true) {
+      var deadline = scope.deadline();
+      try {
+        return result.get(deadline - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS);
+      } catch (ExecutionException failed) {
+        throw rethrown(failed);
+      } catch (TimeoutException late) {
+        if (scope.deadline() == deadline) { // otherwise the timeout was restarted
+          throw stalled(scope.current());
+        }
+      }
     }
   }
 

@@ -126,7 +126,8 @@ final class Decode {
               DocumentWire.collection(result.getCollection().getCollection()));
       case PUT_DOCUMENTS -> new OpResult.PutDocuments(result.getPutDocuments().getVersionsList());
       case DELETE_DOCUMENTS ->
-          new OpResult.DeleteDocuments(result.getDeleteDocuments().getDeleted());
+          new OpResult.DeleteDocuments(
+              result.getDeleteDocuments().getDeleted(), result.getDeleteDocuments().getRemaining());
       case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
     };
   }

@@ -14,6 +14,7 @@ import io.quorate.client.Failure;
 import io.quorate.client.Filter;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Outcome;
+import io.quorate.client.OpResult;
 import io.quorate.client.Precondition;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.SearchOptions;
@@ -48,6 +49,8 @@ import java.util.function.Supplier;
  * @param name of the collection
  */
 record DocumentCalls(KvCalls kv, String name) {
+  private static final DocumentsDeleted NONE_DELETED = new DocumentsDeleted(0, Optional.empty());
+
   static CompletableFuture<List<CollectionInfo>> list(KvCalls kv, View view, Scope scope) {
     return list(kv, view, "", new ArrayList<>(), scope);
   }
@@ -221,19 +224,43 @@ record DocumentCalls(KvCalls kv, String name) {
   CompletableFuture<DocumentsDeleted> delete(View view, List<String> ids, Scope scope) {
     var distinct = DocumentWire.ids(ids).stream().distinct().toList();
     return distinct.isEmpty()
-        ? CompletableFuture.completedFuture(new DocumentsDeleted(0, Optional.empty()))
-        : delete(view, distinct, Fields.getDefaultInstance(), scope);
+        ? CompletableFuture.completedFuture(NONE_DELETED)
+        : delete(view, distinct, Fields.getDefaultInstance(), NONE_DELETED, true, scope);
   }
 
+  /**
+   * Deletes the documents, in as many requests as the server's work limit requires.
+   *
+   * @param before what the same call has deleted so far
+   * @param isLast whether the call ends with these IDs
+   */
   private CompletableFuture<DocumentsDeleted> delete(
-      View view, List<String> ids, Fields filter, Scope scope) {
-    var delete = DeleteDocuments.newBuilder().setCollection(name).addAllIds(ids).setFilter(filter);
+      View view,
+      List<String> ids,
+      Fields filter,
+      DocumentsDeleted before,
+      boolean isLast,
+      Scope scope) {
+    var delete =
+        DeleteDocuments.newBuilder()
+            .setCollection(name)
+            .addAllIds(ids)
+            .setFilter(filter)
+            .setPartial(true);
     return kv.write(view, Operation.newBuilder().setDeleteDocuments(delete).build(), scope)
-        .thenApply(
-            written ->
-                new DocumentsDeleted(
-                    written.reply().getResult().getDeleteDocuments().getDeleted(),
-                    Optional.of(written.info())));
+        .exceptionallyCompose(failure -> failed(before, failure, isLast))
+        .thenCompose(
+            written -> {
+              var chunk = written.reply().getResult().getDeleteDocuments();
+              var total =
+                  new DocumentsDeleted(
+                      before.deleted() + chunk.getDeleted(), Optional.of(written.info()));
+              var rest = ids.subList(ids.size() - chunk.getRemaining(), ids.size());
+              scope.restartTimeout();
+              return rest.isEmpty()
+                  ? CompletableFuture.completedFuture(total)
+                  : delete(view, rest, filter, total, isLast, scope);
+            });
   }
 
   /** Looks for them, and deletes those that match when it is their turn. */
@@ -246,7 +273,7 @@ record DocumentCalls(KvCalls kv, String name) {
             .setIdsOnly(true);
     // Else it would miss those that were written a moment ago.
     var fresh = view.with(Consistency.LINEARIZABLE);
-    return delete(fresh, query, new DocumentsDeleted(0, Optional.empty()), scope);
+    return delete(fresh, query, NONE_DELETED, scope);
   }
 
   private CompletableFuture<DocumentsDeleted> delete(
@@ -261,13 +288,7 @@ record DocumentCalls(KvCalls kv, String name) {
               }
               var isLast = found.getNextPage().isEmpty();
               var ids = found.getDocumentsList().stream().map(Document::getId).toList();
-              var all =
-                  delete(view, ids, query.getFilter(), scope)
-                      .exceptionallyCompose(failure -> failed(before, failure, isLast))
-                      .thenApply(
-                          done ->
-                              new DocumentsDeleted(
-                                  before.deleted() + done.deleted(), done.write()));
+              var all = delete(view, ids, query.getFilter(), before, isLast, scope);
               return isLast
                   ? all
                   : all.thenCompose(
@@ -279,7 +300,12 @@ record DocumentCalls(KvCalls kv, String name) {
   private static <T> CompletableFuture<T> failed(
       DocumentsDeleted before, Throwable failure, boolean isLast) {
     var cause = Core.unwrap(failure);
-    var isWhole = cause instanceof ConcernNotMetException ? isLast : before.deleted() == 0;
+    var isWhole =
+        cause instanceof ConcernNotMetException unmet
+            ? isLast
+                && !(unmet.result().orElse(null) instanceof OpResult.DeleteDocuments chunk
+                    && chunk.remaining() > 0)
+            : before.deleted() == 0;
     return CompletableFuture.failedFuture(
         isWhole
             ? cause

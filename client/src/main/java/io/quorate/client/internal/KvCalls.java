@@ -122,6 +122,7 @@ class KvCalls {
             written -> {
               var result = written.reply().getResult().getDeleteRange();
               var deleted = before + result.getDeleted();
+              scope.restartTimeout();
               return result.getMore()
                   ? deleteRange(view, Decode.bytes(result.getResume()), end, scope, deleted)
                   : CompletableFuture.completedFuture(
@@ -151,6 +152,12 @@ class KvCalls {
    * Some chunks were deleted, so whatever the last one says, the whole is neither applied nor not.
    */
   static QuorateException partly(String deleted, Throwable failure) {
+    return incomplete(
+        deleted + " had been deleted before this; repeat the call to delete the rest", failure);
+  }
+
+  /** Returns the failure of a call of which only some requests were applied. */
+  static QuorateException incomplete(String progress, Throwable failure) {
     if (!(failure instanceof QuorateException cause)) {
       return Core.bug(failure);
     }
@@ -158,8 +165,7 @@ class KvCalls {
         new Failure(
             cause.code(),
             Outcome.UNKNOWN,
-            "%s had been deleted before this; repeat the call to delete the rest: %s"
-                .formatted(deleted, cause.getMessage()),
+            progress + ": " + cause.getMessage(),
             true,
             cause.retryAfter(),
             cause.node(),

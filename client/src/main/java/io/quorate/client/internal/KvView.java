@@ -7,6 +7,7 @@ import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
 import io.quorate.client.GetResult;
+import io.quorate.client.KeyValue;
 import io.quorate.client.Kv;
 import io.quorate.client.MultiGetResult;
 import io.quorate.client.PutOptions;
@@ -19,8 +20,11 @@ import io.quorate.client.Token;
 import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteConcern;
+import io.quorate.client.WriteInfo;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -123,5 +127,18 @@ record KvView(Core core, KvCalls kv, View view) implements Kv {
   @Override
   public TransactionResult transaction(Transaction transaction) {
     return run(Sizes.of(transaction), scope -> kv.transaction(view, transaction, scope));
+  }
+
+  @Override
+  public Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries) {
+    return entries.isEmpty()
+        ? Optional.empty()
+        : Batches.lastWrite(
+            Batches.puts(entries).send(batch -> transaction(Batches.transaction(batch))));
+  }
+
+  @Override
+  public List<Optional<KeyValue>> getAll(List<Bytes> keys) {
+    return Batches.values(Batches.keys(keys).send(this::multiGet));
   }
 }

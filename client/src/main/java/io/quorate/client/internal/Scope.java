@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Scope {
   private final long timeout;
-  private final long deadline;
+  private volatile long deadline;
   private volatile boolean cancelled;
   private volatile @Nullable Call current;
   private final AtomicLong attempts = new AtomicLong();
@@ -27,6 +27,13 @@ final class Scope {
   /** On the scale of {@link System#nanoTime}. */
   long deadline() {
     return deadline;
+  }
+
+  /**
+   * Restarts the timeout between the chunks of a delete, so that it finishes however large it is.
+   */
+  void restartTimeout() {
+    deadline = System.nanoTime() + timeout;
   }
 
   void enter(Call call) {

@@ -37,7 +37,7 @@ record Verdict(QuorateException exception) {
     var recorded =
         switch (code) {
           case ABANDONED, PRECONDITION_FAILED -> true;
-          case NOT_FOUND, INVALID_ARGUMENT -> replicated;
+          case NOT_FOUND, INVALID_ARGUMENT, TOO_LARGE -> replicated;
           default -> false;
         };
     if (recorded) {

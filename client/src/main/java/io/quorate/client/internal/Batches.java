@@ -1,0 +1,186 @@
+package io.quorate.client.internal;
+
+import java.util.concurrent.CompletionException;
+import io.quorate.client.Bytes;
+import io.quorate.client.ConcernNotMetException;
+import io.quorate.client.Document;
+import io.quorate.client.DocumentPage;
+import io.quorate.client.DocumentsDeleted;
+import io.quorate.client.DocumentsWritten;
+import io.quorate.client.KeyValue;
+import io.quorate.client.MultiGetResult;
+import io.quorate.client.Op;
+import io.quorate.client.Outcome;
+import io.quorate.client.QuorateException;
+import io.quorate.client.TooLargeException;
+import io.quorate.client.Transaction;
+import io.quorate.client.TransactionResult;
+import io.quorate.client.WriteInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/**
+ * Sends a long list as a sequence of requests. Count and size are limited up front. The work that a
+ * request causes depends on stored data, so a batch that the server rejects as too large is halved
+ * and sent again. Each instance is used once.
+ *
+ * @param <T> an item of the list
+ * @param <R> the result of one request
+ */
+final class Batches<T, R> {
+  private static final int MAX_ITEMS = 1000;
+  private static final int MAX_TRANSACTION_OPERATIONS = 512;
+  private static final long MAX_BYTES = 1 << 20;
+
+  private final List<T> items;
+  private final int maxItems;
+  private final ToLongFunction<T> size;
+  private final boolean writes;
+  private final List<R> results = new ArrayList<>();
+  private int limit;
+  private int done;
+
+  private Batches(List<T> items, int maxItems, ToLongFunction<T> size, boolean writes) {
+    this.items = List.copyOf(items);
+    this.maxItems = maxItems;
+    this.size = size;
+    this.writes = writes;
+    this.limit = maxItems;
+  }
+
+  static Batches<Document, DocumentsWritten> upserts(List<Document> documents) {
+    return new Batches<>(
+        documents,
+        MAX_ITEMS,
+        document -> DocumentWire.put("", List.of(document)).getSerializedSize(),
+        true);
+  }
+
+  static Batches<String, DocumentsDeleted> deletes(List<String> ids) {
+    return new Batches<>(ids, MAX_ITEMS, String::length, true);
+  }
+
+  static Batches<String, DocumentPage> gets(List<String> ids) {
+    return new Batches<>(ids, MAX_ITEMS, String::length, false);
+  }
+
+  static Batches<Map.Entry<Bytes, Bytes>, TransactionResult> puts(Map<Bytes, Bytes> entries) {
+    return new Batches<>(
+        new ArrayList<>(entries.entrySet()),
+        MAX_TRANSACTION_OPERATIONS,
+        entry -> entry.getKey().size() + entry.getValue().size(),
+        true);
+  }
+
+  static Batches<Bytes, MultiGetResult> keys(List<Bytes> keys) {
+    return new Batches<>(keys, MAX_ITEMS, Bytes::size, false);
+  }
+
+  /** Sends all batches and returns their results. An empty list is sent as one empty batch. */
+  List<R> send(Function<List<T>, R> request) {
+    do {
+      var batch = next();
+      try {
+        succeeded(batch, request.apply(batch));
+      } catch (QuorateException failure) {
+        shrinkOrThrow(batch, failure);
+      }
+    } while (done < items.size());
+    return results;
+  }
+
+  /** Like {@link #send}, without blocking. */
+  CompletableFuture<List<R>> sendAsync(Function<List<T>, CompletableFuture<R>> request) {
+    var batch = next();
+    return request
+        .apply(batch)
+        .handle((result, failure) -> {
+if (failure == null) {
+succeeded(batch, result);
+} else if (Core.unwrap(failure) instanceof QuorateException cause) {
+shrinkOrThrow(batch, cause);
+} else {
+throw new CompletionException(Core.unwrap(failure));
+}
+return done < items.size();
+})
+.thenCompose(more -> more ? sendAsync(request) : CompletableFuture.completedFuture(results));
+  }
+
+  private List<T> next() {
+    var end = done;
+    var bytes = 0L;
+    while (end < items.size() && end - done < limit) {
+      bytes += size.applyAsLong(items.get(end));
+      if (end > done && bytes > MAX_BYTES) {
+        break;
+      }
+      end++;
+    }
+    return items.subList(done, end);
+  }
+
+  private void succeeded(List<T> batch, R result) {
+    results.add(result);
+    done += batch.size();
+    limit = Math.min(maxItems, limit + limit / 8 + 1); // the expensive items may have been few
+  }
+
+  private void shrinkOrThrow(List<T> batch, QuorateException failure) {
+    if (failure instanceof TooLargeException
+        && failure.outcome() == Outcome.NOT_APPLIED
+        && batch.size() > 1) {
+      limit = batch.size() / 2;
+      return;
+    }
+    var applied = failure instanceof ConcernNotMetException ? done + batch.size() : done;
+    if (!writes || applied == 0 || applied == items.size()) {
+      throw failure;
+    }
+    throw KvCalls.incomplete(
+        "the first %d of %d items were applied; repeat the call to apply the rest"
+            .formatted(applied, items.size()),
+        failure);
+  }
+
+  static DocumentsWritten written(List<DocumentsWritten> parts) {
+    return new DocumentsWritten(
+        parts.stream().flatMap(part -> part.versions().stream()).toList(), last(parts).write());
+  }
+
+  static DocumentsDeleted deleted(List<DocumentsDeleted> parts) {
+    return new DocumentsDeleted(
+        parts.stream().mapToLong(DocumentsDeleted::deleted).sum(), last(parts).write());
+  }
+
+  static DocumentPage page(List<DocumentPage> parts) {
+    return new DocumentPage(
+        parts.stream().flatMap(part -> part.documents().stream()).toList(),
+        Optional.empty(),
+        last(parts).evidence());
+  }
+
+  static List<Optional<KeyValue>> values(List<MultiGetResult> parts) {
+    return parts.stream().flatMap(part -> part.kvs().stream()).toList();
+  }
+
+  static Transaction transaction(List<Map.Entry<Bytes, Bytes>> entries) {
+    return new Transaction(
+        List.of(),
+        entries.stream().map(entry -> Op.put(entry.getKey(), entry.getValue())).toList(),
+        List.of());
+  }
+
+  static Optional<WriteInfo> lastWrite(List<TransactionResult> parts) {
+    return Optional.of(last(parts).write());
+  }
+
+  private static <P> P last(List<P> parts) {
+    return parts.get(parts.size() - 1);
+  }
+}
