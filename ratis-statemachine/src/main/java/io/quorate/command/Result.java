@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What a command did. The same on every node; remembered for commands that came with a session. */
 public sealed interface Result {
-  
 
   record PutDone(long version, long createIndex, @Nullable KeyValue previous) implements Result {}
 
@@ -51,12 +50,16 @@ public sealed interface Result {
 
   /** A refusal: it changed nothing but itself. */
   record Rejected(Reason reason, String message, long currentVersion) implements Result {
-/**
- * The result of a command that was skipped because its entry's work budget was used up. It had no
- * effect and is not recorded in its session; the leader proposes it again.
- */
-public static final Rejected DEFERRED = new Rejected(Reason.OVERLOADED, "earlier operations used up the work budget of the log entry; retry", 0);
-}
+    /**
+     * The result of a command that was skipped because its entry's work budget was used up. It had
+     * no effect and is not recorded in its session; the leader proposes it again.
+     */
+    public static final Rejected DEFERRED =
+        new Rejected(
+            Reason.OVERLOADED,
+            "earlier operations used up the work budget of the log entry; retry",
+            0);
+  }
 
   record Done() implements Result {}
 

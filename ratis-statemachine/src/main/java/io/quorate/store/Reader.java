@@ -53,9 +53,9 @@ public interface Reader {
   /** A record's value, copied only when asked for. Valid inside the visit alone. */
   interface Value {
     /** Returns the size in bytes. The store does so without copying the value. */
-default int size() {
-return bytes().size();
-}
+    default int size() {
+      return bytes().size();
+    }
 
     Bytes bytes();
 

@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import java.util.concurrent.CompletionException;
 import io.quorate.client.Bytes;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.Document;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
@@ -99,17 +99,19 @@ final class Batches<T, R> {
     var batch = next();
     return request
         .apply(batch)
-        .handle((result, failure) -> {
-if (failure == null) {
-succeeded(batch, result);
-} else if (Core.unwrap(failure) instanceof QuorateException cause) {
-shrinkOrThrow(batch, cause);
-} else {
-throw new CompletionException(Core.unwrap(failure));
-}
-return done < items.size();
-})
-.thenCompose(more -> more ? sendAsync(request) : CompletableFuture.completedFuture(results));
+        .handle(
+            (result, failure) -> {
+              if (failure == null) {
+                succeeded(batch, result);
+              } else if (Core.unwrap(failure) instanceof QuorateException cause) {
+                shrinkOrThrow(batch, cause);
+              } else {
+                throw new CompletionException(Core.unwrap(failure));
+              }
+              return done < items.size();
+            })
+        .thenCompose(
+            more -> more ? sendAsync(request) : CompletableFuture.completedFuture(results));
   }
 
   private List<T> next() {

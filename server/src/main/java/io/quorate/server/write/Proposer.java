@@ -453,7 +453,8 @@ public final class Proposer implements AutoCloseable {
 
   /** Moves the commands that the entry deferred from the batch back into the queue. */
   private void requeueDeferred(Batch batch, List<Applied> results) {
-    Predicate<Item> isDeferred = item -> Result.Rejected.DEFERRED.equals(results.get(item.place).result());
+    Predicate<Item> isDeferred =
+        item -> Result.Rejected.DEFERRED.equals(results.get(item.place).result());
     List<Item> again = batch.items.stream().filter(isDeferred).toList();
     if (again.isEmpty()) {
       return;
