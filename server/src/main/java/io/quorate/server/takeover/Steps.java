@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -46,6 +47,12 @@ final class Steps {
 
   /** For members that are in the middle of a step. */
   static final Duration BUSY = Duration.ofSeconds(3);
+
+  /** A member that does not respond to a liveness probe for this long is considered failed. */
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
+
+  private static final Executor AFTER_PROBE_INTERVAL =
+      CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS);
 
   private static final Duration POLL = Duration.ofMillis(1);
 
@@ -205,7 +212,7 @@ final class Steps {
   /**
    * Waits until a member takes writes in the epoch, or in a later one. As a rule that is the
    * founder. The others are asked once that takes long, or where the founder cannot lead: if it has
-   * died another one is elected, or made the primary.
+   * died another one is elected. Returns early if the founder is the primary and stops responding.
    *
    * @param entering the answers of those that were told to enter
    */
@@ -224,6 +231,9 @@ final class Steps {
           .flatMap(Optional::stream)
           .filter(reply -> GroupSpec.of(reply.getGroup()).epoch() >= next.epoch())
           .anyMatch(TakeOverReply::getServes)) { // not while it is busy
+        return;
+      }
+      if (all && !next.isElected() && !responds(next.peer(founder).orElseThrow())) {
         return;
       }
       pause((all ? POLL_ALL : POLL).toMillis());
@@ -270,11 +280,48 @@ final class Steps {
 
   private CompletableFuture<TakeOverReply> ask(
       GroupSpec.Member member, TakeOverRequest request, Duration patience) {
-    return member.id().equals(self.id())
-        ? CompletableFuture.supplyAsync(
-            () -> seat.answer(request),
-            task -> Thread.ofPlatform().daemon().name("quorate-take-over").start(task))
-        : members.ask(member.grpc(), request, patience);
+    if (member.id().equals(self.id())) {
+      return CompletableFuture.supplyAsync(
+          () -> seat.answer(request),
+          task -> Thread.ofPlatform().daemon().name("quorate-take-over").start(task));
+    }
+    CompletableFuture<TakeOverReply> reply = members.ask(member.grpc(), request, patience);
+    if (patience.compareTo(PROBE_TIMEOUT) > 0) {
+      failIfSilent(member, reply);
+    }
+    return reply;
+  }
+
+  /**
+   * Probes the member until its reply arrives, and fails the reply if a probe fails. Long timeouts
+   * are meant for a member that is working; writes must not wait that long for a frozen one.
+   */
+  private void failIfSilent(GroupSpec.Member member, CompletableFuture<TakeOverReply> reply) {
+    AFTER_PROBE_INTERVAL.execute(
+        () -> {
+          if (reply.isDone()) {
+            return;
+          }
+          var _ =
+              probe(member)
+                  .whenComplete(
+                      (_, failure) -> {
+                        if (failure == null) {
+                          failIfSilent(member, reply);
+                        } else {
+                          reply.completeExceptionally(failure);
+                        }
+                      });
+        });
+  }
+
+  private boolean responds(GroupSpec.Member member) {
+    return probe(member).handle((_, failure) -> failure == null).join();
+  }
+
+  /** A member responds to this request immediately, even in the middle of a step. */
+  private CompletableFuture<TakeOverReply> probe(GroupSpec.Member member) {
+    return ask(member, request(Look.newBuilder().setBriefly(true).build()), PROBE_TIMEOUT);
   }
 
   static Optional<TakeOverReply> answer(CompletableFuture<TakeOverReply> pending) {

@@ -197,6 +197,9 @@ public final class TakeOver {
     /** Id of the target, if the last epoch was founded without it. */
     String unsealed = "";
 
+    /** Why that target was not sealed; completes a sentence that starts with its name. */
+    String unsealedBecause = "";
+
     /** Further sentences on what was accepted, and on the rule. */
     String lost = "";
 
@@ -295,7 +298,7 @@ public final class TakeOver {
       Optional<String> obstacle =
           elected ? Optional.empty() : obstacle(now, target, request.getPlan());
       if (obstacle.isEmpty() && !elected && deed.unsealed.equals(target)) {
-        obstacle = Optional.of(now.name(target) + " could not be sealed, and its log says why");
+        obstacle = Optional.of(now.name(target) + deed.unsealedBecause);
       }
       if (obstacle.isPresent()) {
         if (attempt == 1) {
@@ -522,6 +525,10 @@ public final class TakeOver {
     deed.lost = deed.lost.isEmpty() && !loss.isNone() ? before.lost() : deed.lost;
     deed.lowered = deed.lowered.isEmpty() ? before.lowered(founder, mayElect) : deed.lowered;
     deed.unsealed = sealed.byId().containsKey(target) ? "" : target;
+    deed.unsealedBecause =
+        before.byId().containsKey(target)
+            ? " could not be sealed: it refused or did not respond in time; see its log"
+            : " stopped responding during the promotion";
     deed.founded = epoch;
     GroupSpec.Member member = next.peer(founder).orElseThrow();
     if (Steps.answer(steps.enter(member, next)).isEmpty()) {

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -62,13 +63,18 @@ final class StagedMembers implements AutoCloseable {
   private CompletableFuture<TakeOverReply> ask(
       String address, TakeOverRequest request, Duration patience) {
     Member asked = all.stream().filter(each -> each.address.grpc().equals(address)).findAny().get();
-    if (!asked.up || asked.isSlowerThan(patience)) {
+    if (asked.frozen && patience.compareTo(Steps.BUSY) > 0) {
+      return new CompletableFuture<TakeOverReply>()
+          .orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS);
+    }
+    if (!asked.up || asked.frozen || asked.isSlowerThan(patience)) {
       return CompletableFuture.failedFuture(RequestException.unavailable("no answer"));
     }
     TakeOverReply reply = asked.seat.answer(request);
     if (request.hasSeal()) {
       afterSeal.run();
     }
+    asked.frozen = asked.freezesAfter.test(request);
     return losesAnswer.test(request)
         ? CompletableFuture.failedFuture(RequestException.unavailable("no answer"))
         : CompletableFuture.completedFuture(reply);
@@ -84,6 +90,11 @@ final class StagedMembers implements AutoCloseable {
     final PeerAddress address;
     final DataDirectory directory;
     volatile boolean up = true;
+
+    /** It never responds. To save time, requests with a short timeout fail immediately. */
+    volatile boolean frozen;
+
+    volatile Predicate<TakeOverRequest> freezesAfter = _ -> false;
 
     /** What its next answer takes. */
     volatile Duration takes = Duration.ZERO;
@@ -132,7 +143,7 @@ final class StagedMembers implements AutoCloseable {
     }
 
     private boolean serves() {
-      return up && !sealed && replicas.primary().equals(address.id());
+      return up && !frozen && !sealed && replicas.primary().equals(address.id());
     }
 
     @Override

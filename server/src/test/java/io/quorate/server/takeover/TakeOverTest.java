@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
 import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -53,6 +55,45 @@ class TakeOverTest {
       assertSays(members.serving().getFirst() + " is the primary now", error.getMessage());
       assertFalse(members.isAnySealed());
     }
+  }
+
+  @Test
+  @Timeout(value = 8, threadMode = SEPARATE_THREAD)
+  void writesResumeSoonWhenTheTargetFreezesWhileThePrimaryIsSealed() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      members.get(1).onSeal = () -> members.get(2).frozen = true;
+      assertAbandonedForSilence(members);
+    }
+  }
+
+  @Test
+  @Timeout(value = 8, threadMode = SEPARATE_THREAD)
+  void writesResumeSoonWhenTheTargetFreezesAfterItHasBegunItsEpoch() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      members.get(2).freezesAfter = TakeOverRequest::hasEnter;
+      assertAbandonedForSilence(members);
+    }
+  }
+
+  @Test
+  void aTargetThatWasSilentForAWhileIsNotBlamedForRefusing() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      members.get(1).onSeal = () -> members.get(2).up = false;
+      members.afterSeal =
+          () -> {
+            members.get(1).onSeal = () -> {};
+            members.get(2).up = true;
+          };
+      fails(
+          ErrorCode.ABANDONED,
+          "n2 stopped responding during the promotion",
+          () -> members.get(1).promote("n2", false));
+    }
+  }
+
+  private static void assertAbandonedForSilence(StagedMembers members) {
+    fails(ErrorCode.ABANDONED, "n2 does not answer", () -> members.get(1).promote("n2", false));
+    assertEquals(1, members.serving().size());
   }
 
   /** As one does that has just started, and replays its log on a busy machine. */
