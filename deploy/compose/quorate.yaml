@@ -7,3 +7,5 @@ members:
   - n2=n2:7400
   - n3=n3:7400
 insecure: true      # the network belongs to these containers
+# Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
+# membership.allow_bootstrap: false

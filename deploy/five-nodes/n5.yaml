@@ -16,3 +16,5 @@ preset: wan         # patient time-outs: round trips between the sites are up to
 raft:
   log_keep_bytes: 4GiB   # a site that was cut off for long shall catch up from the log, not by a checkpoint
 insecure: true
+# Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
+# membership.allow_bootstrap: false

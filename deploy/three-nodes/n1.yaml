@@ -12,3 +12,5 @@ members:            # the initial voters: the same list, in the same order, on e
   - n3=10.0.0.3:7400
 preset: lan
 insecure: true      # plain text beyond this machine: there is no TLS yet, so keep the network private
+# Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
+# membership.allow_bootstrap: false

@@ -192,7 +192,10 @@ public final class ClusterControl {
     Faults.run(() -> NodeProcess.signal(name, processes.process(processes.node(node))));
   }
 
-  /** Kills the node, empties its data directory and starts it: a machine that was replaced. */
+  /**
+   * Kills the node, empties its data directory and starts it: a machine that was replaced. It
+   * rejoins the other nodes, and never bootstraps a new cluster.
+   */
   public void wipe(String node) {
     Faults.run(new Wipe(node, processes)::strike);
     start(node);

@@ -27,6 +27,9 @@ record ClusterFile(Path folder, int basePort, Map<String, String> settings, List
   /** The setting that makes a cluster one with a primary. */
   static final String MODE = "replication.mode";
 
+  /** The setting that {@code up} turns off once the cluster exists. */
+  static final String ALLOW_BOOTSTRAP = "membership.allow_bootstrap";
+
   /** Between the ports of two nodes. */
   private static final int STRIDE = 10;
 

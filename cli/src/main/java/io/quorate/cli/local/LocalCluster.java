@@ -122,13 +122,42 @@ public final class LocalCluster {
    */
   public void up(Duration timeout) throws IOException, InterruptedException {
     var started = down();
+    requireDataOrBootstrap();
     requireFreePorts(started);
     start(started);
     file.save();
-    var dead = new Readiness(this, timeout).await();
-    if (dead.isPresent()) {
-      stop(started, GRACE);
-      throw dead.get().failure(file.settings());
+    try {
+      var dead = new Readiness(this, timeout).await();
+      if (dead.isPresent()) {
+        stop(started, GRACE);
+        throw dead.get().failure(file.settings());
+      }
+    } finally {
+      forbidBootstrap();
+    }
+  }
+
+  private boolean hasData() {
+    return file.nodes().stream().anyMatch(LocalNode::hasData);
+  }
+
+  private void requireDataOrBootstrap() {
+    if (!hasData() && "false".equals(file.settings().get(ClusterFile.ALLOW_BOOTSTRAP))) {
+      throw CommandFailure.failed(
+          "no node in %s has data, and %s is false; to create a new, empty cluster, run `%s down --wipe --data %s` first"
+              .formatted(file.folder(), ClusterFile.ALLOW_BOOTSTRAP, Tool.NAME, file.folder()));
+    }
+  }
+
+  /**
+   * Keeps a node that loses its data from bootstrapping a second cluster, also if a supervisor
+   * starts it from its configuration file. A value that the user has set is left alone.
+   */
+  private void forbidBootstrap() throws IOException {
+    if (hasData() && !file.settings().containsKey(ClusterFile.ALLOW_BOOTSTRAP)) {
+      file = file.withSettings(Map.of(ClusterFile.ALLOW_BOOTSTRAP, "false"), List.of());
+      writeConfigs();
+      file.save();
     }
   }
 

@@ -4,6 +4,7 @@ import io.quorate.cli.output.Json;
 import io.quorate.server.config.Intended;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.StandardCopyOption;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,9 @@ final class NodeConfig {
 
   static void write(ClusterFile cluster, LocalNode node) throws IOException {
     Files.createDirectories(node.folder());
-    Files.writeString(node.config(), text(cluster, node));
+    // Replaced in one step, because a node that is still starting may be reading it.
+    var next = Files.writeString(node.folder().resolve("quorate.yaml.next"), text(cluster, node));
+    Files.move(next, node.config(), StandardCopyOption.ATOMIC_MOVE);
   }
 
   /**

@@ -289,6 +289,13 @@ final class Keys {
           minutes(1),
           "silence after which a member gives its place to a new node of its name at another"
               + " address; at once with quorate node remove");
+  static final Key<Boolean> ALLOW_BOOTSTRAP =
+      constant(
+          "membership.allow_bootstrap",
+          Types.BOOLEAN,
+          true,
+          "whether a node with an empty data directory may bootstrap a new cluster; set it to false"
+              + " after the first start, so that a node that has lost its disk can only rejoin");
   static final Key<Duration> FOUND_AFTER =
       constant(
           "membership.found_after",

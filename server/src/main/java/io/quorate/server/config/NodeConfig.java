@@ -126,8 +126,9 @@ public record NodeConfig(
    *     another address
    * @param foundAfter how long a first node listens for members that know it before it founds a
    *     cluster alone
+   * @param allowBootstrap whether a node without data may bootstrap a new cluster
    */
-  public record Membership(Duration replaceAfter, Duration foundAfter) {}
+  public record Membership(Duration replaceAfter, Duration foundAfter, boolean allowBootstrap) {}
 
   public record State(
       long memtable, long blockCache, long recordCache, long flushBytes, Duration flushInterval) {}
@@ -254,7 +255,10 @@ public record NodeConfig(
         from.get(Keys.INSECURE),
         replication(from),
         raft(from),
-        new Membership(from.get(Keys.REPLACE_AFTER), from.get(Keys.FOUND_AFTER)),
+        new Membership(
+            from.get(Keys.REPLACE_AFTER),
+            from.get(Keys.FOUND_AFTER),
+            from.get(Keys.ALLOW_BOOTSTRAP)),
         new State(
             from.get(Keys.MEMTABLE),
             from.get(Keys.BLOCK_CACHE),

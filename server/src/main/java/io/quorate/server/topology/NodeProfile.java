@@ -20,6 +20,7 @@ import java.util.TreeMap;
  *     by its address
  * @param intended {@code voter}, {@code learner} or {@code witness}
  * @param version of the software
+ * @param allowBootstrap whether this node may bootstrap a new cluster
  */
 public record NodeProfile(
     String cluster,
@@ -29,7 +30,8 @@ public record NodeProfile(
     String http,
     SortedMap<String, String> initialMembers,
     String intended,
-    String version) {
+    String version,
+    boolean allowBootstrap) {
   /** The node-to-node wire protocol. */
   public static final int PROTOCOL = 1;
 
@@ -39,6 +41,19 @@ public record NodeProfile(
       throw new IllegalArgumentException(
           "a node is intended as voter, learner or witness; found " + intended);
     }
+  }
+
+  /** Creates the profile of a node that may bootstrap a cluster, which is the default. */
+  public NodeProfile(
+      String cluster,
+      String name,
+      String grpc,
+      String raft,
+      String http,
+      SortedMap<String, String> initialMembers,
+      String intended,
+      String version) {
+    this(cluster, name, grpc, raft, http, initialMembers, intended, version, true);
   }
 
   public static NodeProfile of(NodeConfig config, Intended intended, String version) {
@@ -53,7 +68,8 @@ public record NodeProfile(
         config.httpAddress(),
         members,
         intended.word(),
-        version);
+        version,
+        config.membership().allowBootstrap());
   }
 
   public boolean isInitialMember() {

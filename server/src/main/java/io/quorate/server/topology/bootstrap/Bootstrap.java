@@ -91,6 +91,7 @@ public final class Bootstrap {
 
   private GroupSpec search() throws InterruptedException {
     while (profile.foundsAlone()
+        && profile.allowBootstrap()
         && standing.host().isEmpty()
         && System.nanoTime() - listensUntil < 0) {
       if (listensUntil - System.nanoTime()

@@ -156,6 +156,13 @@ public sealed interface Decision {
               + ". This node joins their cluster once there is one; start them, or correct"
               + " members");
     }
+    if (!profile.allowBootstrap()) {
+      return new Wait(
+          "the data directory is empty and membership.allow_bootstrap is false, so this node is"
+              + " waiting to join the existing cluster. Start a member that has the data, or"
+              + " restore a backup. To create a new, empty cluster, set membership.allow_bootstrap"
+              + " to true");
+    }
     List<String> lost = new ArrayList<>();
     List<String> silent = new ArrayList<>();
     List<GroupSpec.Member> voters = new ArrayList<>();
