@@ -124,7 +124,11 @@ class PrimaryReplicaIT {
               cluster.node(1).start();
               cluster.node(2).wipe();
               cluster.node(2).start();
+              // The replica may have been promoted before it lost its disk.
+              cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.SOON);
+              cluster.client().replication().withTimeout(Cluster.SOON).promote("n1", true);
               cluster.awaitWritable(Cluster.SOON);
+              cluster.awaitAllServing();
               assertTrue(isSeen(kv, "before"));
               assertTrue(isSeen(kv, "waits"));
             });

@@ -276,8 +276,7 @@ class ReturningPrimaryIT {
   }
 
   @Test
-  void oneThatRestartsWithATailTwoEpochsLateAcknowledgesNothingToClientsThatKnowThat()
-      throws Exception {
+  void oneThatRestartsWithATailTwoEpochsLateAcknowledgesNothing() throws Exception {
     Cluster.named("restarted-async")
         .primary("async")
         .run(
@@ -299,11 +298,10 @@ class ReturningPrimaryIT {
                 client.kv().withTimeout(Cluster.SOON).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.start();
-                Await.until(
-                    "the former primary acknowledges",
-                    Cluster.SOON,
-                    () -> former.direct().put("alone", "lost", BRIEFLY) != null,
-                    () -> former.log().tail(10));
+                former.awaitLogged("is waiting for replicas to confirm", Cluster.SOON);
+                assertThrows(
+                    StatusRuntimeException.class,
+                    () -> former.direct().put("alone", "lost", BRIEFLY));
                 assertGetsNothing(client);
                 others.forEach(ClusterNode::resume);
                 awaitFollows(cluster, former, others.getLast());
@@ -314,7 +312,7 @@ class ReturningPrimaryIT {
                       .replication()
                       .lost(rollback, each -> writtenDown.add(((LostKey) each).key().utf8()));
                 }
-                assertEquals(List.of("alone", "tail"), writtenDown.stream().sorted().toList());
+                assertEquals(List.of("tail"), writtenDown);
               }
             });
   }
@@ -333,11 +331,11 @@ class ReturningPrimaryIT {
                 client.kv().withTimeout(Cluster.SOON).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.wipe();
-                former.start("membership.found_after=5m"); // as docs/runbooks.md has it
+                former.start("membership.allow_bootstrap=false"); // as docs/runbooks.md has it
                 Await.until(
                     "the former primary says what it waits for",
                     Cluster.SOON,
-                    () -> former.log().contains("waits for members that know its address"),
+                    () -> former.log().contains("waiting to join the existing cluster"),
                     () -> former.log().tail(10));
                 assertGetsNothing(client);
                 others.forEach(ClusterNode::resume);

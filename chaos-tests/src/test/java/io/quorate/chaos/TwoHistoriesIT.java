@@ -11,6 +11,8 @@ import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -98,8 +100,12 @@ class TwoHistoriesIT {
   }
 
   /** As docs/runbooks.md has it. */
-  private static void choose(Cluster cluster, ClusterNode kept, List<ClusterNode> givenUp) {
-    cluster.nodes().forEach(ClusterNode::kill);
+  private static void choose(Cluster cluster, ClusterNode kept, List<ClusterNode> givenUp)
+      throws IOException {
+    for (var node : cluster.nodes()) {
+      node.kill();
+      Files.delete(node.data().resolve("HALTED"));
+    }
     givenUp.forEach(ClusterNode::start);
     var saved =
         Await.value(
@@ -115,8 +121,9 @@ class TwoHistoriesIT {
     givenUp.forEach(ClusterNode::kill);
     givenUp.forEach(ClusterNode::wipe);
     kept.start();
+    promote(kept, true); // no replica is left to confirm its epoch
     cluster.metAnew().awaitWritable(Cluster.SOON);
-    givenUp.forEach(node -> node.start("membership.found_after=5m"));
+    givenUp.forEach(node -> node.start("membership.allow_bootstrap=false"));
     cluster.awaitAllServing();
     assertEquals(kept, cluster.leader());
     assertEquals(Optional.of("n2"), cluster.client().kv().get("by/n2").valueString());

@@ -9,8 +9,8 @@ import java.util.OptionalLong;
  * @param nodeId UUID of its data directory
  * @param address gRPC, {@code host:port}
  * @param role leader, follower, candidate, learner, witness or none
- * @param state starting, joining, running, syncing, lagging, draining, disk_full, disk_stalled,
- *     halted or unreachable
+ * @param state starting, joining, unconfirmed, running, syncing, lagging, draining, disk_full,
+ *     disk_stalled, halted or unreachable
  * @param durableIndex what its store would still have after a power cut
  * @param lagEntries committed log entries that it has not applied; -1 = not known
  * @param lagOperations operations in them; -1 = not known

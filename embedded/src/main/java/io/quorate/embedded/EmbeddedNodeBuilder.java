@@ -4,6 +4,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.server.Node;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.consensus.EpochConfirmation;
 import io.quorate.server.threads.Resources;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -119,7 +120,12 @@ public final class EmbeddedNodeBuilder {
    * Starts the node and blocks until it serves clients, which takes a leader: a node that is a
    * cluster of its own leads by then, any other waits for the nodes that it needs.
    *
-   * @throws RuntimeException when the node cannot start; the message says why, and what to do
+   * <p>A restarted primary is the exception. It cannot serve until a replica has confirmed its
+   * epoch, so this method returns once it is waiting for that, and the caller can start the
+   * replicas. Calls of its client are retried until their timeout.
+   *
+   * @throws RuntimeException when the node cannot start or has halted; the message says why, and
+   *     what to do
    */
   public EmbeddedNode start() {
     Resources opened = new Resources();
@@ -144,11 +150,13 @@ public final class EmbeddedNodeBuilder {
         CompletableFuture.runAsync(() -> client.admin().localStatus(config.grpcAddress()));
     node.serve();
     while (node.notReadyReason().isPresent()) {
-      node.retiredBecause()
-          .ifPresent(
-              why -> {
-                throw new StartupException(why);
-              });
+      var status = node.status();
+      if (node.retiredBecause().isPresent() || status.getState().equals("halted")) {
+        throw new StartupException(node.retiredBecause().orElse(status.getReason()));
+      }
+      if (status.getState().equals(EpochConfirmation.STATE)) {
+        break;
+      }
       Thread.sleep(LOOK);
     }
     var _ = called.handle((status, notServing) -> status).join();

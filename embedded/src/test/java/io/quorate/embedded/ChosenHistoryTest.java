@@ -11,6 +11,7 @@ import io.quorate.client.WriteConcern;
 import io.quorate.server.api.StartupException;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,13 +35,26 @@ class ChosenHistoryTest {
       var why = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
       assertTrue(why.contains("two histories") && why.contains("n3 is in epoch 2"), why);
       nodes.stop("n3");
+      var again = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
+      assertTrue(again.contains("two histories") && again.contains("HALTED"), again);
+      for (var name : nodes.names()) {
+        Files.deleteIfExists(folder.resolve(name).resolve("HALTED"));
+      }
 
       nodes.start("n3");
+      try (var client = nodes.client("n3").build()) {
+        client.replication().promote("n3", true); // no replica confirms its epoch
+      }
       assertEquals(List.of("by/n3"), keys(nodes, "n3"));
       nodes.stop("n3");
       DurableFiles.deleteTree(folder.resolve("n1"));
       DurableFiles.deleteTree(folder.resolve("n3"));
-      List.of("n2", "n1", "n3").forEach(nodes::start);
+      nodes.start("n2");
+      try (var client = nodes.client("n2").build()) {
+        client.replication().promote("n2", true);
+      }
+      nodes.set("membership.allow_bootstrap", "false");
+      List.of("n1", "n3").forEach(nodes::start);
       nodes.awaitWhole("n2");
       try (var client = nodes.client("n2").build()) {
         soon()

@@ -6,6 +6,10 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +25,8 @@ final class ReplicatedNodes implements AutoCloseable {
   private final String mode;
   private final Map<String, Integer> ports = new TreeMap<>();
   private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
+
+  private final Map<String, String> settings = new TreeMap<>();
 
   /** Starts none of them. */
   ReplicatedNodes(Path folder, String mode, int count) {
@@ -46,6 +52,11 @@ final class ReplicatedNodes implements AutoCloseable {
         .atMost(Duration.ofSeconds(30))
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10));
+  }
+
+  /** Sets a configuration key for all nodes that start from now on. */
+  void set(String key, String value) {
+    settings.put(key, value);
   }
 
   List<String> names() {
@@ -79,6 +90,7 @@ final class ReplicatedNodes implements AutoCloseable {
   /** Blocks until the node serves, which takes a primary. */
   void start(String name) {
     var node = Quorate.embedded();
+    settings.forEach(node::set);
     running.put(
         name,
         (name.equals("n1") ? node.primary() : node.replicaOf(address("n1")))
@@ -88,6 +100,16 @@ final class ReplicatedNodes implements AutoCloseable {
             .set("preset", "lan")
             .set("replication.mode", mode)
             .start());
+  }
+
+  /** Returns the status code and the body of the node's readiness probe. */
+  String readyz(String name) throws IOException, InterruptedException {
+    var port = Objects.requireNonNull(ports.get(name)) + 2;
+    var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/readyz"));
+    try (var http = HttpClient.newHttpClient()) {
+      var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      return response.statusCode() + " " + response.body();
+    }
   }
 
   void stop(String name) {

@@ -120,12 +120,12 @@ public final class Main {
     }
   }
 
-  /** One that was removed stays up, to tell who asks: its supervisor would only start it again. */
+  /** A removed or halted node stays up to report why; its supervisor would only restart it. */
   private static void start(Node node) throws IOException, InterruptedException {
     try {
       node.start();
     } catch (StartupException e) {
-      if (!e.isRemoved()) {
+      if (!e.isRetired()) {
         throw e;
       }
     }

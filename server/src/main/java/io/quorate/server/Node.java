@@ -50,9 +50,12 @@ import io.quorate.server.threads.Periodic;
 import io.quorate.server.threads.Resources;
 import io.quorate.server.topology.NodeProfile;
 import io.quorate.server.topology.bootstrap.Bootstrap;
+import io.quorate.server.topology.bootstrap.DuplicateIdentityCheck;
 import io.quorate.server.topology.bootstrap.HelloService;
 import io.quorate.server.topology.bootstrap.Standing;
 import io.quorate.server.topology.identity.DataDirectory;
+import io.quorate.server.topology.leadership.LeadershipHooks;
+import io.quorate.server.topology.leadership.LeadershipHooks.Observation;
 import io.quorate.server.transfer.CheckpointServer;
 import io.quorate.server.transfer.TransferConfig;
 import io.quorate.store.DurableFiles;
@@ -100,6 +103,7 @@ public final class Node implements AutoCloseable {
   private final Bootstrap bootstrap;
   private final Resync resync;
   private final BackupSchedule backups;
+  private final LeadershipHooks hooks;
   private volatile @Nullable Stage stage;
   private volatile @Nullable Seat seat;
   private volatile @Nullable TakeOver takeOver;
@@ -127,7 +131,7 @@ public final class Node implements AutoCloseable {
         resources.add(
             DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
     this.profile = NodeProfile.of(config, intended(config, directory), Version.TEXT);
-    directory.refresh(profile.address(directory.nodeId()));
+    this.retired = directory.halted().orElse(null);
     this.rollbacks = new Rollbacks(directory.directory().resolve("rollback"), profile.name());
     this.standing = new Standing(profile, directory);
     this.hello = new HelloService(profile, directory, standing);
@@ -168,6 +172,20 @@ public final class Node implements AutoCloseable {
     this.bootstrap = new Bootstrap(profile, directory, standing, helloClient);
     this.resync = resources.add(new Resync(this::member, directory, config));
     this.backups = new BackupSchedule(config.backup(), this::backupTurn);
+    this.hooks =
+        resources.add(
+            new LeadershipHooks(
+                config.replication().onPromotion(),
+                config.replication().onDemotion(),
+                profile,
+                directory.promotedMarker(),
+                this::observeRole));
+  }
+
+  private Observation observeRole() {
+    return retired != null || directory.removed().isPresent()
+        ? Observation.DEMOTED
+        : open().map(Group::observeRole).orElse(Observation.UNDECIDED);
   }
 
   private static HttpConfig httpConfig(NodeConfig config) {
@@ -233,6 +251,14 @@ public final class Node implements AutoCloseable {
     bootstrap.listening(config.membership().foundAfter());
     http.start();
     resources.add(http);
+    hooks.start();
+    String halted = retired;
+    if (halted != null) {
+      LOG.error("this node is halted: {}", halted);
+      throw StartupException.retired(halted);
+    }
+    new DuplicateIdentityCheck(profile, directory, helloClient).run();
+    directory.refresh(profile.address(directory.nodeId()));
     RatisHost ratis = // while others may dial this node
         resources.add(
             new RatisHost(directory.nodeId(), RaftSettingsOf.config(config, directory.groups())));
@@ -281,6 +307,7 @@ public final class Node implements AutoCloseable {
             () ->
                 bootstrap
                     .refuted()
+                    .filter(why -> retired == null)
                     .filter(why -> member().filter(Group::isLedWithOthers).isEmpty())
                     .ifPresent(this::refute)));
     resources.add(backups).start();
@@ -341,10 +368,8 @@ public final class Node implements AutoCloseable {
       }
     } catch (RequestException trouble) {
       if (trouble.error().getCode() == ErrorCode.REFUSED) {
-        throw directory
-            .removed()
-            .map(StartupException::removed)
-            .orElseGet(() -> new StartupException(trouble.error().getMessage(), trouble));
+        throw StartupException.retired(
+            directory.removed().orElseGet(() -> refute(trouble.error().getMessage())));
       }
       LOG.warn("the latest epoch cannot be entered yet: {}", trouble.error().getMessage());
     } catch (IOException trouble) {
@@ -397,6 +422,9 @@ public final class Node implements AutoCloseable {
   }
 
   private TakeOverReply takeOver(TakeOverRequest request) {
+    if (request.getLook().getRejoined()) {
+      hooks.repeatPromotion();
+    }
     Seat own = seat;
     return own == null
         ? Seat.busy(directory, profile.name() + " is starting")
@@ -418,9 +446,12 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  private void refute(String why) {
-    LOG.error("this node serves nothing any more: {}", why);
-    retire(why);
+  /** Halts the node until an operator clears the halt. Returns the reason as it was recorded. */
+  private String refute(String why) {
+    String reason = directory.markHalted(why);
+    LOG.error("this node serves nothing any more: {}", reason);
+    retire(reason);
+    return reason;
   }
 
   /** For good: what is left of this node answers who it is, and why it does not serve. */

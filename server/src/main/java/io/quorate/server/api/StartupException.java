@@ -10,7 +10,7 @@ public final class StartupException extends RuntimeException {
   private enum Kind {
     OTHER,
     MISCONFIGURED,
-    REMOVED
+    RETIRED
   }
 
   private final Kind kind;
@@ -38,15 +38,13 @@ public final class StartupException extends RuntimeException {
     return kind == Kind.MISCONFIGURED;
   }
 
-  /**
-   * The cluster does not count this node in any more. Its ports go on saying so until it closes.
-   */
-  public static StartupException removed(String message) {
-    return new StartupException(message, Kind.REMOVED);
+  /** The node was removed or has halted. Its ports keep reporting the reason until it is closed. */
+  public static StartupException retired(String message) {
+    return new StartupException(message, Kind.RETIRED);
   }
 
-  public boolean isRemoved() {
-    return kind == Kind.REMOVED;
+  public boolean isRetired() {
+    return kind == Kind.RETIRED;
   }
 
   /**

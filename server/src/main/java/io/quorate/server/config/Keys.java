@@ -59,8 +59,16 @@ final class Keys {
           "replication.on_promotion",
           Types.LINE,
           "",
-          "command that a node runs when it begins to lead, 30 s at most, with QUORATE_NODE,"
-              + " QUORATE_ADDRESS, QUORATE_EPOCH and QUORATE_TERM in its environment");
+          "shell command that a node runs when it leads and can commit writes, with QUORATE_NODE,"
+              + " QUORATE_ADDRESS, QUORATE_EPOCH and QUORATE_TERM in its environment; it may run"
+              + " repeatedly, and is killed after 30 s or when the node stops leading");
+  static final Key<String> ON_DEMOTION =
+      constant(
+          "replication.on_demotion",
+          Types.LINE,
+          "",
+          "shell command that a node runs when it stops leading, with the same environment and"
+              + " timeout as replication.on_promotion");
   static final Key<Boolean> INSECURE =
       constant(
           "insecure",

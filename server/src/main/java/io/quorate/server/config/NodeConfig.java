@@ -67,6 +67,7 @@ public record NodeConfig(
    * @param primary host:port of the member from which a replica learns all else
    * @param autoFailover replicas vote, and elect another primary by themselves
    * @param onPromotion command for a node that begins to lead; empty = none
+   * @param onDemotion command for a node that stops leading; empty = none
    * @param syncQuorum replicas that a write waits for in mode {@link ReplicationMode#SYNC}
    * @param heartbeatInterval how often a replica tells the primary where it is when nothing moves
    * @param reconnectDelay between attempts to reach a node that does not answer
@@ -79,6 +80,7 @@ public record NodeConfig(
       ReplicationMode mode,
       boolean autoFailover,
       String onPromotion,
+      String onDemotion,
       int syncQuorum,
       boolean forwardWrites,
       Duration laggingAfter,
@@ -303,6 +305,7 @@ public record NodeConfig(
         from.get(Keys.REPLICATION_MODE),
         from.get(Keys.AUTO_FAILOVER),
         from.get(Keys.ON_PROMOTION),
+        from.get(Keys.ON_DEMOTION),
         from.get(Keys.SYNC_QUORUM),
         from.get(Keys.FORWARD_WRITES),
         from.get(Keys.LAGGING_AFTER),

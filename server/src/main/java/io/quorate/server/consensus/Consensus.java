@@ -48,6 +48,14 @@ public interface Consensus {
    */
   boolean isTakingOver();
 
+  /**
+   * Returns what this restarted primary is waiting for, or empty if it is not waiting. It is not
+   * ready meanwhile. See {@link EpochConfirmation}.
+   */
+  default Optional<String> unconfirmedBecause() {
+    return Optional.empty();
+  }
+
   Membership membership();
 
   /** Who belongs to a group with one primary; empty = the group decides by majority. */

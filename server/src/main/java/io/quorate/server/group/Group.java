@@ -80,7 +80,7 @@ import io.quorate.server.topology.NodeProfile;
 import io.quorate.server.topology.Proposals;
 import io.quorate.server.topology.ReplicaRegistry;
 import io.quorate.server.topology.identity.DataDirectory;
-import io.quorate.server.topology.leadership.PromotionHook;
+import io.quorate.server.topology.leadership.LeadershipHooks;
 import io.quorate.server.topology.leadership.Report;
 import io.quorate.server.topology.membership.JoinService;
 import io.quorate.server.topology.operation.Topology;
@@ -214,6 +214,7 @@ public final class Group implements AutoCloseable {
     this.roster = new Roster(state, registry);
     this.opening = resources.add(StateOpening.prepare(config, directory, group, fetcher));
     opening.condemned().ifPresent(state::halt);
+    state.recordHaltsWith(opening::recordHalt);
     this.ticker = resources.add(new Ticker());
     this.replicator =
         new RatisGroup(
@@ -225,6 +226,9 @@ public final class Group implements AutoCloseable {
             registry::peers,
             ticker);
     resources.add(replicator);
+    if (directory.isResuming(group)) {
+      replicator.requireConfirmation();
+    }
     this.diskIsFull = () -> disk.space() == DiskSpace.FULL;
     this.spareBytes = disk::spareBytes;
     this.fullDisks = new FullDisks(replicator, disk::space, this::clusterStatus);
@@ -564,10 +568,6 @@ public final class Group implements AutoCloseable {
   void start() throws IOException {
     replicator.start();
     topology.start();
-    String command = config.replication().onPromotion();
-    if (!command.isEmpty()) {
-      new PromotionHook(command, replicator, thread("quorate-on-promotion")).start();
-    }
     resources.add(
         DiskWatchdog.of(
             config.node().dataDir(),
@@ -792,13 +792,7 @@ public final class Group implements AutoCloseable {
     if (!topology.handover().run("differs", config.election().handoverTimeout())) {
       return false;
     }
-    String reason = why + ". " + DivisionKeeper.RESYNC;
-    try {
-      opening.condemn(reason);
-    } catch (IOException e) {
-      LOG.warn("after a restart this node will not know that it halts", e);
-    }
-    state.halt(reason);
+    state.halt(why + ". " + DivisionKeeper.RESYNC);
     return true;
   }
 
@@ -845,6 +839,14 @@ public final class Group implements AutoCloseable {
   public boolean isLedWithOthers() {
     return !replicator.leadership().leader().isEmpty()
         && replicator.membership().peers().size() > 1;
+  }
+
+  /** Returns this node's current role, as far as it matters to the operator's hooks. */
+  public LeadershipHooks.Observation observeRole() {
+    return state.haltedBecause() != null
+        ? LeadershipHooks.Observation.DEMOTED
+        : LeadershipHooks.Observation.of(
+            replicator, membersToHold.hasPrimary(), membersToHold.obstacle().isEmpty());
   }
 
   public boolean leads() {

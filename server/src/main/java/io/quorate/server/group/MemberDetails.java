@@ -3,6 +3,7 @@ package io.quorate.server.group;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.consensus.EpochConfirmation;
 import io.quorate.server.consensus.Role;
 import io.quorate.server.link.PeerLinks;
 import io.quorate.server.ratis.DivisionKeeper;
@@ -97,6 +98,7 @@ final class MemberDetails {
         .setBytesReceived(transfers.bytesReceived())
         .setFullSyncs(transfers.fullSyncs());
     Optional<String> halted = Optional.ofNullable(state.haltedBecause());
+    Optional<String> unconfirmed = replicator.unconfirmedBecause();
     if (halted.isPresent()) {
       status.setState("halted").setReason(halted.get());
     } else if (keeper.waitingFor().isPresent()) {
@@ -110,6 +112,8 @@ final class MemberDetails {
       status.setState("syncing");
     } else if (replicator.log().replays() && !status.getRole().equals(Role.NONE.word())) {
       status.setState("replaying").setReason(replicator.log().toString());
+    } else if (unconfirmed.isPresent()) {
+      status.setState(EpochConfirmation.STATE).setReason(unconfirmed.get());
     } else if (diskIsFull.getAsBoolean()) {
       status
           .setState(FullDisks.STATE)

@@ -57,7 +57,12 @@ final class MemberHealth {
     }
     return replicator.leadership().role() == Role.NONE
         ? Optional.of("not a running member yet")
-        : fenced.get().map(why -> "disk_stalled: " + why).or(replaying).or(this::notCounted);
+        : fenced
+            .get()
+            .map(why -> "disk_stalled: " + why)
+            .or(replaying)
+            .or(replicator::unconfirmedBecause)
+            .or(this::notCounted);
   }
 
   /**

@@ -205,6 +205,10 @@ final class ReplicaKeeper implements AutoCloseable {
 
   /** Why a write could not be held by as many members as the mode demands; empty = it could. */
   Optional<String> obstacle() {
+    Optional<String> unconfirmed = replicator.unconfirmedBecause();
+    if (unconfirmed.isPresent()) {
+      return unconfirmed;
+    }
     Optional<ReplicaSet> known = replicator.replicas();
     int replicas = known.map(now -> now.members().size() - 1).orElse(0);
     ModeInForce mode = mode(known);

@@ -285,6 +285,15 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
     new StateDirectory(folder.state()).condemn(why);
   }
 
+  /** Makes a halt survive restarts, until the state is replaced. */
+  void recordHalt(String why) {
+    try {
+      condemn(why);
+    } catch (IOException | StorageException e) {
+      LOG.warn("The halt could not be recorded and will not survive a restart", e);
+    }
+  }
+
   Optional<String> condemned() throws IOException {
     return new StateDirectory(folder.state()).condemned();
   }

@@ -41,7 +41,11 @@ final class TopologyOfCluster implements TopologySource {
             .setTerm(leadership.term())
             .setSelf(replicator.self());
     // A leader that just takes over lets wait what comes; one that is cut off refuses it.
-    if (!leadership.leads() || leadership.ready() || replicator.isTakingOver()) {
+    // An unconfirmed primary is named, so that clients receive its explanation.
+    if (!leadership.leads()
+        || leadership.ready()
+        || replicator.isTakingOver()
+        || replicator.unconfirmedBecause().isPresent()) {
       membership.peer(leadership.leader()).map(PeerAddress::grpc).ifPresent(topology::setLeader);
     }
     for (PeerAddress peer : membership.peers()) {

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -149,6 +150,13 @@ final class HeldEntries implements AutoCloseable {
   /** The first change that is not in force yet. */
   Optional<ReplicaSet> nextReplicas() {
     return elected ? Optional.empty() : Optional.ofNullable(nextReplicas);
+  }
+
+  /** Returns the replica sets of the current epoch: the one in force, and those that wait. */
+  synchronized List<ReplicaSet> inDoubt() {
+    return Stream.concat(replicas().stream(), changes.stream().map(Waiting::replicas))
+        .filter(set -> !elected && set != null && set.epoch() == epoch)
+        .toList();
   }
 
   /** Of the last entry that was applied, or is being applied. */

@@ -11,6 +11,7 @@ import io.quorate.ratis.Submission;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Campaign;
 import io.quorate.server.consensus.Committed;
+import io.quorate.server.consensus.EpochConfirmation;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.Lineage;
@@ -40,6 +41,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -96,6 +98,11 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   /** The last entry that was acknowledged before its commit. */
   private volatile TermIndex tentative = TermIndex.NONE;
+
+  /** False from {@link #requireConfirmation} until the epoch is confirmed or replaced. */
+  private volatile boolean confirmed = true;
+
+  private volatile Optional<String> unconfirmedBecause = Optional.empty();
 
   /** Only touched by the ticker. */
   private @Nullable Membership lastMembership;
@@ -207,6 +214,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
       events.leadershipChanged();
     }
     log.look();
+    if (!confirmed && readyTerm == currentTerm() && checkConfirmation()) {
+      events.leadershipChanged();
+    }
     found();
     channels.look(System.nanoTime());
     elections.look();
@@ -223,6 +233,36 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
       return Optional.empty();
     }
     return LeaderHeard.since(current);
+  }
+
+  /** Keeps a primary from being ready until its epoch is confirmed. Call before {@link #start}. */
+  public void requireConfirmation() {
+    confirmed = false;
+  }
+
+  /**
+   * Returns whether the epoch is confirmed. Any reply to an append counts, because the {@link
+   * EpochGate} of a member that is sealed or in a later epoch rejects the call. Call only after
+   * Ratis has reported this leader ready, when {@link HeldEntries} has seen the whole log.
+   */
+  private boolean checkConfirmation() {
+    Set<String> replied =
+        others().stream().filter(id -> sinceLastReply(id).isPresent()).collect(Collectors.toSet());
+    List<ReplicaSet> inDoubt = entries.inDoubt();
+    Optional<String> waiting = EpochConfirmation.waitingFor(self, membership(), inDoubt, replied);
+    if (!waiting.equals(unconfirmedBecause)) {
+      LOG.info("{}", waiting.orElse("replicas have confirmed that this node is still the primary"));
+    }
+    unconfirmedBecause = waiting;
+    if (waiting.isEmpty() && !entries.isFounding()) {
+      confirmed = true;
+    }
+    return confirmed;
+  }
+
+  @Override
+  public Optional<String> unconfirmedBecause() {
+    return confirmed ? Optional.empty() : unconfirmedBecause;
   }
 
   /** Opens the group from its folder, or makes that. Blocks. */
@@ -338,6 +378,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   private void begin(GroupSpec next) {
     entries.begin(Objects.requireNonNull(next.lineage()));
     origin = next;
+    confirmed = true; // the promotion has consulted the members, or the operator overrode them
   }
 
   /**
@@ -397,6 +438,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
             && mayLead(term)
             && info.isLeaderReady()
             && readyTerm == term
+            && confirmed
             && !entries.isFounding()
             && keepsData();
     return new Leadership(role, term, leader == null ? "" : leader.toString(), ready);
@@ -405,7 +447,11 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   @Override
   public boolean isTakingOver() {
     Leadership now = leadership();
-    return now.leads() && !now.ready() && mayLead(now.term()) && keepsData();
+    return now.leads()
+        && !now.ready()
+        && mayLead(now.term())
+        && keepsData()
+        && unconfirmedBecause().isEmpty();
   }
 
   /** Nothing keeps this node from doing what a leader of that term does. */
@@ -530,6 +576,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     return fence
         .reason()
         .map(why -> "this leader's disk takes no writes: " + why)
+        .or(this::unconfirmedBecause)
         .orElseGet(
             () ->
                 elections.isIsolated(term)
@@ -707,6 +754,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   @Override
   public void leaderReady() {
     loggedAtElection = log.lastIndex();
+    if (!confirmed) {
+      checkConfirmation();
+    }
     readyTerm = currentTerm();
     elections.history().ready();
     found();

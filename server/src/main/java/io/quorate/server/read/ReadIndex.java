@@ -147,7 +147,10 @@ public final class ReadIndex implements AutoCloseable {
   private RequestException notReady(Leadership leadership) {
     return leadership.leads()
         ? RequestException.unavailable(
-            "this node was elected in term " + leadership.term() + " and is not ready yet")
+            replicator
+                .unconfirmedBecause()
+                .orElse(
+                    "this node was elected in term " + leadership.term() + " and is not ready yet"))
         : notLeader("this node does not lead");
   }
 

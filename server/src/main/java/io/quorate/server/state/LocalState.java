@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,8 @@ public final class LocalState implements Replica {
   private volatile boolean retired;
   private volatile @Nullable String full;
   private volatile LongFunction<SearchIndex> indexes = none -> SearchIndex.NONE;
+
+  private volatile Consumer<String> haltRecorder = reason -> {};
 
   /** Until when nothing shall rest. Only touched under lock. */
   private long hurryUntilNanos = System.nanoTime();
@@ -88,16 +91,23 @@ public final class LocalState implements Replica {
     }
   }
 
-  /**
-   * This node knows its data to be wrong (or cannot go on): it serves none of it, for as long as
-   * the process lives.
-   */
+  /** Sets the callback that makes a {@link #halt} durable. It receives the reason and may block. */
+  public void recordHaltsWith(Consumer<String> recorder) {
+    haltRecorder = recorder;
+  }
+
+  /** Stops serving the state because it is known to be wrong. Only the first reason is kept. */
   public void halt(String reason) {
+    boolean first;
     synchronized (lock) {
-      if (haltedBecause == null) {
+      first = haltedBecause == null;
+      if (first) {
         haltedBecause = reason;
-        LOG.error("this node halts: {}", reason);
       }
+    }
+    if (first) {
+      LOG.error("this node halts: {}", reason);
+      haltRecorder.accept(reason);
     }
     failWaiters(refusal(reason));
   }

@@ -16,6 +16,7 @@ import io.quorate.server.consensus.PeerAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -65,6 +66,9 @@ public final class TakeOver {
   private final RestoreInPlace restore;
   private final ReentrantLock busy = new ReentrantLock();
   private final AtomicBoolean asked = new AtomicBoolean();
+
+  /** Whether this node has left an older epoch on its own and has yet to notify the leader. */
+  private volatile boolean rejoined;
 
   /**
    * @param self this node, which is asked without the network
@@ -435,9 +439,13 @@ public final class TakeOver {
    */
   public boolean followLatest() throws IOException {
     GroupSpec mine = seat.remembered();
-    Look briefly = Look.newBuilder().setBriefly(true).build();
+    Collection<TakeOverReply> replies =
+        steps.others(mine, Look.newBuilder().setBriefly(true).setRejoined(rejoined).build());
+    if (replies.stream().anyMatch(reply -> mayLead(mine, reply.getNodeId()))) {
+      rejoined = false;
+    }
     List<GroupSpec> others =
-        steps.others(mine, briefly).stream()
+        replies.stream()
             .map(reply -> GroupSpec.of(reply.getGroup()))
             .filter(group -> group.groupId().equals(mine.groupId()))
             .toList();
@@ -452,11 +460,16 @@ public final class TakeOver {
             .map(group -> group.peer(self).isPresent() ? group : rejoin.apply(group));
     if (latest.isPresent()) {
       TakeOverReply reply = seat.answer(steps.request(latest.get()));
+      rejoined = seat.group().epoch() > mine.epoch();
       if (reply.hasError()) {
         throw new RequestException(reply.getError());
       }
     }
     return latest.isPresent();
+  }
+
+  private static boolean mayLead(GroupSpec group, String member) {
+    return group.peer(member).filter(GroupSpec.Member::voter).isPresent();
   }
 
   /** Id of who led last, if it answers, else empty. */

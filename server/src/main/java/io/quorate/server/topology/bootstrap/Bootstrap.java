@@ -156,7 +156,7 @@ public final class Bootstrap {
     String why = identity.removed().orElseThrow();
     LOG.warn("{} ({}) does not start: {}", profile.name(), identity.nodeId(), why);
     reason = why;
-    throw StartupException.removed(why);
+    throw StartupException.retired(why);
   }
 
   private DirectoryCheck check(GroupSpec group, Map<String, HelloReply> answers, boolean wasHere) {

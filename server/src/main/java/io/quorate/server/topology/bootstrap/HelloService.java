@@ -46,14 +46,17 @@ public final class HelloService {
     if (request.getInvites()) {
       standing.invite(request.getFrom());
     }
-    Optional<GroupSpec> entered = standing.answer(request.getFrom());
+    Optional<GroupSpec> entered =
+        request.hasFrom() ? standing.answer(request.getFrom()) : identity.formed();
     Running now = running;
     if (now == null) {
       entered.ifPresent(group -> self.setGroup(group.toProto()));
     } else {
       Leadership leadership = now.replicator.leadership();
       Membership membership = now.replicator.membership();
-      now.greeted.accept(request.getFrom());
+      if (request.hasFrom()) {
+        now.greeted.accept(request.getFrom());
+      }
       self.setGroup(now.replicator.origin().with(membership).toProto());
       reply
           .setTerm(leadership.term())

@@ -38,12 +38,23 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   /** A file: why the identity was removed from its cluster. */
   private static final String REMOVED = "REMOVED";
 
+  /** A file that holds the reason why the node halted. An operator deletes it to clear the halt. */
+  private static final String HALTED = "HALTED";
+
   /** To write down what a start finds. */
   private static final long NEEDED_BYTES = 1 << 20;
 
   /** What belongs to an identity, in this layout and the first one. */
   private static final List<String> PARTS =
-      List.of("groups", "raft", "state", "transfer", "installed-checkpoint", "members", REMOVED);
+      List.of(
+          "groups",
+          "raft",
+          "state",
+          "transfer",
+          "installed-checkpoint",
+          "members",
+          REMOVED,
+          HALTED);
 
   private final Path root;
   private final DirectoryLock lock;
@@ -54,10 +65,14 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   /** Why the cluster does not count this identity in any more. */
   private volatile @Nullable String removed;
 
+  /** The epoch that the directory was in when it was opened, or null if it was in no group. */
+  private final @Nullable String openedInEpoch;
+
   private DataDirectory(Path root, DirectoryLock lock, NodeRecord record) {
     this.root = root;
     this.lock = lock;
     this.record = record;
+    this.openedInEpoch = record.formed() == null ? null : record.formed().epochId();
   }
 
   /**
@@ -261,6 +276,45 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   public synchronized void markRemoved(String reason) {
     removed = reason;
     write(root.resolve(REMOVED), reason + "\n");
+  }
+
+  /** Returns whether the node entered the group's epoch before this process started. */
+  public boolean isResuming(GroupSpec group) {
+    return group.epochId().equals(openedInEpoch);
+  }
+
+  /** Returns the reason that {@link #markHalted} recorded, unless an operator has cleared it. */
+  public Optional<String> halted() throws IOException {
+    Path file = root.resolve(HALTED);
+    return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();
+  }
+
+  /**
+   * Durably records that the node must not serve, also after a restart.
+   *
+   * @return the reason, followed by instructions for clearing the halt; unchanged if it could not
+   *     be recorded, or if the node was removed from its cluster, which is permanent anyway
+   */
+  public String markHalted(String reason) {
+    if (removed != null) {
+      return reason;
+    }
+    Path file = root.resolve(HALTED);
+    String recorded =
+        "%s. This halt survives restarts; to clear it and keep the data, stop the node and delete %s"
+            .formatted(reason, file);
+    try {
+      write(file, recorded + "\n");
+      return recorded;
+    } catch (UncheckedIOException e) {
+      LOG.warn("The halt could not be recorded and will not survive a restart", e);
+      return reason;
+    }
+  }
+
+  /** Returns the file that exists from {@code on_promotion} until {@code on_demotion} has run. */
+  public Path promotedMarker() {
+    return root.resolve("promoted");
   }
 
   private static void write(Path file, String text) {

@@ -125,7 +125,9 @@ public final class Reconfiguration {
     if (!leadership.ready()) {
       throw RequestException.notLeader(
           replicator.leaderAddress(),
-          leadership.leads() ? "this node leads but is not ready yet" : "this node does not lead");
+          leadership.leads()
+              ? replicator.unconfirmedBecause().orElse("this node leads but is not ready yet")
+              : "this node does not lead");
     }
   }
 

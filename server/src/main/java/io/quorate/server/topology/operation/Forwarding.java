@@ -52,8 +52,11 @@ final class Forwarding {
     String address = replicator.leaderAddress();
     if (address.isEmpty()) {
       throw RequestException.unavailable(
-          "no leader is known at this moment: more than half of the voters must run and reach each"
-              + " other");
+          replicator
+              .unconfirmedBecause()
+              .orElse(
+                  "no leader is known at this moment: more than half of the voters must run and"
+                      + " reach each other"));
     }
     return address;
   }

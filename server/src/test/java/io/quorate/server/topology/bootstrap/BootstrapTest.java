@@ -218,7 +218,7 @@ class BootstrapTest {
                 .build());
     for (int start = 0; start < 2; start++) {
       StartupException refusal = assertThrows(StartupException.class, late.bootstrap::run);
-      assertTrue(refusal.isRemoved(), refusal::toString);
+      assertTrue(refusal.isRetired(), refusal::toString);
       assertEquals("n1 was removed", late.bootstrap.reason());
       network.stops(FakeReplicator.peer("n2")); // the second time it knows by itself
     }

@@ -1,0 +1,95 @@
+package io.quorate.chaos;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.chaos.cluster.CommandLine;
+import io.quorate.chaos.cluster.Ports;
+import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.chaos.cluster.Shell;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The primary of a cluster from {@code quorate up} loses its disk while its replica is down. */
+class WipedPrimaryIT {
+  @TempDir private Path root;
+  private final int port = Ports.block();
+
+  @BeforeEach
+  void wipeThePrimary() {
+    var _ = Ports.block(); // for n2
+    quorate("up", "--mode", "primary-replica", "--nodes", "2", "--base-port", "" + port);
+    quorate("kill", "n1");
+    quorate("kill", "n2");
+    Shell.run("rm", "-r", root.resolve("cluster/n1/data").toString());
+  }
+
+  @AfterEach
+  void down() {
+    quorate("down", "--grace", "1s");
+  }
+
+  @Test
+  void itDoesNotBootstrapAndIfItIsAllowedToItsHaltSurvivesARestart() {
+    try (var _ = startAsSupervisor("")) {
+      var status = awaitStatus("membership.allow_bootstrap is false");
+      assertFalse(status.contains("\"leader\":\"n1\""), status);
+    }
+
+    var allowed = "QUORATE_MEMBERSHIP_ALLOW_BOOTSTRAP=true";
+    try (var _ = startAsSupervisor(allowed)) {
+      awaitStatus("\"running\"");
+      quorate("start", "n2");
+      awaitStatus("\"halted\"");
+    }
+    quorate("kill", "n2");
+    try (var _ = startAsSupervisor(allowed)) {
+      var status = awaitStatus("\"halted\"");
+      assertTrue(status.contains("another cluster") && status.contains("HALTED"), status);
+    }
+  }
+
+  /** Unlike {@code quorate start}, a supervisor uses the configuration file as it is. */
+  private ServerProcess startAsSupervisor(String environment) {
+    var line = environment + " ./quorate-server --config cluster/n1/quorate.yaml";
+    return new CommandLine(root).type(line.strip(), root.resolve("log"));
+  }
+
+  private void quorate(String... arguments) {
+    var all = Arrays.copyOf(arguments, arguments.length + 2);
+    all[arguments.length] = "--data";
+    all[arguments.length + 1] = root.resolve("cluster").toString();
+    new CommandLine(root).run(all).expect(0);
+  }
+
+  private String awaitStatus(String text) {
+    Await.until(
+        "the status of n1 contains " + text,
+        Duration.ofSeconds(20),
+        () -> status().contains(text),
+        this::status);
+    return status();
+  }
+
+  private String status() {
+    var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + (port + 2) + "/status"));
+    try (var http = HttpClient.newHttpClient()) {
+      return http.send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
+    } catch (IOException e) {
+      return e.toString();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+}

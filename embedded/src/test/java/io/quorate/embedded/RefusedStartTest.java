@@ -1,0 +1,98 @@
+package io.quorate.embedded;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.Bytes;
+import io.quorate.client.QuorateException;
+import io.quorate.server.api.StartupException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Data directories that must not serve after a start. */
+@Timeout(60)
+class RefusedStartTest {
+  @TempDir private Path root;
+
+  private EmbeddedNodeBuilder node(String directory) {
+    return Quorate.embedded().name("n1").dataDir(root.resolve(directory)).set("preset", "lan");
+  }
+
+  private static String refusal(EmbeddedNodeBuilder node) {
+    return assertThrows(StartupException.class, () -> node.start().close()).toString();
+  }
+
+  @Test
+  void aCopyIsRefusedWhileTheOriginalRuns() throws IOException {
+    try (var original = node("original").primary().start()) {
+      original.client().kv().put("key", "value");
+      copy(root.resolve("original"), root.resolve("copy"));
+
+      var asReplica = refusal(node("copy").replicaOf(original.address()));
+      assertTrue(asReplica.contains("already running at " + original.address()), asReplica);
+      // Only the directory names the original's address now: a refusal must not overwrite it.
+      var asPrimary = refusal(node("copy").primary());
+      assertTrue(asPrimary.contains("already running at " + original.address()), asPrimary);
+    }
+    try (var moved = node("copy").primary().start()) {
+      assertEquals(Optional.of("value"), moved.client().kv().get("key").valueString());
+    }
+  }
+
+  @Test
+  void aHaltForADamagedFileLastsUntilTheOperatorClearsIt() throws IOException {
+    var value = new byte[1 << 18];
+    new Random(1).nextBytes(value); // incompressible, so that it fills most of the file
+    try (var node = node("data").start()) {
+      node.client().kv().put(Bytes.utf8("key"), Bytes.of(value));
+    }
+    var tables = tablesLargerThan(value.length);
+    flipOneBit(tables);
+    try (var node = node("data").start()) {
+      var kv = node.client().kv().withTimeout(Duration.ofSeconds(1));
+      assertThrows(QuorateException.class, () -> kv.get("key"));
+    }
+
+    flipOneBit(tables); // intact again, so only the recorded halt can stop the node
+    var why = refusal(node("data"));
+    assertTrue(why.contains(".sst"), why);
+
+    Files.delete(tables.getFirst().resolveSibling("WRONG"));
+    try (var node = node("data").start()) {
+      assertTrue(node.client().kv().get("key").found());
+    }
+  }
+
+  private List<Path> tablesLargerThan(int bytes) throws IOException {
+    try (var files = Files.walk(root)) {
+      return files
+          .filter(file -> file.toString().endsWith(".sst") && file.toFile().length() > bytes)
+          .toList();
+    }
+  }
+
+  private static void flipOneBit(List<Path> files) throws IOException {
+    for (var file : files) {
+      var bytes = Files.readAllBytes(file);
+      bytes[bytes.length / 2] ^= 1;
+      Files.write(file, bytes);
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (var files = Files.walk(from)) {
+      for (var file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file).toString()));
+      }
+    }
+  }
+}
