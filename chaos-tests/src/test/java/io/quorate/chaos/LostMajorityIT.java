@@ -133,7 +133,7 @@ class LostMajorityIT {
         List.of(
             "KEY LOST NOW REPLAY",
             "new lost (absent) yes",
-            "taken lost newer no: was written since",
+            "taken lost newer no: written since",
             "gone (absent) old yes"),
         quorate("rollback", "show")
             .expect(0)
@@ -148,8 +148,8 @@ class LostMajorityIT {
   private void replay() {
     assertEquals(
         List.of(
-            "2 keys and documents are as their node had them.",
-            "taken stays, since it was written since: newer; lost: lost"),
+            "Restored 2 keys and documents.",
+            "Skipped taken (written since). Current: newer; lost: lost"),
         quorate("rollback", "replay").expect(5).out().lines().toList());
     assertEquals("lost", value("new"));
     assertEquals("newer", value("taken"));

@@ -137,7 +137,8 @@ final class FakeKv extends KvGrpc.KvImplBase {
               .build();
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
           cluster.store().read(view -> documents(view, request, reply)).build();
-      case LEASE_GET, KIND_NOT_SET -> throw new IllegalArgumentException("no test needs this");
+      case LEASE_GET, LIST_CHANGES, KIND_NOT_SET ->
+          throw new IllegalArgumentException("no test needs this");
     };
   }
 

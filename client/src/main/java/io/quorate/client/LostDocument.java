@@ -15,7 +15,8 @@ public record LostDocument(
     Optional<Document> lost,
     Optional<Document> now,
     boolean hasCollection,
-    boolean conflict)
+    ReplayStatus status,
+    String error)
     implements LostRecord {
   @Override
   public boolean isAsLost() {

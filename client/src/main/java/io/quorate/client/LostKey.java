@@ -10,7 +10,12 @@ import java.util.Optional;
  * @param leaseId the lease that it was bound to; 0 = none
  */
 public record LostKey(
-    Bytes key, Optional<Bytes> lost, Optional<Bytes> now, long leaseId, boolean conflict)
+    Bytes key,
+    Optional<Bytes> lost,
+    Optional<Bytes> now,
+    long leaseId,
+    ReplayStatus status,
+    String error)
     implements LostRecord {
   @Override
   public boolean isAsLost() {

@@ -1,10 +1,18 @@
 package io.quorate.client;
 
-/** A key or document of a {@link Rollback}, compared with what the cluster has now. */
+/** A key or document of a {@link Rollback}, compared with the current state. Immutable. */
 public sealed interface LostRecord permits LostKey, LostDocument {
-  /** Somebody has written something else since, so that a replay leaves it as it is. */
-  boolean conflict();
+  /** Returns whether replay writes this record, and if not, why. */
+  ReplayStatus status();
 
-  /** The cluster has it as it was lost. */
+  /** Returns why the write was rejected; empty unless the status is {@code FAILED}. */
+  String error();
+
+  /** Returns whether the record has been written or deleted since it was rolled back. */
+  default boolean conflict() {
+    return status() == ReplayStatus.WRITTEN_SINCE;
+  }
+
+  /** Returns whether the cluster has the lost value. */
   boolean isAsLost();
 }

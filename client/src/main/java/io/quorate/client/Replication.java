@@ -73,14 +73,34 @@ public interface Replication {
   void lost(Rollback rollback, Consumer<LostRecord> taker);
 
   /**
-   * Writes the keys and documents of a rollback again, each as its node had it last, unless
-   * somebody has written it since. One that was deleted since counts as not written. Keys bound to
-   * a lease are left out: nobody may hold it any more; and so are documents without a collection.
+   * Writes the last lost value of each key and document whose status is {@link ReplayStatus#READY},
+   * and marks the rollback as replayed.
    *
-   * @return those that are left as they are
+   * <p>Each record is a separate conditional write. A record that the cluster rejects does not stop
+   * the others. The call is safe to repeat.
+   *
+   * @return the records that differ from the current state and were not written, each with the
+   *     reason in {@link LostRecord#status}
+   * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
+   *     some records may have been written
    */
-  List<LostRecord> replay(Rollback rollback);
+  default List<LostRecord> replay(Rollback rollback) {
+    return replay(rollback, false);
+  }
 
-  /** Writes this one again as its node had it last, whatever it is now; a key gets no lease. */
+  /**
+   * Replays a rollback like {@link #replay(Rollback)}.
+   *
+   * @param allowUnverified also writes records that are {@link ReplayStatus#UNVERIFIED}. This never
+   *     overwrites a newer value, but it can undo a newer delete or apply a settled operation.
+   */
+  List<LostRecord> replay(Rollback rollback, boolean allowUnverified);
+
+  /**
+   * Writes the lost value of one record unconditionally, even over a newer write. A key is written
+   * without a lease.
+   *
+   * @throws IllegalArgumentException if its status is {@link ReplayStatus#SETTLED}
+   */
   void replay(LostRecord lost);
 }

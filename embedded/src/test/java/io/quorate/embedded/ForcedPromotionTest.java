@@ -11,6 +11,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RefusedException;
+import io.quorate.client.ReplayStatus;
 import io.quorate.client.Rollback;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.WriteConcern;
@@ -162,7 +163,12 @@ class ForcedPromotionTest {
               () -> write + " is written down, but was neither acknowledged nor unknown");
         }
         ofFormer = rollback.node().equals(former) ? writes : ofFormer;
-        assertEquals(List.of(), replication.replay(rollback));
+        for (var skipped : replication.replay(rollback)) {
+          assertTrue(
+              skipped.status() == ReplayStatus.SETTLED
+                  || (!forced && skipped.status() == ReplayStatus.UNCOMMITTED),
+              skipped::toString);
+        }
       }
       assertEquals(
           List.of(),

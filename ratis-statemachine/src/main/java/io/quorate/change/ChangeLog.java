@@ -13,6 +13,7 @@ import io.quorate.proto.internal.v1.SessionChange;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.WriteTarget;
 import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
@@ -186,6 +187,16 @@ public final class ChangeLog {
                 CollectionChange.newBuilder().setCollection(collection).setDropped(dropped)),
         collection.getSerializedSize(),
         batch);
+  }
+
+  /** Attaches {@link DeleteTargets} to the current operation, after all of its other changes. */
+  public void deleteTargets(List<WriteTarget> targets) {
+    if (!targets.isEmpty()) {
+      if (pending.isEmpty()) {
+        pending.add(Change.newBuilder());
+      }
+      pending.getLast().addAllDeleteTargets(targets);
+    }
   }
 
   private void add(Change.Builder change, int payloadBytes, Batch batch) {

@@ -90,6 +90,15 @@ public final class TermHistory {
     return new TermHistory(longer);
   }
 
+  /** Returns an index up to which no entry of this log comes after the given position. */
+  public long lastIndexUpTo(long term, long index) {
+    return starts.stream()
+        .filter(start -> start.term > term)
+        .findFirst()
+        .map(later -> Math.clamp(later.index - 1, 0, index))
+        .orElse(index);
+  }
+
   /** Adds to the batch what this has and the stored one has not. */
   public void store(TermHistory stored, Batch batch) {
     if (this == stored) {

@@ -41,6 +41,9 @@ public record Entry(
   /** From this version on, a document batch may be empty, and an upsert may repeat an ID. */
   public static final int FLEXIBLE_BATCHES = 7;
 
+  /** From this version on, the change log records deletes of absent keys and documents. */
+  public static final int DELETE_TARGETS = 7;
+
   public Entry {
     if (version < 1 || version > VERSION) {
       throw new UnknownEntryVersionException(version);

@@ -2,6 +2,7 @@ package io.quorate.engine;
 
 import io.quorate.change.ChangeLimits;
 import io.quorate.change.ChangeLog;
+import io.quorate.change.DeleteTargets;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.Settings;
 import io.quorate.command.Applied;
@@ -101,7 +102,7 @@ final class Applier {
     private final LeaseTable leases;
     private final DocumentTable documents;
     private boolean digestMarked;
-    private boolean sessionIdsNamed;
+    private int entryVersion;
 
     Turn(Batch batch) {
       this.batch = batch;
@@ -116,7 +117,7 @@ final class Applier {
       }
       changes.beginEntry(batch, changeLimits());
       sessions.beginEntry(entry.version());
-      sessionIdsNamed = entry.version() >= Entry.SESSION_IDS_NAMED;
+      entryVersion = entry.version();
       for (Proposed proposed : entry.commands()) {
         if (proposed.command() instanceof KvOperation.Put put) {
           headers.fetch(put.key());
@@ -156,6 +157,7 @@ final class Applier {
     private Applied apply(Proposed proposed, int ordinal) {
       if (proposed.sessionId() == 0) {
         Result result = executeWithinBudget(proposed, ordinal);
+        recordDeleteTargets(proposed, result);
         changes.endOperation(batch, ordinal, 0, 0, null);
         return new Applied(result, batch.index(), false);
       }
@@ -169,6 +171,7 @@ final class Applier {
       }
       OperationResult recorded = ResultCodec.encode(result);
       sessions.record(proposed, recorded, batch);
+      recordDeleteTargets(proposed, result);
       changes.endOperation(batch, ordinal, proposed.sessionId(), proposed.sequence(), recorded);
       return new Applied(result, batch.index(), false);
     }
@@ -238,13 +241,19 @@ final class Applier {
       };
     }
 
+    private void recordDeleteTargets(Proposed proposed, Result result) {
+      if (entryVersion >= Entry.DELETE_TARGETS) {
+        changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
+      }
+    }
+
     private static Result done(Runnable effect) {
       effect.run();
       return new Result.Done();
     }
 
     private long sessionId(SessionOperation.Open open, int ordinal) {
-      return sessionIdsNamed && open.sessionId() != 0 ? open.sessionId() : derivedId(ordinal);
+      return entryVersion >= Entry.SESSION_IDS_NAMED && open.sessionId() != 0 ? open.sessionId() : derivedId(ordinal);
     }
 
     /** Unique in this log: an entry holds fewer commands than the factor. */

@@ -1,9 +1,11 @@
 package io.quorate.engine;
 
+import io.quorate.change.ChangeHeaders;
 import io.quorate.change.ChangeQuery;
 import io.quorate.change.ChangeRecord;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.Settings;
+import io.quorate.cluster.TermHistory;
 import io.quorate.command.Applied;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -19,9 +21,13 @@ import io.quorate.kv.KvQuery;
 import io.quorate.kv.ScanSlice;
 import io.quorate.lease.LeaseInfo;
 import io.quorate.lease.LeaseQuery;
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.ChangeList;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.DocumentList;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.SearchDocuments;
@@ -44,6 +50,9 @@ import java.util.function.LongConsumer;
 public final class View implements AutoCloseable {
   /** Most bytes of changes that one call returns. */
   private static final long CHANGE_BYTES = 4 << 20;
+
+  private static final int HEADERS_PER_PAGE = 10_000;
+  private static final long HEADER_BYTES = 1 << 20;
 
   private final Snapshot state;
 
@@ -201,7 +210,7 @@ public final class View implements AutoCloseable {
    * taken.
    */
   public List<ChangeRecord> changes(long from, int limit) {
-    return ChangeQuery.from(state, from, limit, CHANGE_BYTES);
+    return ChangeQuery.from(reader, from, limit, CHANGE_BYTES);
   }
 
   /**
@@ -210,6 +219,51 @@ public final class View implements AutoCloseable {
    */
   public List<ChangeRecord> changeSummaries(long from, int limit) {
     return ChangeQuery.summaries(reader, from, limit);
+  }
+
+  /** Returns the counter of the first retained change after a position, by binary search. */
+  public long firstChangeAfter(TermIndex position) {
+    long low = firstChange();
+    long high = operations() + 1;
+    while (low < high) {
+      long middle = (low + high) / 2;
+      Change change = changes(middle, 1).getFirst().change();
+      if (new TermIndex(change.getTerm(), change.getIndex()).compareTo(position) > 0) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
+  /** Returns one page of change headers, and reports whether any may have been trimmed. */
+  public ChangeList changes(ListChanges request) {
+    var after = new TermIndex(request.getAfterTerm(), request.getAfterIndex());
+    long from = request.getFrom() == 0 ? firstChangeAfter(after) : request.getFrom();
+    List<ChangeRecord> page = changes(from, HEADERS_PER_PAGE);
+    long next = page.isEmpty() ? operations() + 1 : page.getLast().counter() + 1;
+    boolean reachesBack =
+        request.getFrom() != 0
+            || from == 1
+            || from > firstChange()
+            || (from == request.getFirstChange()
+                && onHistory(TermHistory.epochOf(after.term()), after.term(), after.index()));
+    var list =
+        ChangeList.newBuilder()
+            .setTruncated(!reachesBack || next - page.size() != from)
+            .setCommonIndex(head.history().lastIndexUpTo(after.term(), after.index()));
+    long bytes = 0;
+    for (ChangeRecord record : page) {
+      if (bytes >= HEADER_BYTES) {
+        next = record.counter();
+        break;
+      }
+      ChangeHeader header = ChangeHeaders.of(record.change());
+      bytes += header.getSerializedSize();
+      list.addChanges(header);
+    }
+    return list.setNext(next).setMore(next <= operations()).build();
   }
 
   /** Counter of the oldest change kept; one more than {@link #operations} when there is none. */

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Proposed;
@@ -78,6 +79,17 @@ class ChangeLogTest {
     assertTrue(change.getLast() && change.hasResult());
     assertFalse(change.getResult().getDelete().getDeleted());
     assertEquals(Change.KindCase.KIND_NOT_SET, change.getKindCase());
+  }
+
+  @Test
+  void aDeleteOfAnAbsentKeyIsRecordedFromEntryVersion7On() {
+    var delete = Proposed.of(new KvOperation.Delete(Bytes.utf8("absent")));
+    var old = new Entry(Entry.DELETE_TARGETS - 1, 1, 1, List.of(delete));
+    var _ = driver.engine.apply(1, ++driver.index, old);
+    assertEquals(List.of(), changes(0));
+    driver.entry(delete);
+    Change change = changes(0).getFirst().change();
+    assertEquals("absent", change.getDeleteTargets(0).getKey().toStringUtf8());
   }
 
   @Test

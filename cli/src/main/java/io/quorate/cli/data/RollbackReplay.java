@@ -6,6 +6,8 @@ import io.quorate.client.LostDocument;
 import io.quorate.client.LostKey;
 import io.quorate.client.LostRecord;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReplayStatus;
 import io.quorate.client.Rollback;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,9 +20,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "replay",
     description = {
-      "Writes each key and document again as its node had it last. One that was deleted since is",
-      "there again. Those that somebody has written since, and keys that had a lease, stay as they",
-      "are: exit code 5. --key and --document write them, too."
+      "Writes the last lost value of each key and document back to the cluster.",
+      "Skips records that were written or deleted since, operations that were retried, resolved or",
+      "never committed, and keys that had a lease. Exits with 5 if any record was skipped."
     },
     footer = {
       "",
@@ -33,70 +35,69 @@ final class RollbackReplay extends RollbackVerb {
   @Option(
       names = "--key",
       paramLabel = "KEY",
-      description = "Only this one, whatever it is now. May be repeated.")
+      description = "Replays only this key, even over a newer write. May be repeated.")
   private List<String> keys = new ArrayList<>();
 
   @Option(
       names = "--document",
       paramLabel = "COLLECTION/ID",
-      description = "The same with a document.")
+      description = "Like --key, for a document.")
   private List<String> documents = new ArrayList<>();
+
+  @Option(
+      names = "--allow-unverified",
+      description =
+          "Also replays records that cannot be checked against the change log. This can undo a"
+              + " newer delete or apply an operation that was reported as not applied.")
+  private boolean allowUnverified;
+
+  private final List<LostRecord> skipped = new ArrayList<>();
+  private final List<String> errors = new ArrayList<>();
+  private long written;
+  private long collections;
 
   @Override
   protected int run(QuorateClient client) {
-    var isAll = keys.isEmpty() && documents.isEmpty();
-    var left = new ArrayList<LostRecord>();
-    var written = 0L;
-    var collections = 0L;
-    var chosen = chosen(client, !isAll);
-    if (isAll) {
-      var epochs = new HashSet<String>();
-      for (var each : chosen) {
-        if (namesNothing(each)) continue; // else it would count as replayed
-        var records = new AtomicLong(); // without those of which another node has more
-        client.replication().lost(each, _ -> records.incrementAndGet());
-        var conflicts = client.replication().replay(each);
-        written += records.get() - conflicts.size();
-        collections += epochs.add(each.name()) ? each.collections() : 0;
-        left.addAll(conflicts);
-      }
+    if (keys.isEmpty() && documents.isEmpty()) {
+      replayAll(client, chosen(client, false));
     } else {
-      written = replayOnly(client, chosen);
+      replayOnly(client, chosen(client, true));
     }
     if (output().json()) {
       output()
           .document(
               Json.fields()
                   .add("written", written)
-                  .add("left", json(left))
-                  .add("collections", collections));
+                  .add("left", json(skipped))
+                  .add("collections", collections)
+                  .add("errors", errors));
     } else {
-      output()
-          .line(
-              written == 0 && left.isEmpty()
-                  ? "Nothing is left to replay."
-                  : "%d keys and documents are as their node had them.".formatted(written));
-      left.forEach(
-          record ->
-              output()
-                  .line(
-                      "%s stays, since it %s: %s; lost: %s"
-                          .formatted(
-                              name(record),
-                              obstacle(record).orElse("was written since"),
-                              now(record),
-                              lost(record))));
-      if (collections > 0) {
-        output()
-            .line(
-                "%d collections were created or dropped, which is not done again; FILE of `quorate rollback list` has them."
-                    .formatted(collections));
-      }
+      printResult();
     }
-    return left.isEmpty() && collections == 0 ? ExitCode.DONE : ExitCode.REFUSED;
+    if (!errors.isEmpty()) return ExitCode.FAILED;
+    return skipped.isEmpty() && collections == 0 ? ExitCode.DONE : ExitCode.REFUSED;
   }
 
-  private long replayOnly(QuorateClient client, List<Rollback> rollbacks) {
+  private void replayAll(QuorateClient client, List<Rollback> rollbacks) {
+    var epochs = new HashSet<String>();
+    for (var each : rollbacks) {
+      if (namesNothing(each)) continue; // else it would count as replayed
+      try {
+        var records = new AtomicLong(); // without those of which another node has more
+        client.replication().lost(each, _ -> records.incrementAndGet());
+        var left = client.replication().replay(each, allowUnverified);
+        written += records.get() - left.size();
+        collections += epochs.add(each.name()) ? each.collections() : 0;
+        skipped.addAll(left);
+      } catch (QuorateException | IllegalArgumentException e) {
+        errors.add(
+            "Replay of %s from %s did not finish and can be repeated: %s"
+                .formatted(each.name(), each.node(), e.getMessage()));
+      }
+    }
+  }
+
+  private void replayOnly(QuorateClient client, List<Rollback> rollbacks) {
     var wanted = new HashSet<>(documents);
     keys.forEach(key -> wanted.add("key " + text(key(key))));
     var found = new ArrayList<LostRecord>();
@@ -112,8 +113,41 @@ final class RollbackReplay extends RollbackVerb {
     if (!wanted.isEmpty()) {
       throw new IllegalArgumentException("not in it: " + String.join(", ", wanted));
     }
-    found.forEach(client.replication()::replay); // all are known before the first is written
-    return found.size();
+    for (var record : found) { // all are known before the first is written
+      try {
+        client.replication().replay(record);
+        written++;
+      } catch (QuorateException | IllegalArgumentException e) {
+        errors.add("Replay of %s failed: %s".formatted(name(record), e.getMessage()));
+      }
+    }
+  }
+
+  private void printResult() {
+    output()
+        .line(
+            written == 0 && skipped.isEmpty() && errors.isEmpty()
+                ? "Nothing is left to replay."
+                : "Restored %d keys and documents.".formatted(written));
+    for (var record : skipped) {
+      output()
+          .line(
+              "Skipped %s (%s). Current: %s; lost: %s"
+                  .formatted(name(record), reason(record), now(record), lost(record)));
+    }
+    errors.forEach(output()::line);
+    if (skipped.stream().anyMatch(record -> record.status() == ReplayStatus.UNVERIFIED)) {
+      output()
+          .line(
+              "To write the records that cannot be verified, review them and run"
+                  + " `quorate rollback replay NAME --allow-unverified`.");
+    }
+    if (collections > 0) {
+      output()
+          .line(
+              "%d collections were created or dropped. Replay does not repeat that; see FILE in `quorate rollback list`."
+                  .formatted(collections));
+    }
   }
 
   private String argument(LostRecord record) {

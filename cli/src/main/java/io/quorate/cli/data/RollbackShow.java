@@ -31,8 +31,10 @@ final class RollbackShow extends RollbackVerb {
   }
 
   private static String replay(LostRecord record) {
-    return record.isAsLost()
-        ? "not needed"
-        : obstacle(record).map(why -> "no: " + why).orElse("yes");
+    return switch (record.status()) {
+      case READY -> "yes";
+      case NOT_NEEDED -> "not needed";
+      default -> "no: " + reason(record);
+    };
   }
 }

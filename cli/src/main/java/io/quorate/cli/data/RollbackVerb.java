@@ -10,6 +10,7 @@ import io.quorate.client.LostRecord;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -79,7 +80,9 @@ abstract class RollbackVerb extends ClientVerb {
               .add("id", document.id())
               .add("lost", document.lost().map(DocumentForms::json).orElse(null))
               .add("now", document.now().map(DocumentForms::json).orElse(null))
-              .add("conflict", document.conflict());
+              .add("conflict", document.conflict())
+              .add("status", status(document))
+              .add("reason", reason(document));
     };
   }
 
@@ -89,7 +92,13 @@ abstract class RollbackVerb extends ClientVerb {
         .add("lost", value(key.lost()))
         .add("now", value(key.now()))
         .add("lease", key.leaseId())
-        .add("conflict", key.conflict());
+        .add("conflict", key.conflict())
+        .add("status", status(key))
+        .add("reason", reason(key));
+  }
+
+  private static String status(LostRecord record) {
+    return record.status().name().toLowerCase(Locale.ROOT);
   }
 
   private Json.Fields value(Optional<Bytes> value) {
@@ -127,14 +136,17 @@ abstract class RollbackVerb extends ClientVerb {
     return Json.text(document.metadata());
   }
 
-  /** Why a replay leaves it as it is; empty = it does not. */
-  static Optional<String> obstacle(LostRecord record) {
-    if (record.conflict()) return Optional.of("was written since");
-    return switch (record) {
-      case LostKey key when key.leaseId() != 0 -> Optional.of("had a lease");
-      case LostDocument document when !document.hasCollection() ->
-          Optional.of("has no collection now");
-      default -> Optional.empty();
+  /** Returns why replay skips the record; empty if it is written or need not be. */
+  static String reason(LostRecord record) {
+    return switch (record.status()) {
+      case READY, NOT_NEEDED -> "";
+      case SETTLED -> "operation was retried or resolved";
+      case WRITTEN_SINCE -> "written since";
+      case UNCOMMITTED -> "never committed";
+      case LEASED -> "had a lease";
+      case NO_COLLECTION -> "collection does not exist";
+      case UNVERIFIED -> "cannot be verified";
+      case FAILED -> record.error();
     };
   }
 

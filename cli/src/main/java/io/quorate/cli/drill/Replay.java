@@ -12,7 +12,7 @@ import java.util.Map;
 /**
  * Writes that the cluster went on without, written again.
  *
- * @param left keys that somebody had written since, or that had a lease
+ * @param left the number of records that replay skipped
  */
 record Replay(Rollback rollback, int left) {
   /** As the file on the node has them; none if that is on another machine. */

@@ -78,7 +78,8 @@ public final class Client implements QuorateClient {
 
   @Override
   public Replication replication() {
-    return new ReplicationView(unary, kv(), this::collection, core.settings.timeout());
+    var kv = new KvView(core, kvCalls, view.with(Consistency.LINEARIZABLE));
+    return new ReplicationView(unary, kv, core.settings.timeout());
   }
 
   @Override

@@ -32,8 +32,15 @@ public record Lineage(
    * An epoch that ended: of its log the entries up to {@code (lastTerm, lastIndex)} go on.
    *
    * @param forced it began with an accepted loss
+   * @param restored it began with a backup; false if an older version recorded the ancestor
    */
-  public record Ancestor(String id, long epoch, long lastTerm, long lastIndex, boolean forced) {
+  public record Ancestor(
+      String id, long epoch, long lastTerm, long lastIndex, boolean forced, boolean restored) {
+    /** Creates an ancestor that did not begin with a backup. */
+    public Ancestor(String id, long epoch, long lastTerm, long lastIndex, boolean forced) {
+      this(id, epoch, lastTerm, lastIndex, forced, false);
+    }
+
     @JsonIgnore
     public TermIndex end() {
       return new TermIndex(lastTerm, lastIndex);
@@ -62,7 +69,8 @@ public record Lineage(
                         each.getEpoch(),
                         each.getLastTerm(),
                         each.getLastIndex(),
-                        each.getForced()))
+                        each.getForced(),
+                        each.getRestored()))
             .toList(),
         ClusterCodec.decode(wire.getFounding()),
         wire.getBeforeList().stream().map(ClusterCodec::decode).toList(),
@@ -82,7 +90,8 @@ public record Lineage(
           .setEpoch(ancestor.epoch)
           .setLastTerm(ancestor.lastTerm)
           .setLastIndex(ancestor.lastIndex)
-          .setForced(ancestor.forced);
+          .setForced(ancestor.forced)
+          .setRestored(ancestor.restored);
     }
     return wire.build();
   }
@@ -110,7 +119,9 @@ public record Lineage(
               // Those before that history go with it: they end where they did in it.
               Collections.rotate(ancestors, -1 - ancestors.indexOf(left));
               ancestors.removeLast();
-              ancestors.add(new Ancestor(left.id, epoch, end.term(), end.index(), left.forced));
+              ancestors.add(
+                  new Ancestor(
+                      left.id, epoch, end.term(), end.index(), left.forced, left.restored));
               return ancestors;
             });
   }
@@ -124,7 +135,8 @@ public record Lineage(
             last.epoch(),
             end.term(),
             end.index(),
-            lineage != null && lineage.founding.forced()));
+            lineage != null && lineage.founding.forced(),
+            lineage != null && lineage.restored));
     return ancestors;
   }
 
@@ -171,6 +183,28 @@ public record Lineage(
         || ancestors.stream()
             .filter(each -> each.epoch == epoch)
             .anyMatch(each -> position.compareTo(leastFrom(each.id).orElseThrow()) <= 0);
+  }
+
+  /**
+   * Returns whether an entry of an earlier epoch may have been committed. A promotion without loss
+   * keeps every committed entry, so an entry that it discarded never was. Neither was an entry of
+   * an epoch that is not an ancestor, because such an epoch never came into force.
+   */
+  public boolean mayHaveCommitted(TermIndex position) {
+    long epoch = TermHistory.epochOf(position.term());
+    for (int i = 0; i < ancestors.size(); i++) {
+      if (ancestors.get(i).epoch == epoch) {
+        Ancestor next =
+            i + 1 < ancestors.size()
+                ? ancestors.get(i + 1)
+                : new Ancestor(id, founding.epoch(), 0, 0, founding.forced(), restored);
+        return position.compareTo(ancestors.get(i).end()) <= 0
+            || next.forced
+            || next.restored
+            || next.epoch < epoch; // a restore reordered the ancestors; see upTo
+      }
+    }
+    return false;
   }
 
   /**

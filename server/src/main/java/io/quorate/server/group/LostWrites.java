@@ -10,10 +10,12 @@ import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Proposed;
 import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.Collection;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.ratis.log.LoggedEntries;
 import io.quorate.store.DurableFiles;
+import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -24,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -91,6 +94,26 @@ final class LostWrites implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Reads the position and ID of each operation in a file; a missing file has none. */
+  static List<ChangeHeader> operations(Path file) throws IOException {
+    var operations = new ArrayList<ChangeHeader>();
+    if (Files.exists(file)) {
+      try (BufferedReader in = Files.newBufferedReader(file)) {
+        for (String text = in.readLine(); text != null; text = in.readLine()) {
+          JsonNode line = JSON.readTree(text);
+          operations.add(
+              ChangeHeader.newBuilder()
+                  .setTerm(line.path("term").asLong())
+                  .setIndex(line.path("index").asLong())
+                  .setSessionId(line.path("session").asLong())
+                  .setSequence(line.path("sequence").asLong())
+                  .build());
+        }
+      }
+    }
+    return operations;
   }
 
   private void entry(TermIndex position, Entry entry) {

@@ -1,22 +1,18 @@
 package io.quorate.server.group;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
 import com.google.protobuf.TextFormat;
 import io.quorate.change.ChangeRecord;
-import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
-import io.quorate.document.NoSuchCollectionException;
 import io.quorate.engine.View;
-import io.quorate.proto.internal.v1.Change;
-import io.quorate.proto.internal.v1.DocumentChange;
-import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.GetDocuments;
-import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.LostRecord;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Rollback;
+import io.quorate.proto.v1.RollbackPart;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.server.api.RequestException;
@@ -24,43 +20,50 @@ import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Writes that this node had and its cluster has given up. For each epoch there are three files: the
- * operations ({@link LostWrites}), the keys and documents as this node had them last, and a
- * description, which is written last. Any thread.
+ * Stores the writes that this node had and its cluster rolled back. Each rollback is a set of files
+ * named after the epoch; the description is written last. Design 042 describes how replay uses
+ * them. Thread-safe.
  */
 public final class Rollbacks {
+  private static final Logger LOG = LoggerFactory.getLogger(Rollbacks.class);
+
+  /** The logged operations, for operators to read ({@link LostWrites}). */
   private static final String OPERATIONS = ".jsonl";
-  private static final String RECORDS = ".keys"; // and documents, since there are any
+
+  // One file of length-delimited messages for each RollbackPart.
+  private static final String RECORDS = ".keys";
+  private static final String CHANGES = ".changes";
+  private static final String REPLAY_WRITES = ".replays";
+
   private static final String DESCRIPTION = ".txt";
-  private static final int CHANGES = 10_000;
   private static final int PAGE_RECORDS = 1000;
   private static final int PAGE_BYTES = 1 << 20;
 
-  private final Path folder;
+  private final Path directory;
   private final String node;
 
   /**
    * @param node its name
    */
-  public Rollbacks(Path folder, String node) {
-    this.folder = folder;
+  public Rollbacks(Path directory, String node) {
+    this.directory = directory;
     this.node = node;
   }
 
@@ -71,21 +74,26 @@ public final class Rollbacks {
   Optional<Rollback> add(GroupSpec former, GroupSpec next, Path log, View state, TermIndex end)
       throws IOException {
     String name = "epoch-%d-%s".formatted(former.epoch(), former.epochId());
-    Path description = folder.resolve(name + DESCRIPTION);
+    Path description = directory.resolve(name + DESCRIPTION);
     if (Files.exists(description)) {
       Rollback before = read(description);
       if (before.getIndex() == Math.max(0, end.index())) {
         return Optional.of(before);
       }
     }
-    DurableFiles.createDirectories(folder);
-    long operations = LostWrites.write(log, end, folder.resolve(name + OPERATIONS));
-    Changed changed = Changed.after(state, end);
-    if (operations == 0 && changed.records.isEmpty()) {
-      Files.delete(folder.resolve(name + OPERATIONS));
+    DurableFiles.createDirectories(directory);
+    long operations = LostWrites.write(log, end, directory.resolve(name + OPERATIONS));
+    var changed = new LostChanges(state, Objects.requireNonNull(next.lineage())::mayHaveCommitted);
+    long firstChange = state.firstChangeAfter(end);
+    changed.collect(firstChange, directory.resolve(name + CHANGES));
+    if (operations == 0 && changed.isEmpty()) {
+      Files.delete(directory.resolve(name + OPERATIONS));
+      Files.delete(directory.resolve(name + CHANGES));
       return Optional.empty();
     }
-    changed.write(state, folder.resolve(name + RECORDS));
+    changed.writeRecords(directory.resolve(name + RECORDS));
+    // If the change log was trimmed up to here, earlier rolled-back changes may have existed.
+    boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
     Rollback rollback =
         Rollback.newBuilder()
             .setName(name)
@@ -93,105 +101,17 @@ public final class Rollbacks {
             .setEpoch(former.epoch())
             .setContinuedIn(next.epoch())
             .setIndex(Math.max(0, end.index()))
+            .setTerm(Math.max(0, end.term()))
+            .setFirstChange(isFirst ? firstChange : 0)
             .setWrittenMs(System.currentTimeMillis())
             .setOperations(operations)
             .setKeys(changed.keys())
-            .setDocuments(changed.records.size() - changed.keys())
-            .setCollections(changed.collections.size())
+            .setDocuments(changed.documents())
+            .setCollections(changed.collections())
             .setIncomplete(isIncomplete(log, state, end.index()))
             .build();
     describe(rollback);
     return Optional.of(rollback);
-  }
-
-  /** The key, or the id of a document of a collection. */
-  private record Name(String collection, ByteString key) {}
-
-  /**
-   * What was put or deleted, also by transactions, ranges and leases; and the lease that each key
-   * had last.
-   */
-  private record Changed(Map<Name, Long> records, Set<String> collections) {
-    static Changed after(View state, TermIndex after) {
-      var all = new Changed(new LinkedHashMap<>(), new HashSet<>());
-      List<ChangeRecord> changes = state.changes(first(state, after), CHANGES);
-      while (!changes.isEmpty()) {
-        changes.forEach(record -> all.add(record.change()));
-        changes = state.changes(changes.getLast().counter() + 1, CHANGES);
-      }
-      return all;
-    }
-
-    /** Counter of the first change after that entry: there may be millions before. */
-    private static long first(View state, TermIndex after) {
-      long low = state.firstChange();
-      long high = state.operations() + 1;
-      while (low < high) {
-        long middle = (low + high) / 2;
-        Change change = state.changes(middle, 1).getFirst().change();
-        if (new TermIndex(change.getTerm(), change.getIndex()).compareTo(after) > 0) {
-          high = middle;
-        } else {
-          low = middle + 1;
-        }
-      }
-      return low;
-    }
-
-    private void add(Change change) {
-      if (change.hasPut() || change.hasDelete()) {
-        KeyValue kv = change.hasPut() ? change.getPut() : change.getDelete();
-        records.put(new Name("", kv.getKey()), kv.getLeaseId());
-      } else if (change.hasDocument()) {
-        DocumentChange document = change.getDocument();
-        records.put(new Name(document.getCollection(), document.getDocument().getIdBytes()), 0L);
-      } else if (change.hasCollection()) {
-        collections.add(change.getCollection().getCollection().getName());
-      }
-    }
-
-    long keys() {
-      return records.keySet().stream().filter(name -> name.collection.isEmpty()).count();
-    }
-
-    void write(View state, Path file) throws IOException {
-      try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
-        for (var changed : records.entrySet()) {
-          describe(state, changed.getKey(), changed.getValue()).writeDelimitedTo(out);
-        }
-      }
-      DurableFiles.sync(file);
-    }
-
-    private static LostRecord describe(View state, Name name, long lease) {
-      var record =
-          LostRecord.newBuilder().setCollection(name.collection).setKey(name.key).setLeaseId(lease);
-      if (name.collection.isEmpty()) {
-        state
-            .get(Bytes.wrap(name.key.toByteArray()))
-            .ifPresent(found -> record.setValue(ByteString.copyFrom(found.value().array())));
-      } else {
-        document(state, name).ifPresent(record::setDocument);
-      }
-      return record.build();
-    }
-
-    private static Optional<Document> document(View state, Name name) {
-      try {
-        return state
-            .documents(
-                GetDocuments.newBuilder()
-                    .setCollection(name.collection)
-                    .addIds(name.key.toStringUtf8())
-                    .setVectors(true)
-                    .build())
-            .getDocumentsList()
-            .stream()
-            .findFirst();
-      } catch (NoSuchCollectionException dropped) {
-        return Optional.empty();
-      }
-    }
   }
 
   /** Whether the log or the changes begin only after the end of what both histories have. */
@@ -206,12 +126,12 @@ public final class Rollbacks {
 
   private void describe(Rollback rollback) throws IOException {
     DurableFiles.replace(
-        folder.resolve(rollback.getName() + DESCRIPTION),
+        directory.resolve(rollback.getName() + DESCRIPTION),
         TextFormat.printer().printToString(rollback).getBytes(StandardCharsets.UTF_8));
   }
 
   /** Throws RequestException where there is none of that name. */
-  public RollbackReply answer(RollbackRequest request) {
+  public synchronized RollbackReply answer(RollbackRequest request) {
     try {
       List<Rollback> all = all();
       if (request.getName().isEmpty()) {
@@ -229,34 +149,48 @@ public final class Rollbacks {
                           "%s has no rollback %s".formatted(node, request.getName())));
       if (request.getReplayed()) {
         describe(
-            read(folder.resolve(rollback.getName() + DESCRIPTION)).toBuilder()
+            read(directory.resolve(rollback.getName() + DESCRIPTION)).toBuilder()
                 .setReplayed(true)
                 .build());
         return RollbackReply.getDefaultInstance();
       }
-      return records(folder.resolve(rollback.getName() + RECORDS), request.getFrom());
+      if (request.getReplayWritesCount() > 0) {
+        append(
+            directory.resolve(rollback.getName() + REPLAY_WRITES), request.getReplayWritesList());
+        return RollbackReply.getDefaultInstance();
+      }
+      return page(rollback, request.getPart(), request.getFrom());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   private List<Rollback> all() throws IOException {
-    if (!Files.isDirectory(folder)) {
+    if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       return files
           .filter(file -> file.toString().endsWith(DESCRIPTION))
           .sorted()
-          .map(Rollbacks::read)
-          .map(this::withOperations)
+          .flatMap(description -> load(description).stream())
           .toList();
+    }
+  }
+
+  /** Returns empty for a damaged rollback, so that it does not hide the others. */
+  private Optional<Rollback> load(Path description) {
+    try {
+      return Optional.of(withOperations(read(description)));
+    } catch (UncheckedIOException e) {
+      LOG.warn("skipping rollback {}, which cannot be read", description, e);
+      return Optional.empty();
     }
   }
 
   /** With their file, and where they end. */
   private Rollback withOperations(Rollback rollback) {
-    Path file = folder.resolve(rollback.getName() + OPERATIONS);
+    Path file = directory.resolve(rollback.getName() + OPERATIONS);
     TermIndex last = LostWrites.last(file).orElse(new TermIndex(0, 0));
     return rollback.toBuilder()
         .setFile(file.toString())
@@ -275,20 +209,85 @@ public final class Rollbacks {
     }
   }
 
-  /** A page of them, from this byte of the file on. */
-  private static RollbackReply records(Path file, long from) throws IOException {
-    RollbackReply.Builder reply = RollbackReply.newBuilder();
+  private RollbackReply page(Rollback rollback, RollbackPart part, long from) throws IOException {
+    var reply = RollbackReply.newBuilder();
+    Path replays = directory.resolve(rollback.getName() + REPLAY_WRITES);
+    long next =
+        switch (part) {
+          case LOST_RECORDS ->
+              page(
+                  directory.resolve(rollback.getName() + RECORDS),
+                  from,
+                  LostRecord.parser(),
+                  reply::addRecords);
+          case LOST_CHANGES ->
+              page(changes(rollback), from, ChangeHeader.parser(), reply::addChanges);
+          case REPLAY_WRITES ->
+              Files.exists(replays)
+                  ? page(replays, from, ChangeHeader.parser(), reply::addChanges)
+                  : 0;
+          case UNRECOGNIZED -> throw RequestException.invalid("unknown part of a rollback");
+        };
+    return reply.setNext(next).build();
+  }
+
+  /** Reads messages from a byte offset on. Returns the offset of the next page, or 0 at the end. */
+  private static <M extends MessageLite> long page(
+      Path file, long from, Parser<M> parser, Consumer<M> consumer) throws IOException {
     long size = Files.size(file);
     long read = from;
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
       in.skipNBytes(from);
-      while (read < size && reply.getRecordsCount() < PAGE_RECORDS && read - from < PAGE_BYTES) {
-        LostRecord record = LostRecord.parseDelimitedFrom(in);
-        reply.addRecords(record);
-        int length = record.getSerializedSize();
-        read += CodedOutputStream.computeUInt32SizeNoTag(length) + length;
+      for (int count = 0;
+          read < size && count < PAGE_RECORDS && read - from < PAGE_BYTES;
+          count++) {
+        M message = parser.parseDelimitedFrom(in);
+        consumer.accept(message);
+        read += CodedOutputStream.computeMessageSizeNoTag(message);
       }
     }
-    return reply.setNext(read < size ? read : 0).build();
+    return read < size ? read : 0;
+  }
+
+  /**
+   * Returns the file of change headers. Older versions did not write one, so it is derived from
+   * their files, with every record dated at the last operation.
+   */
+  private Path changes(Rollback rollback) throws IOException {
+    Path file = directory.resolve(rollback.getName() + CHANGES);
+    if (!Files.exists(file)) {
+      var changes = new ArrayList<>(LostWrites.operations(Path.of(rollback.getFile())));
+      Consumer<LostRecord> add =
+          record -> {
+            var change =
+                ChangeHeader.newBuilder()
+                    .setTerm(rollback.getLastTerm())
+                    .setIndex(rollback.getLastIndex());
+            change
+                .addTargetsBuilder()
+                .setCollection(record.getCollection())
+                .setKey(record.getKey());
+            changes.add(change.build());
+          };
+      long from = 0;
+      do {
+        from =
+            page(directory.resolve(rollback.getName() + RECORDS), from, LostRecord.parser(), add);
+      } while (from != 0);
+      append(file, changes);
+    }
+    return file;
+  }
+
+  /** Appends by replacing the file, so that a crash cannot leave a partial message. */
+  private static void append(Path file, List<ChangeHeader> changes) throws IOException {
+    var content = new ByteArrayOutputStream();
+    if (Files.exists(file)) {
+      Files.copy(file, content);
+    }
+    for (ChangeHeader change : changes) {
+      change.writeDelimitedTo(content);
+    }
+    DurableFiles.replace(file, content.toByteArray());
   }
 }

@@ -15,6 +15,7 @@ import io.quorate.engine.View;
 import io.quorate.lease.LeaseInfo;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.LeaseListResult;
+import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.MultiGetResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
@@ -64,6 +65,13 @@ sealed interface Query {
       }
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
           new Documents(request, call.deadline());
+      case LIST_CHANGES -> {
+        ListChanges list = request.getListChanges();
+        if (list.getAfterTerm() < 0 || list.getAfterIndex() < 0 || list.getFrom() < 0) {
+          throw RequestException.invalid("term, index and counter must be less than 2^63");
+        }
+        yield new Changes(list);
+      }
       case SCAN -> throw new IllegalArgumentException("a scan is not a query");
       case KIND_NOT_SET ->
           throw RequestException.invalid(
@@ -176,6 +184,19 @@ sealed interface Query {
     @Override
     public boolean isLong() {
       return !request.hasGetDocuments() || request.getGetDocuments().getIdsCount() > 1;
+    }
+  }
+
+  /** A page of the change log, without values. */
+  record Changes(ListChanges request) implements Query {
+    @Override
+    public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
+      reply.setChanges(view.changes(request));
+    }
+
+    @Override
+    public boolean isLong() {
+      return true;
     }
   }
 

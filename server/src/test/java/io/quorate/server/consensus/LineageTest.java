@@ -43,6 +43,21 @@ class LineageTest {
     assertEquals(Optional.empty(), second.split(epoch("other", 1)));
   }
 
+  @Test
+  void onlyAPromotionWithoutLossImpliesThatADiscardedEntryWasNeverCommitted() {
+    var first = new Ancestor("first", 1, 3, 100, false);
+    var discarded = new TermIndex(3, 101);
+    assertFalse(lineage(2, first).mayHaveCommitted(discarded));
+    var forced = new Ancestor("second", 2, SECOND, 200, true);
+    assertTrue(lineage(3, first, forced).mayHaveCommitted(discarded));
+    var restored = new Ancestor("second", 2, SECOND, 200, false, true);
+    assertTrue(lineage(3, first, restored).mayHaveCommitted(discarded));
+    // The second epoch kept entry 100, and the third one went back to entry 50.
+    var goneBack = lineage(3, first, new Ancestor("second", 2, 3, 50, false));
+    assertTrue(goneBack.mayHaveCommitted(new TermIndex(3, 100)));
+    assertFalse(goneBack.mayHaveCommitted(discarded));
+  }
+
   /** The founder of the third epoch had not yet got all that the second one began with. */
   @Test
   void whatALaterEpochGaveUpIsGone() {

@@ -26,4 +26,12 @@ class RollbacksTest {
     var request = RollbackRequest.newBuilder().setName("epoch-1-a").build();
     assertEquals(List.of(lost), rollbacks.answer(request).getRecordsList());
   }
+
+  @Test
+  void aDamagedRollbackDoesNotHideTheOthers(@TempDir Path directory) throws IOException {
+    Files.writeString(directory.resolve("epoch-1-a.txt"), "name: \"epoch-");
+    Files.writeString(directory.resolve("epoch-2-b.txt"), "name: \"epoch-2-b\"");
+    var listed = new Rollbacks(directory, "n1").answer(RollbackRequest.getDefaultInstance());
+    assertEquals(1, listed.getRollbacksCount());
+  }
 }

@@ -1,0 +1,128 @@
+package io.quorate.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.quorate.client.OperationId;
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.LostRecord;
+import io.quorate.proto.v1.Rollback;
+import io.quorate.proto.v1.WriteTarget;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Determines which records of a rollback are superseded by later changes (design 042).
+ *
+ * <p>"Later" compares log positions by term first. Indexes are reused after a restore or a forced
+ * promotion, but terms are not. Add the records and replay writes first, then observe changes in
+ * any order. Memory use is proportional to the rollback, not to the changes. Not thread-safe.
+ */
+final class ReplayConflicts {
+  private static final Comparator<ChangeHeader> BY_POSITION =
+      Comparator.comparingLong(ChangeHeader::getTerm).thenComparingLong(ChangeHeader::getIndex);
+
+  private static final class Candidate {
+    final ChangeHeader origin;
+    boolean superseded;
+
+    Candidate(ChangeHeader origin) {
+      this.origin = origin;
+    }
+  }
+
+  /** Stands in for the origin of records in files of older versions, which have none. */
+  private final ChangeHeader end;
+
+  /** By collection (empty for keys), then by key or document ID. */
+  private final Map<String, NavigableMap<ByteString, Candidate>> candidates = new HashMap<>();
+
+  private final Map<OperationId, ChangeHeader> operations = new HashMap<>();
+  private final Map<OperationId, ChangeHeader> replayWrites = new HashMap<>();
+  private final Set<OperationId> settled = new HashSet<>();
+
+  ReplayConflicts(Rollback rollback) {
+    end =
+        ChangeHeader.newBuilder()
+            .setTerm(rollback.getLastTerm())
+            .setIndex(rollback.getLastIndex())
+            .build();
+  }
+
+  void addRecord(LostRecord record) {
+    candidatesOf(record.getCollection()).put(record.getKey(), new Candidate(origin(record)));
+    addOperation(record.getOrigin());
+  }
+
+  /** Tracks whether a rolled-back operation is settled later. */
+  void addOperation(ChangeHeader operation) {
+    if (operation.getSessionId() != 0) {
+      operations.put(id(operation), operation);
+    }
+  }
+
+  /** Dates a write made by a replay at the position of the record that it restored. */
+  void addReplayWrite(ChangeHeader write) {
+    replayWrites.put(id(write), write);
+  }
+
+  void observe(ChangeHeader change) {
+    var original = operations.get(id(change));
+    if (original != null && BY_POSITION.compare(change, original) > 0) {
+      settled.add(id(change));
+    }
+    var position = replayWrites.getOrDefault(id(change), change);
+    for (var target : change.getTargetsList()) {
+      for (var candidate : within(target)) {
+        candidate.superseded |= BY_POSITION.compare(position, candidate.origin) > 0;
+      }
+    }
+  }
+
+  ChangeHeader origin(LostRecord record) {
+    return record.hasOrigin() ? record.getOrigin() : end;
+  }
+
+  /** A record that was not added counts as superseded, which is the safe answer. */
+  boolean isSuperseded(LostRecord record) {
+    var candidate = candidatesOf(record.getCollection()).get(record.getKey());
+    return candidate == null || candidate.superseded;
+  }
+
+  boolean isSettled(LostRecord record) {
+    return settled.contains(id(record.getOrigin()));
+  }
+
+  /** Returns whether a record of unknown origin could have been written by a settled operation. */
+  boolean mayBeSettled(LostRecord record) {
+    return !record.hasOrigin() && !settled.isEmpty();
+  }
+
+  private Collection<Candidate> within(WriteTarget target) {
+    var all = candidatesOf(target.getCollection());
+    var key = target.getKey();
+    if (!target.hasEnd()) {
+      return key.isEmpty() ? all.values() : all.subMap(key, true, key, true).values();
+    }
+    var tail = all.tailMap(key, true);
+    if (target.getEnd().isEmpty()) {
+      return tail.values();
+    }
+    return ByteString.unsignedLexicographicalComparator().compare(key, target.getEnd()) < 0
+        ? tail.headMap(target.getEnd(), false).values()
+        : Set.of();
+  }
+
+  private NavigableMap<ByteString, Candidate> candidatesOf(String collection) {
+    return candidates.computeIfAbsent(
+        collection, unused -> new TreeMap<>(ByteString.unsignedLexicographicalComparator()));
+  }
+
+  private static OperationId id(ChangeHeader change) {
+    return new OperationId(change.getSessionId(), change.getSequence());
+  }
+}

@@ -1,0 +1,56 @@
+package io.quorate.client.internal;
+
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.LostRecord;
+import io.quorate.proto.v1.Rollback;
+import io.quorate.proto.v1.RollbackPart;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Remote access to the files of one rollback on the node that stores them. */
+record RollbackFiles(Unary unary, String address, Rollback rollback, Duration timeout) {
+  static List<Rollback> list(Unary unary, String address, Duration timeout) {
+    var all = RollbackRequest.getDefaultInstance();
+    return unary.askOf(address, ClusterGrpc.getRollbacksMethod(), all, timeout).getRollbacksList();
+  }
+
+  void records(Consumer<LostRecord> consumer) {
+    read(RollbackPart.LOST_RECORDS, page -> page.getRecordsList().forEach(consumer));
+  }
+
+  void changes(Consumer<ChangeHeader> consumer) {
+    read(RollbackPart.LOST_CHANGES, page -> page.getChangesList().forEach(consumer));
+  }
+
+  void replayWrites(Consumer<ChangeHeader> consumer) {
+    read(RollbackPart.REPLAY_WRITES, page -> page.getChangesList().forEach(consumer));
+  }
+
+  void addReplayWrites(List<ChangeHeader> writes) {
+    if (!writes.isEmpty()) {
+      var unused = call(RollbackRequest.newBuilder().addAllReplayWrites(writes));
+    }
+  }
+
+  void markReplayed() {
+    var unused = call(RollbackRequest.newBuilder().setReplayed(true));
+  }
+
+  private void read(RollbackPart part, Consumer<RollbackReply> consumer) {
+    var from = 0L;
+    do {
+      var page = call(RollbackRequest.newBuilder().setPart(part).setFrom(from));
+      consumer.accept(page);
+      from = page.getNext();
+    } while (from != 0);
+  }
+
+  private RollbackReply call(RollbackRequest.Builder request) {
+    request.setName(rollback.getName());
+    return unary.askOf(address, ClusterGrpc.getRollbacksMethod(), request.build(), timeout);
+  }
+}

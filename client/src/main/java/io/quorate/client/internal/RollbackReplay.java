@@ -1,0 +1,311 @@
+package io.quorate.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.quorate.client.Bytes;
+import io.quorate.client.Compare;
+import io.quorate.client.Document;
+import io.quorate.client.InvalidArgumentException;
+import io.quorate.client.KeyValue;
+import io.quorate.client.LostDocument;
+import io.quorate.client.LostKey;
+import io.quorate.client.LostRecord;
+import io.quorate.client.NotFoundException;
+import io.quorate.client.Op;
+import io.quorate.client.PreconditionFailedException;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReplayStatus;
+import io.quorate.client.Rollback;
+import io.quorate.client.TooLargeException;
+import io.quorate.client.Transaction;
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.ListChanges;
+import io.quorate.proto.v1.ReadRequest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Compares one rollback with the cluster's state and history, and replays it (design 042). An
+ * instance serves one call, on one thread.
+ */
+final class RollbackReplay {
+  /** How many replay writes are reported to the rollback's node at once. */
+  private static final int WRITES_PER_REPORT = 10_000;
+
+  /** A key, or the ID of a document in a collection. */
+  private record Name(String collection, ByteString key) {
+    static Name of(io.quorate.proto.v1.LostRecord record) {
+      return new Name(record.getCollection(), record.getKey());
+    }
+  }
+
+  /**
+   * A record compared with the current state.
+   *
+   * @param modifyIndex of the current value; 0 if there is none
+   */
+  private record Compared(LostRecord lost, long modifyIndex, ChangeHeader origin) {}
+
+  private final KvView kv;
+  private final RollbackFiles files;
+  private final ReplayConflicts conflicts;
+
+  /** Records of which another node has a later copy, and whether all those are uncommitted. */
+  private final Map<Name, Boolean> inLongerCopy = new HashMap<>();
+
+  private final ListChanges.Builder cursor = ListChanges.newBuilder();
+  private long cursorEpoch;
+
+  /** Whether some later changes could not be read. */
+  private boolean hasGap;
+
+  /** A value with a higher modify index was written after the rollback. */
+  private long commonIndex;
+
+  /**
+   * Reads the rollback and the others that may supersede its records.
+   *
+   * @param kv must read linearizably
+   * @param all the rollbacks of all reachable nodes, newest first
+   */
+  RollbackReplay(KvView kv, Rollback rollback, List<RollbackFiles> all) {
+    this.kv = kv;
+    this.files = find(rollback, all);
+    var own = files.rollback();
+    conflicts = new ReplayConflicts(own);
+    files.records(conflicts::addRecord);
+    commonIndex = own.getIndex();
+    if (own.getTerm() == 0) { // written by an older version
+      files.changes(conflicts::addOperation);
+      cursor.setAfterTerm(own.getLastTerm()).setAfterIndex(own.getLastIndex());
+    } else {
+      cursor.setAfterTerm(own.getTerm()).setAfterIndex(own.getIndex());
+      cursor.setFirstChange(own.getFirstChange());
+    }
+    all.forEach(each -> tolerateFailure(() -> each.replayWrites(conflicts::addReplayWrite)));
+    for (var other : all) {
+      var isNewer = all.indexOf(other) < all.indexOf(files);
+      if (!other.rollback().getName().equals(own.getName())) {
+        // A later write or resolution may itself have been rolled back.
+        tolerateFailure(() -> other.changes(conflicts::observe));
+        hasGap |= isNewer && lacksChanges(other.rollback());
+      } else if (isNewer) {
+        tolerateFailure(
+            () ->
+                other.records(
+                    each ->
+                        inLongerCopy.merge(
+                            Name.of(each), each.getUncommitted(), Boolean::logicalAnd)));
+      }
+    }
+  }
+
+  private static RollbackFiles find(Rollback rollback, List<RollbackFiles> all) {
+    return all.stream()
+        .filter(each -> each.rollback().getName().equals(rollback.name()))
+        .filter(each -> each.rollback().getNode().equals(rollback.node()))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    "node %s is unreachable or no longer has rollback %s"
+                        .formatted(rollback.node(), rollback.name())));
+  }
+
+  private static boolean lacksChanges(io.quorate.proto.v1.Rollback rollback) {
+    return rollback.getTerm() == 0 ? rollback.getIncomplete() : rollback.getFirstChange() == 0;
+  }
+
+  private void tolerateFailure(Runnable read) {
+    try {
+      read.run();
+    } catch (QuorateException unreadable) {
+      hasGap = true;
+    }
+  }
+
+  void show(Consumer<LostRecord> consumer) {
+    compare(compared -> consumer.accept(compared.lost));
+  }
+
+  /** Returns the records that were not written although the cluster lacks their value. */
+  List<LostRecord> replay(boolean allowUnverified) {
+    var skipped = new ArrayList<LostRecord>();
+    var writes = new ArrayList<ChangeHeader>();
+    compare(
+        compared -> {
+          var status = compared.lost.status();
+          if (status == ReplayStatus.READY
+              || (status == ReplayStatus.UNVERIFIED && allowUnverified)) {
+            write(compared, writes::add).ifPresent(skipped::add);
+          } else if (status != ReplayStatus.NOT_NEEDED) {
+            skipped.add(compared.lost);
+          }
+          if (writes.size() == WRITES_PER_REPORT) {
+            files.addReplayWrites(writes);
+            writes.clear();
+          }
+        });
+    files.addReplayWrites(writes);
+    files.markReplayed();
+    return skipped;
+  }
+
+  /** Writes a record unless it changed after it was read. Returns it if it was not written. */
+  private Optional<LostRecord> write(Compared compared, Consumer<ChangeHeader> written) {
+    var lost = compared.lost;
+    var unchanged = modifyIndex(lost).equalTo(compared.modifyIndex);
+    try {
+      var result = kv.transaction(Transaction.when(unchanged).then(operation(lost)));
+      if (!result.succeeded()) {
+        return Optional.of(with(lost, ReplayStatus.WRITTEN_SINCE, ""));
+      }
+      var id = result.write().operationId();
+      written.accept(
+          compared.origin.toBuilder()
+              .setSessionId(id.sessionId())
+              .setSequence(id.sequence())
+              .build());
+      return Optional.empty();
+    } catch (InvalidArgumentException
+        | TooLargeException
+        | NotFoundException
+        | PreconditionFailedException
+        | IllegalArgumentException rejected) {
+      return Optional.of(with(lost, ReplayStatus.FAILED, String.valueOf(rejected.getMessage())));
+    }
+  }
+
+  static void force(KvView kv, LostRecord lost) {
+    if (lost.status() == ReplayStatus.SETTLED) {
+      throw new IllegalArgumentException(
+          "the operation that wrote this record was retried or resolved and cannot be replayed;"
+              + " write the value as a new operation if you want it");
+    }
+    var unused = kv.transaction(Transaction.when().then(operation(lost)));
+  }
+
+  private void compare(Consumer<Compared> consumer) {
+    files.records(
+        record -> {
+          var longerIsUncommitted = inLongerCopy.get(Name.of(record));
+          if (longerIsUncommitted == null || (longerIsUncommitted && !record.getUncommitted())) {
+            consumer.accept(record.getCollection().isEmpty() ? key(record) : document(record));
+          }
+        });
+  }
+
+  private Compared key(io.quorate.proto.v1.LostRecord record) {
+    var key = Decode.bytes(record.getKey());
+    var now = kv.get(key).kv();
+    var lost =
+        record.hasValue() ? Optional.of(Decode.bytes(record.getValue())) : Optional.<Bytes>empty();
+    var status = record.getLeaseId() == 0 ? ReplayStatus.READY : ReplayStatus.LEASED;
+    return check(
+        record,
+        new LostKey(key, lost, now.map(KeyValue::value), record.getLeaseId(), status, ""),
+        now.map(KeyValue::modifyIndex).orElse(0L));
+  }
+
+  private Compared document(io.quorate.proto.v1.LostRecord record) {
+    var name = record.getCollection();
+    var id = record.getKey().toStringUtf8();
+    var lost =
+        record.hasDocument()
+            ? Optional.of(DocumentWire.document(record.getDocument()))
+            : Optional.<Document>empty();
+    var exists = true;
+    var now = Optional.<Document>empty();
+    try {
+      now = new CollectionView(kv.core(), new DocumentCalls(kv.kv(), name), kv.view()).get(id);
+    } catch (NotFoundException e) {
+      exists = false;
+    }
+    var status = exists ? ReplayStatus.READY : ReplayStatus.NO_COLLECTION;
+    return check(
+        record,
+        new LostDocument(name, id, lost, now, exists, status, ""),
+        now.map(Document::modifyIndex).orElse(0L));
+  }
+
+  private Compared check(io.quorate.proto.v1.LostRecord record, LostRecord lost, long modifyIndex) {
+    var status = lost.isAsLost() ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
+    return new Compared(with(lost, status, ""), modifyIndex, conflicts.origin(record));
+  }
+
+  private ReplayStatus status(
+      io.quorate.proto.v1.LostRecord record, LostRecord lost, long modifyIndex) {
+    // After the read, so that the changes include whatever produced the value that was read.
+    readNewChanges();
+    if (conflicts.isSettled(record)) {
+      return ReplayStatus.SETTLED;
+    }
+    if (conflicts.isSuperseded(record) || (hasGap && modifyIndex > commonIndex)) {
+      return ReplayStatus.WRITTEN_SINCE;
+    }
+    if (record.getUncommitted()) {
+      return ReplayStatus.UNCOMMITTED;
+    }
+    return lost.status() == ReplayStatus.READY && (hasGap || conflicts.mayBeSettled(record))
+        ? ReplayStatus.UNVERIFIED
+        : lost.status();
+  }
+
+  private void readNewChanges() {
+    var more = true;
+    while (more) {
+      var request = ReadRequest.newBuilder().setListChanges(cursor);
+      var reply =
+          kv.core().block(kv.view().timeout(), 0, scope -> kv.kv().read(kv.view(), request, scope));
+      var epoch = Decode.evidence(reply.getEvidence()).epoch();
+      if (cursor.getFrom() != 0 && epoch != cursorEpoch) {
+        cursor.setFrom(0); // a new epoch may reuse counters
+        continue;
+      }
+      var page = reply.getChanges();
+      page.getChangesList().forEach(conflicts::observe);
+      hasGap |= page.getTruncated();
+      commonIndex = Math.min(commonIndex, page.getCommonIndex());
+      cursor.setFrom(page.getNext());
+      cursorEpoch = epoch;
+      more = page.getMore();
+    }
+  }
+
+  private static LostRecord with(LostRecord lost, ReplayStatus status, String error) {
+    if (lost instanceof LostKey key) {
+      return new LostKey(key.key(), key.lost(), key.now(), key.leaseId(), status, error);
+    }
+    var document = (LostDocument) lost;
+    return new LostDocument(
+        document.collection(),
+        document.id(),
+        document.lost(),
+        document.now(),
+        document.hasCollection(),
+        status,
+        error);
+  }
+
+  private static Compare.OfNumber modifyIndex(LostRecord lost) {
+    return lost instanceof LostDocument document
+        ? Compare.modifyIndex(document.collection(), document.id())
+        : Compare.modifyIndex(((LostKey) lost).key());
+  }
+
+  private static Op operation(LostRecord lost) {
+    if (lost instanceof LostDocument document) {
+      return document
+          .lost()
+          .<Op>map(found -> Op.upsert(document.collection(), found))
+          .orElseGet(() -> Op.deleteDocuments(document.collection(), document.id()));
+    }
+    var key = (LostKey) lost;
+    return key.lost()
+        .<Op>map(value -> Op.put(key.key(), value))
+        .orElseGet(() -> Op.delete(key.key()));
+  }
+}

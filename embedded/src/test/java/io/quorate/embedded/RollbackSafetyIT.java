@@ -1,0 +1,345 @@
+package io.quorate.embedded;
+
+import static io.quorate.client.ReplayStatus.FAILED;
+import static io.quorate.client.ReplayStatus.SETTLED;
+import static io.quorate.client.ReplayStatus.UNCOMMITTED;
+import static io.quorate.client.ReplayStatus.UNVERIFIED;
+import static io.quorate.client.ReplayStatus.WRITTEN_SINCE;
+import static io.quorate.embedded.ReplicatedNodes.soon;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.Document;
+import io.quorate.client.LostRecord;
+import io.quorate.client.Metric;
+import io.quorate.client.Outcome;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReplayStatus;
+import io.quorate.client.RestorePoint;
+import io.quorate.client.ScanOptions;
+import io.quorate.client.WriteConcern;
+import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.backup.BackupRun;
+import io.quorate.server.backup.Backups;
+import io.quorate.server.backup.Progress;
+import io.quorate.server.link.BackupSource;
+import io.quorate.server.link.TakeOverCalls;
+import io.quorate.server.rpc.NodeChannels;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Replay neither overwrites newer writes nor applies operations that the cluster has settled. */
+@Timeout(120)
+class RollbackSafetyIT {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private final List<AutoCloseable> resources = new ArrayList<>();
+  @TempDir private Path directory;
+  private String address = "";
+
+  @AfterEach
+  void close() throws Exception {
+    for (var resource : resources.reversed()) {
+      resource.close();
+    }
+  }
+
+  @Test
+  void aNewerWriteAtAReusedIndexIsKept() throws Exception {
+    var before = start();
+    before.collection("c").create(CollectionOptions.documents());
+    before.kv().put("balance", "100");
+    var first = backup(before);
+    for (var i = 0; i < 30; i++) {
+      before.kv().put("a", "1");
+    }
+    var second = backup(before);
+    before.kv().put("balance", "1");
+    before.collection("c").upsert(Document.of("d").with("v", "lost"));
+
+    var after = restore(restore(before, second), first);
+    after.kv().put("balance", "500");
+    after.collection("c").upsert(Document.of("d").with("v", "newer"));
+    replayAll(after);
+
+    assertEquals(Map.of("a", "1", "balance", "500"), keys(after));
+    assertEquals("newer", after.collection("c").get("d").orElseThrow().get("v"));
+  }
+
+  @Test
+  void aNewerDeleteIsKeptEvenIfItFoundNothingToDelete() throws Exception {
+    var before = start();
+    before.collection("c").create(CollectionOptions.documents());
+    before.collection("c").upsert(Document.of("existing"));
+    before.kv().put("existing", "old");
+    var backup = backup(before);
+    for (var name : List.of("existing", "absent", "range/1", "untouched")) {
+      before.kv().put(name, "lost");
+      before.collection("c").upsert(Document.of(name).with("v", "lost"));
+    }
+
+    var after = restore(before, backup);
+    after.kv().delete("existing");
+    after.kv().delete("absent");
+    after.kv().deletePrefix("range/");
+    after.collection("c").delete("existing", "absent");
+    var left = replayAll(after);
+
+    assertEquals(Map.of("untouched", "lost"), keys(after));
+    assertEquals(Optional.empty(), after.collection("c").get("existing"));
+    assertEquals(Optional.empty(), after.collection("c").get("absent"));
+    assertTrue(after.collection("c").get("untouched").isPresent());
+    assertEquals(5, left.stream().filter(LostRecord::conflict).count(), left::toString);
+  }
+
+  @Test
+  void aResolvedOperationStaysUnappliedEvenIfTheResolutionIsRolledBack() throws Exception {
+    var before = start();
+    before.kv().put("opens the session", "1");
+    var backup = backup(before);
+    var operation = before.kv().put("order", "paid").write().operationId();
+    before.kv().put("other", "lost");
+
+    var between = restore(before, backup);
+    assertFalse(between.resolve(operation).applied());
+    replayAll(between);
+    assertEquals(Map.of("opens the session", "1", "other", "lost"), keys(between));
+
+    var after = restore(between, backup);
+    replayAll(after);
+    assertEquals(Map.of("opens the session", "1", "other", "lost"), keys(after));
+  }
+
+  @Test
+  void anOperationWhoseRetryFailedItsComparisonIsNotReplayed() throws Exception {
+    var before = start();
+    var session = before.kv().put("guard", "1").write().operationId().sessionId();
+    var backup = backup(before);
+    var transaction = WriteRequest.newBuilder().setSessionId(session).setSequence(100);
+    var body = transaction.getOperationBuilder().getTransactionBuilder();
+    body.addComparesBuilder().setKey(utf8("guard")).setExists(true);
+    body.addThenBuilder().getPutBuilder().setKey(utf8("order")).setValue(utf8("paid"));
+    assertTrue(send(transaction).getTransaction().getSucceeded());
+
+    var after = restore(before, backup);
+    after.kv().delete("guard");
+    assertFalse(send(transaction).getTransaction().getSucceeded());
+
+    var left = replayAll(after);
+    assertEquals(Map.of(), keys(after));
+    assertEquals(List.of(SETTLED), statuses(left));
+    assertThrows(IllegalArgumentException.class, () -> after.replication().replay(left.getFirst()));
+  }
+
+  @Test
+  void aTrimmedChangeLogPreventsAnUnverifiedReplay() throws Exception {
+    var before = start(Quorate.embedded().set("change_log.operations", "1000"));
+    var backup = backup(before);
+    List.of("deleted", "rewritten").forEach(key -> before.kv().put(key, "lost"));
+
+    var after = restore(before, backup);
+    after.kv().delete("deleted");
+    after.kv().put("rewritten", "newer");
+    after.collection("c").create(CollectionOptions.documents());
+    var filler = IntStream.range(0, 500).mapToObj(i -> Document.of("d" + i)).toList();
+    for (var i = 0; i < 5; i++) {
+      after.collection("c").upsert(filler);
+    }
+
+    assertEquals(List.of(UNVERIFIED, WRITTEN_SINCE), statuses(replayAll(after)));
+    assertEquals(Map.of("rewritten", "newer"), keys(after));
+
+    var rollback = after.replication().rollbacks().getFirst();
+    assertEquals(List.of(WRITTEN_SINCE), statuses(after.replication().replay(rollback, true)));
+    assertEquals(Map.of("deleted", "lost", "rewritten", "newer"), keys(after));
+  }
+
+  @Test
+  void filesOfAnOlderVersionAreCheckedAndReplayed() throws Exception {
+    var before = start();
+    before.kv().put("session", "open");
+    var backup = backup(before);
+    before.kv().put("deleted", "lost");
+    var operation = before.kv().put("other", "lost").write().operationId();
+
+    var after = restore(before, backup);
+    var rollback = after.replication().rollbacks().getFirst();
+    convertToOldFormat(rollback.name());
+    after.kv().delete("deleted");
+    assertEquals(List.of(WRITTEN_SINCE), statuses(replayAll(after)));
+    assertEquals(Map.of("other", "lost", "session", "open"), keys(after));
+
+    // The old format does not say which operation wrote a record.
+    var again = restore(after, backup);
+    assertFalse(again.resolve(operation).applied());
+    var left = again.replication().replay(rollback);
+    assertEquals(List.of(WRITTEN_SINCE, UNVERIFIED), statuses(left));
+  }
+
+  private void convertToOldFormat(String name) throws IOException {
+    var files = directory.resolve("n1").resolve("rollback");
+    Files.delete(files.resolve(name + ".changes"));
+    var description = files.resolve(name + ".txt");
+    Files.writeString(
+        description, Files.readString(description).replaceAll("(?m)^(term|first_change):.*$", ""));
+    var records = files.resolve(name + ".keys");
+    var in = new ByteArrayInputStream(Files.readAllBytes(records));
+    try (var out = Files.newOutputStream(records)) {
+      while (in.available() > 0) {
+        var record = io.quorate.proto.v1.LostRecord.parseDelimitedFrom(in);
+        record.toBuilder().clearOrigin().build().writeDelimitedTo(out);
+      }
+    }
+  }
+
+  @Test
+  void aRejectedRecordDoesNotStopTheOthers() throws Exception {
+    var before = start();
+    var backup = backup(before);
+    before.collection("c").create(CollectionOptions.vectors(2, Metric.COSINE));
+    before.collection("c").upsert(Document.of("d").withVector(1, 2));
+    before.kv().put("later", "lost");
+
+    var after = restore(before, backup);
+    after.collection("c").create(CollectionOptions.vectors(3, Metric.COSINE));
+    var left = replayAll(after);
+
+    assertEquals(Map.of("later", "lost"), keys(after));
+    assertEquals(List.of(FAILED), statuses(left));
+    assertTrue(left.toString().contains("2 dimensions"), left::toString);
+  }
+
+  @Test
+  void nothingIsReplayedAfterAPromotionWithoutLoss() {
+    var nodes = new ReplicatedNodes(directory, "semi-sync", 3);
+    resources.add(nodes);
+    nodes.startAll();
+    try (var writer = nodes.client("n1").build()) {
+      writer.kv().withConcern(WriteConcern.parse("all")).put("kept", "1");
+      seal(nodes.address("n2"));
+      seal(nodes.address("n3"));
+      var kv = writer.kv().withTimeout(Duration.ofMillis(500));
+      assertEquals(
+          Outcome.UNKNOWN,
+          assertThrows(QuorateException.class, () -> kv.put("order", "paid")).outcome());
+      nodes.stop("n1");
+    }
+    try (var client = nodes.client("n2").build()) {
+      client.replication().promote("n2", false);
+      nodes.start("n1");
+      soon().until(() -> !client.replication().rollbacks().isEmpty());
+      var left = replayAll(client);
+      assertEquals(Map.of("kept", "1"), keys(client));
+      assertEquals(List.of(UNCOMMITTED), statuses(left));
+    }
+  }
+
+  /** Makes a replica stop accepting entries from its primary. */
+  private static void seal(String replica) {
+    try (var channels = new NodeChannels()) {
+      var calls = new TakeOverCalls(channels);
+      var request = TakeOverRequest.newBuilder();
+      request.getLookBuilder().setBriefly(true);
+      var group = calls.ask(replica, request.build(), TIMEOUT).join().getGroup();
+      request.setClusterId(group.getGroupId());
+      request
+          .getSealBuilder()
+          .getBallotBuilder()
+          .setEpoch(group.getEpoch() + 1)
+          .setId(UUID.randomUUID().toString());
+      assertTrue(calls.ask(replica, request.build(), TIMEOUT).join().getSealed());
+    }
+  }
+
+  private OperationResult send(WriteRequest.Builder request) {
+    try (var channels = new NodeChannels()) {
+      return KvGrpc.newBlockingStub(channels.to(address)).write(request.build()).getResult();
+    }
+  }
+
+  private static ByteString utf8(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private QuorateClient start() {
+    return start(Quorate.embedded());
+  }
+
+  private QuorateClient start(EmbeddedNodeBuilder builder) {
+    var node = builder.name("n1").dataDir(directory.resolve("n1")).start();
+    resources.add(node);
+    address = node.address();
+    return connect();
+  }
+
+  private QuorateClient connect() {
+    var client = QuorateClient.builder().endpoints(address).timeout(TIMEOUT).build();
+    resources.add(client);
+    client.awaitReady(TIMEOUT);
+    return client;
+  }
+
+  private RestorePoint backup(QuorateClient client) throws Exception {
+    var repository = directory.resolve("backups").toString();
+    var status = client.admin().status();
+    try (var source = new BackupSource()) {
+      var backup =
+          new BackupRun(Backups.at(repository, null, Progress.NONE), source)
+              .run(
+                  new BackupRun.Source(
+                      status.cluster(), status.groupId(), "n1", address, status.commitIndex()))
+              .backup();
+      return new RestorePoint(repository, backup.id(), backup.term(), backup.index());
+    }
+  }
+
+  /** Returns a new client, because the old one would first report its lost writes. */
+  private QuorateClient restore(QuorateClient client, RestorePoint backup) {
+    var restored = client.admin().restore(backup, _ -> {});
+    assertTrue(restored.done(), restored::message);
+    return connect();
+  }
+
+  private static List<LostRecord> replayAll(QuorateClient client) {
+    var replication = client.replication();
+    return replication.rollbacks().stream()
+        .flatMap(rollback -> replication.replay(rollback).stream())
+        .toList();
+  }
+
+  private static List<ReplayStatus> statuses(List<LostRecord> records) {
+    return records.stream().map(LostRecord::status).toList();
+  }
+
+  private static Map<String, String> keys(QuorateClient client) {
+    var keys = new TreeMap<String, String>();
+    client
+        .kv()
+        .scanPage(ScanOptions.all())
+        .kvs()
+        .forEach(kv -> keys.put(kv.keyString(), kv.valueString()));
+    return keys;
+  }
+}

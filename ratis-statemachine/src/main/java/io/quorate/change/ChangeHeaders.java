@@ -1,0 +1,40 @@
+package io.quorate.change;
+
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.v1.ChangeHeader;
+
+/** Reduces a change to its position, its operation ID and the keys or documents it affects. */
+public final class ChangeHeaders {
+  private ChangeHeaders() {}
+
+  /** Returns whether the change marks an operation as never applicable ({@code resolve}). */
+  public static boolean isAbandonment(Change change) {
+    return change.getSession().getKind().equals("abandoned");
+  }
+
+  /**
+   * Returns the header of a change. An abandonment has the ID of the operation that was abandoned.
+   */
+  public static ChangeHeader of(Change change) {
+    boolean abandons = isAbandonment(change);
+    var header =
+        ChangeHeader.newBuilder()
+            .setTerm(change.getTerm())
+            .setIndex(change.getIndex())
+            .setSessionId(abandons ? change.getSession().getSessionId() : change.getSessionId())
+            .setSequence(abandons ? change.getSession().getSequence() : change.getSequence())
+            .addAllTargets(change.getDeleteTargetsList());
+    if (change.hasPut()) {
+      header.addTargetsBuilder().setKey(change.getPut().getKey());
+    } else if (change.hasDelete()) {
+      header.addTargetsBuilder().setKey(change.getDelete().getKey());
+    } else if (change.hasDocument()) {
+      header.addTargets(
+          DeleteTargets.document(
+              change.getDocument().getCollection(), change.getDocument().getDocument().getId()));
+    } else if (change.getCollection().getDropped()) {
+      header.addTargetsBuilder().setCollection(change.getCollection().getCollection().getName());
+    }
+    return header.build();
+  }
+}
