@@ -199,6 +199,12 @@
         <artifactId>lucene-analysis-common</artifactId>
         <version>10.6.0</version>
       </dependency>
+      <!-- Unicode segmentation and folding for text analyzer 2. Read design 043 before upgrading. -->
+      <dependency>
+        <groupId>org.apache.lucene</groupId>
+        <artifactId>lucene-analysis-icu</artifactId>
+        <version>10.6.0</version>
+      </dependency>
       <!-- doc import: reads Parquet without Hadoop, and these two what most writers compress it with. -->
       <dependency>
         <groupId>dev.hardwood</groupId>

@@ -73,6 +73,10 @@
       <groupId>org.apache.lucene</groupId>
       <artifactId>lucene-analysis-common</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.apache.lucene</groupId>
+      <artifactId>lucene-analysis-icu</artifactId>
+    </dependency>
     <!-- Only the synchronous S3 client is used, so the SDK's Netty transport is excluded. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>

@@ -6,6 +6,7 @@ import java.util.List;
 /**
  * A collection that exists, or did until now.
  *
+ * @param analyzer the version of its text analyzer, fixed at creation; 0 without text fields
  * @param createIndex log index at which it was created
  * @param documents how many it has
  * @param indexing the indexes that the node which answered has of it
@@ -13,6 +14,7 @@ import java.util.List;
 public record CollectionInfo(
     String name,
     CollectionOptions options,
+    int analyzer,
     long createIndex,
     long documents,
     List<IndexProgress> indexing) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentQuery;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
@@ -70,6 +71,7 @@ class TextSearchTest {
   @Test
   void wordsAreFoundAsPeopleWriteThem() {
     documents.create(CollectionOptions.documents().withTexts("body", "title"));
+    assertEquals(2, documents.describe().orElseThrow().analyzer());
     write("map", "An object of java.util.Map has keys.");
     write("user", "Call getUserById, or don't.");
     write("cafe", "A café in Zürich; Lucene's index.");
@@ -90,6 +92,24 @@ class TextSearchTest {
     var hit = documents.search("object keys", 1).hits().get(0);
     assertEquals(
         "An [object] of java.util.Map has [keys].", hit.excerpts().get(0).marked("[", "]"));
+  }
+
+  /** The procedure that docs/documents.md gives for changing the analyzer. */
+  @Test
+  void aCollectionCanBeCopied() {
+    var source = documents;
+    source.create(CollectionOptions.vectors(2, Metric.COSINE).withTexts("body"));
+    source.upsert("a", new float[] {1, 0}, Map.of("body", "ёлка"));
+    var target = node.client().collection("pages-v2");
+    target.create(source.describe().orElseThrow().options());
+    var page = "";
+    do {
+      var found = source.query(new DocumentQuery(Filter.all(), "", false, 100, page, true));
+      found.documents().forEach(target::upsert);
+      page = found.next().orElse("");
+    } while (!page.isEmpty());
+    assertEquals(List.of("a"), ids(target.search("елка", 5)));
+    assertEquals(2, target.get("a").orElseThrow().vector().length);
   }
 
   @Test

@@ -44,6 +44,9 @@ public record Entry(
   /** From this version on, the change log records deletes of absent keys and documents. */
   public static final int DELETE_TARGETS = 7;
 
+  /** From this version on, a new collection with text fields uses text analyzer 2. */
+  public static final int TEXT_ANALYZER_2 = 7;
+
   public Entry {
     if (version < 1 || version > VERSION) {
       throw new UnknownEntryVersionException(version);

@@ -3,6 +3,7 @@ package io.quorate.document;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
 import io.quorate.command.Filter;
 import io.quorate.command.Precondition;
 import io.quorate.command.Result;
@@ -55,8 +56,9 @@ public final class DocumentTable {
    * Creates a collection without documents.
    *
    * @param number that no other collection of this log has or had
+   * @param entryVersion selects the text analyzer, so that all members choose the same one
    */
-  public Result create(DocumentOperation.CreateCollection create, long number) {
+  public Result create(DocumentOperation.CreateCollection create, long number, int entryVersion) {
     String name = create.collection().getName();
     if (StoredCollection.find(batch, name) != null) {
       return new Result.Rejected(
@@ -70,6 +72,9 @@ public final class DocumentTable {
           0);
     }
     Collection options = create.collection().toBuilder().setCreateIndex(batch.index()).build();
+    if (options.getTextsCount() > 0 && entryVersion >= Entry.TEXT_ANALYZER_2) {
+      options = options.toBuilder().setAnalyzer(2).build();
+    }
     batch.put(
         Space.DOCUMENT, Keyspace.collection(name), new StoredCollection(number, options).encode());
     effects.created(options);

@@ -2,6 +2,7 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Values;
+import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
 import io.quorate.store.Hash128;
@@ -22,22 +23,32 @@ import org.jspecify.annotations.Nullable;
  * The metadata fields of a collection whose words are searched for.
  *
  * @param collection its number
+ * @param analyzer the version of the text analyzer, from 1
  * @param documents of the collection
  */
-public record TextFields(long collection, String name, List<String> fields, long documents)
+public record TextFields(
+    long collection, String name, List<String> fields, int analyzer, long documents)
     implements Indexed {
   static TextFields of(StoredCollection collection, Reader state) {
     return new TextFields(
         collection.number(),
         collection.options().getName(),
         List.copyOf(collection.options().getTextsList()),
+        analyzerOf(collection.options()),
         collection.documents(state));
+  }
+
+  /** Returns the analyzer version of a collection, or 0 if it has no text fields. */
+  public static int analyzerOf(Collection collection) {
+    // Version 1 is not stored, which keeps the digest of older collections unchanged.
+    return collection.getTextsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer());
   }
 
   @Override
   public String label() {
     Hash128 all = RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
-    return "%d-%s-words-%s".formatted(collection, name, all);
+    String label = "%d-%s-words-%s".formatted(collection, name, all);
+    return analyzer == 1 ? label : label + "-v" + analyzer; // existing indexes keep their directory
   }
 
   /** Of a document, by field; a field without text is not there. Empty also without document. */

@@ -77,17 +77,20 @@ final class WordSearch implements AutoCloseable {
                 .formatted(field, collection.options().getName(), String.join(", ", all)));
       }
     }
-    if (request.getText().length() > Limits.WORDING) {
+    boolean hybrid = request.getVectorCount() > 0;
+    if (request.getText().length() > Limits.WORDING && !hybrid) {
       throw new InvalidCommandException(
           "a search for %,d characters of text; at most %,d are allowed"
               .formatted(request.getText().length(), Limits.WORDING));
     }
     return new Wording(
-        request.getText(),
+        request.getText().substring(0, Math.min(request.getText().length(), Limits.WORDING)),
         request.getTextFieldsCount() == 0
             ? all
             : List.copyOf(new TreeSet<>(request.getTextFieldsList())),
-        request.getAllWords());
+        request.getAllWords(),
+        texts.analyzer(),
+        hybrid);
   }
 
   /** Best first. */

@@ -8,8 +8,10 @@ import java.util.List;
  * @param text words, and phrases in quotes
  * @param fields in which they are looked for
  * @param all each of them must be there; else the more, the better
+ * @param analyzer the version of the collection's text analyzer
+ * @param hybrid the search also has a vector, so a text with no words or too many is not an error
  */
-public record Wording(String text, List<String> fields, boolean all) {
+public record Wording(String text, List<String> fields, boolean all, int analyzer, boolean hybrid) {
   public Wording {
     fields = List.copyOf(fields);
   }

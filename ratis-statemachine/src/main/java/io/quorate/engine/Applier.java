@@ -219,7 +219,7 @@ final class Applier {
         case SessionOperation.Resolve resolve ->
             sessions.resolve(resolve, proposed, batch, sessionLimits());
         case DocumentOperation.CreateCollection create ->
-            documents.create(create, derivedId(ordinal));
+            documents.create(create, derivedId(ordinal), entryVersion);
         case DocumentOperation.DropCollection drop -> documents.drop(drop);
         case DocumentOperation.Put put -> atomically(() -> documents.put(put));
         case DocumentOperation.Delete delete ->
@@ -253,7 +253,9 @@ final class Applier {
     }
 
     private long sessionId(SessionOperation.Open open, int ordinal) {
-      return entryVersion >= Entry.SESSION_IDS_NAMED && open.sessionId() != 0 ? open.sessionId() : derivedId(ordinal);
+      return entryVersion >= Entry.SESSION_IDS_NAMED && open.sessionId() != 0
+          ? open.sessionId()
+          : derivedId(ordinal);
     }
 
     /** Unique in this log: an entry holds fewer commands than the factor. */

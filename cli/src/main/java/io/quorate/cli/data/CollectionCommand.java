@@ -174,7 +174,8 @@ public final class CollectionCommand extends Noun {
                     : ", indexes on " + String.join(", ", options.indexes()),
                 options.texts().isEmpty()
                     ? ""
-                    : ", text in " + String.join(", ", options.texts())));
+                    : ", text in %s (analyzer %d)"
+                        .formatted(String.join(", ", options.texts()), collection.analyzer())));
     for (var index : collection.indexing()) {
       if (index.documents() < collection.documents()) {
         output.line(

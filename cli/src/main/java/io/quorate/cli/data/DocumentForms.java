@@ -122,6 +122,7 @@ final class DocumentForms {
         .add("metric", collection.options().metric().name().toLowerCase(Locale.ROOT))
         .add("indexes", collection.options().indexes())
         .add("texts", collection.options().texts())
+        .add("analyzer", collection.analyzer())
         .add("documents", collection.documents())
         .add(
             "indexing",

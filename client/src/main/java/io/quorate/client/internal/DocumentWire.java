@@ -50,6 +50,7 @@ final class DocumentWire {
             metric,
             collection.getIndexesList(),
             collection.getTextsList()),
+        collection.getTextsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer()),
         collection.getCreateIndex(),
         collection.getDocuments(),
         collection.getIndexingList().stream()

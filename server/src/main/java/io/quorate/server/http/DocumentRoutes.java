@@ -3,6 +3,7 @@ package io.quorate.server.http;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import io.quorate.document.TextFields;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
@@ -73,6 +74,7 @@ final class DocumentRoutes {
       Similarity metric,
       List<String> indexes,
       List<String> texts,
+      @JsonPropertyDescription("version of the text analyzer; 0 without text fields") long analyzer,
       long documents) {
     static CollectionReply of(Collection collection) {
       return new CollectionReply(
@@ -81,6 +83,7 @@ final class DocumentRoutes {
           Similarity.valueOf(collection.getMetric().name()),
           List.copyOf(collection.getIndexesList()),
           List.copyOf(collection.getTextsList()),
+          TextFields.analyzerOf(collection),
           collection.getDocuments());
     }
   }

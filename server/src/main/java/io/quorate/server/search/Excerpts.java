@@ -3,16 +3,12 @@ package io.quorate.server.search;
 import io.quorate.document.Wording;
 import io.quorate.proto.v1.Excerpt;
 import io.quorate.proto.v1.Piece;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.quorate.server.search.WordAnalyzer.Token;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
-import org.apache.lucene.analysis.TokenStream;
-import org.apache.lucene.analysis.tokenattributes.CharTermAttribute;
-import org.apache.lucene.analysis.tokenattributes.OffsetAttribute;
 import org.jspecify.annotations.Nullable;
 
 /** Shows where the words of a search are. */
@@ -25,32 +21,14 @@ final class Excerpts {
   /** Of a text; its rest is not looked at. */
   private static final int READ = 50_000;
 
-  private record Word(String text, int start, int end) {}
-
   private final List<String> fields;
+  private final WordAnalyzer analyzer;
   private final Set<String> wanted = new HashSet<>();
 
   Excerpts(Wording wanted) {
     this.fields = wanted.fields();
-    words(wanted.text()).forEach(word -> this.wanted.add(word.text));
-  }
-
-  private static List<Word> words(String text) {
-    var words = new ArrayList<Word>();
-    try (TokenStream tokens =
-        WordAnalyzer.OF_DOCUMENTS.tokenStream(
-            "", text.substring(0, Math.min(READ, text.length())))) {
-      var term = tokens.addAttribute(CharTermAttribute.class);
-      var offset = tokens.addAttribute(OffsetAttribute.class);
-      tokens.reset();
-      while (tokens.incrementToken()) {
-        words.add(new Word(term.toString(), offset.startOffset(), offset.endOffset()));
-      }
-      tokens.end();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return words;
+    this.analyzer = WordAnalyzer.Version.of(wanted.analyzer()).documents();
+    analyzer.queryTokens(wanted.text()).forEach(token -> this.wanted.add(token.term()));
   }
 
   /** Of the first value with one of the words, for each field that has one. */
@@ -69,34 +47,44 @@ final class Excerpts {
   }
 
   private @Nullable Excerpt excerpt(String field, String text) {
-    List<Word> found = words(text).stream().filter(word -> wanted.contains(word.text)).toList();
+    List<Token> found =
+        analyzer.tokens(text.substring(0, Math.min(READ, text.length()))).stream()
+            .filter(token -> wanted.contains(token.term()))
+            .toList();
     if (found.isEmpty()) {
       return null;
     }
-    Word first = found.getFirst();
+    Token first = found.getFirst();
     int most = 0;
     for (int i = 0; i < found.size(); i++) {
       var different = new HashSet<String>();
-      for (int j = i; j < found.size() && found.get(j).end - found.get(i).start < CHARACTERS; j++) {
-        different.add(found.get(j).text);
+      int limit = found.get(i).start() + CHARACTERS;
+      for (int j = i; j < found.size() && found.get(j).end() < limit; j++) {
+        different.add(found.get(j).term());
       }
       if (different.size() > most) {
         most = different.size();
         first = found.get(i);
       }
     }
-    int start = first.start <= BEFORE ? 0 : wordAt(text, first.start - BEFORE, first.start);
-    int end = Math.max(first.end, start + CHARACTERS);
-    end = end >= text.length() ? text.length() : Math.max(first.end, lastGap(text, end));
+    int start = first.start() <= BEFORE ? 0 : wordAt(text, first.start() - BEFORE, first.start());
+    int end = Math.max(first.end(), start + CHARACTERS);
+    end = end >= text.length() ? text.length() : lastGap(text, first.end(), end);
     var excerpt = Excerpt.newBuilder().setField(field);
+    int matchStart = start;
     int shown = start;
-    for (Word word : found) {
-      if (word.start >= shown && word.end <= end) {
-        piece(excerpt, text.substring(shown, word.start), false);
-        piece(excerpt, text.substring(word.start, word.end), true);
-        shown = word.end;
+    for (Token token : found) {
+      if (token.start() < start || token.end() > end) {
+        continue;
       }
+      if (token.start() >= shown) { // otherwise it overlaps the current match and extends it
+        piece(excerpt, text.substring(matchStart, shown), true);
+        piece(excerpt, text.substring(shown, token.start()), false);
+        matchStart = token.start();
+      }
+      shown = Math.max(shown, token.end());
     }
+    piece(excerpt, text.substring(matchStart, shown), true);
     piece(excerpt, text.substring(shown, end), false);
     return excerpt.build();
   }
@@ -117,12 +105,13 @@ final class Excerpts {
     return latest;
   }
 
-  private static int lastGap(String text, int before) {
-    for (int i = before; i > 0; i--) {
+  /** Returns the last whitespace in a range; without any, the last character boundary. */
+  private static int lastGap(String text, int earliest, int latest) {
+    for (int i = latest; i >= earliest; i--) {
       if (Character.isWhitespace(text.charAt(i))) {
         return i;
       }
     }
-    return 0;
+    return Character.isLowSurrogate(text.charAt(latest)) ? latest + 1 : latest;
   }
 }

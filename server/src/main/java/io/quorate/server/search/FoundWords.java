@@ -53,7 +53,7 @@ final class FoundWords implements SearchIndex.Words {
       Predicate<Bytes> accepts,
       Runnable pause) {
     var query = WordQuery.of(wanted);
-    try (DirectoryReader now = inMemory(changed, texts, pause)) {
+    try (DirectoryReader now = inMemory(wanted.analyzer(), changed, texts, pause)) {
       var segments = new ArrayList<LiveSearcher.Segment>();
       var readers = new ArrayList<IndexReader>();
       if (index != null) {
@@ -76,11 +76,14 @@ final class FoundWords implements SearchIndex.Words {
   }
 
   private static DirectoryReader inMemory(
+      int analyzer,
       SortedSet<String> changed,
       Function<String, SortedMap<String, List<String>>> texts,
       Runnable pause)
       throws IOException {
-    var config = new IndexWriterConfig(WordAnalyzer.OF_DOCUMENTS).setCommitOnClose(false);
+    var config =
+        new IndexWriterConfig(WordAnalyzer.Version.of(analyzer).documents())
+            .setCommitOnClose(false);
     try (var writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
       long characters = 0;
       for (String id : changed) {

@@ -33,7 +33,7 @@ final class WordIndex extends CollectionIndex<List<LiveCounts>> {
   private List<LiveCounts> counts = List.of();
 
   WordIndex(TextFields texts, Path folder) throws IOException {
-    super(folder, new IndexWriterConfig(WordAnalyzer.OF_DOCUMENTS));
+    super(folder, new IndexWriterConfig(WordAnalyzer.Version.of(texts.analyzer()).documents()));
     this.texts = texts;
   }
 

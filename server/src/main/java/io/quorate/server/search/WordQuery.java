@@ -2,24 +2,38 @@ package io.quorate.server.search;
 
 import io.quorate.command.InvalidCommandException;
 import io.quorate.document.Wording;
+import io.quorate.server.search.WordAnalyzer.Token;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause.Occur;
 import org.apache.lucene.search.BooleanQuery;
 import org.apache.lucene.search.IndexSearcher;
+import org.apache.lucene.search.PhraseQuery;
 import org.apache.lucene.search.Query;
-import org.apache.lucene.util.QueryBuilder;
-import org.jspecify.annotations.Nullable;
+import org.apache.lucene.search.TermQuery;
 
-/** What Lucene is asked for a wording. */
+/** Builds the Lucene query for the text of a search. An instance builds one query. */
 final class WordQuery {
-  /** A phrase, whose end may be missing, or a word. */
+  /** A quoted phrase or a word. A quote that is unpaired, or an inch sign, is ignored. */
   private static final Pattern PART =
-      Pattern.compile("\"([^\"]*)\"?|[^\\s\"]+", Pattern.UNICODE_CHARACTER_CLASS);
+      Pattern.compile("(?<!\\d)\"([^\"]*)\"|[^\\s\"]+", Pattern.UNICODE_CHARACTER_CLASS);
+
+  /** Scripts in which the text between two spaces can be many words. */
+  private static final Pattern UNSPACED =
+      Pattern.compile(
+          "[\\p{IsHan}\\p{IsHiragana}\\p{IsKatakana}\\p{IsHangul}"
+              + "\\p{IsThai}\\p{IsLao}\\p{IsKhmer}\\p{IsMyanmar}]");
 
   private static final int MOST_WORDS = 256;
+
+  /** The number of distinct terms and pairs after which the rest of unspaced text is ignored. */
+  private static final int MAX_TERMS = 1_024;
 
   /** As many as the longest text has letters, in all fields, whole and in parts. */
   private static final int MOST_CLAUSES = 1 << 18;
@@ -28,47 +42,115 @@ final class WordQuery {
     IndexSearcher.setMaxClauseCount(MOST_CLAUSES);
   }
 
-  private WordQuery() {}
+  private final Wording wanted;
+  private final WordAnalyzer.Version analyzers;
 
+  /** Required if the search asks for all words. */
+  private final Set<Query> words = new LinkedHashSet<>();
+
+  /** Adjacent tokens of unspaced text, which only raise the score. */
+  private final Set<Query> pairs = new LinkedHashSet<>();
+
+  private WordQuery(Wording wanted) {
+    this.wanted = wanted;
+    this.analyzers = WordAnalyzer.Version.of(wanted.analyzer());
+  }
+
+  /**
+   * Builds the query.
+   *
+   * @throws InvalidCommandException if the text has no words or too many, unless the search is
+   *     hybrid
+   */
   static Query of(Wording wanted) {
-    var parts = new LinkedHashSet<Query>();
-    int words = 0;
+    return new WordQuery(wanted).build();
+  }
+
+  private Query build() {
+    int count = 0;
     for (Matcher next = PART.matcher(wanted.text()); next.find(); ) {
-      words += next.group().split("\\s+", -1).length;
-      if (words > MOST_WORDS) {
+      count += next.group().split("\\s+", -1).length;
+      if (count > MOST_WORDS) {
+        if (wanted.hybrid()) {
+          break;
+        }
         throw new InvalidCommandException("a search takes at most " + MOST_WORDS + " words");
       }
-      Query part = part(wanted, next.group(1), next.group());
-      if (part != null) {
-        parts.add(part);
+      if (next.group(1) != null) {
+        add(words, forms(next.group(1)), WordQuery::phrase);
+      } else if (UNSPACED.matcher(next.group()).find()) {
+        addUnspaced(next.group());
+      } else {
+        add(words, forms(next.group()), WordQuery::allTerms);
       }
     }
-    if (parts.isEmpty()) {
+    if (words.isEmpty() && !wanted.hybrid()) {
       throw new InvalidCommandException("\"" + wanted.text() + "\" has no word to search for");
     }
+    var query = new BooleanQuery.Builder(); // matches nothing if it has no clauses
+    words.forEach(word -> query.add(word, wanted.all() ? Occur.MUST : Occur.SHOULD));
+    pairs.forEach(pair -> query.add(pair, Occur.SHOULD));
+    return query.build();
+  }
+
+  /** Adds each token as a word, and adjacent tokens as a pair unless the index has bigrams. */
+  private void addUnspaced(String text) {
+    Token previous = null;
+    for (Token token : analyzers.wholeWords().queryTokens(text)) {
+      if (words.size() + pairs.size() >= MAX_TERMS) {
+        return;
+      }
+      if (token.isUnigram() || token.isBigram()) {
+        add(words, List.of(List.of(token)), WordQuery::allTerms);
+        continue;
+      }
+      add(words, forms(text.substring(token.start(), token.end())), WordQuery::allTerms);
+      if (previous != null && previous.end() == token.start()) {
+        add(pairs, forms(text.substring(previous.start(), token.end())), WordQuery::phrase);
+      }
+      previous = token;
+    }
+  }
+
+  /** Analyzes text with identifiers split into parts, and with identifiers kept whole. */
+  private List<List<Token>> forms(String text) {
+    return Stream.of(analyzers.parts(), analyzers.wholeWords())
+        .map(analyzer -> analyzer.tokens(text).stream().filter(each -> !each.isBigram()).toList())
+        .filter(tokens -> !tokens.isEmpty())
+        .toList();
+  }
+
+  /** Adds a clause that matches any of the forms in any of the searched fields. */
+  private void add(
+      Set<Query> clauses, List<List<Token>> forms, BiFunction<String, List<Token>, Query> ofMany) {
+    var alternatives = new LinkedHashSet<Query>();
+    for (List<Token> tokens : forms) {
+      for (String name : wanted.fields()) {
+        String field = WordIndex.field(name);
+        alternatives.add(
+            tokens.size() == 1 ? term(field, tokens.getFirst()) : ofMany.apply(field, tokens));
+      }
+    }
+    if (!alternatives.isEmpty()) {
+      var any = new BooleanQuery.Builder();
+      alternatives.forEach(alternative -> any.add(alternative, Occur.SHOULD));
+      clauses.add(any.build());
+    }
+  }
+
+  private static Query term(String field, Token token) {
+    return new TermQuery(new Term(field, token.term()));
+  }
+
+  private static Query allTerms(String field, List<Token> tokens) {
     var all = new BooleanQuery.Builder();
-    parts.forEach(part -> all.add(part, wanted.all() ? Occur.MUST : Occur.SHOULD));
+    tokens.forEach(token -> all.add(term(field, token), Occur.MUST));
     return all.build();
   }
 
-  /** In one of the fields, whole or by its parts; null = it has no word. */
-  private static @Nullable Query part(Wording wanted, @Nullable String phrase, String word) {
-    var forms = new LinkedHashSet<Query>();
-    for (WordAnalyzer analyzer : List.of(WordAnalyzer.OF_PARTS, WordAnalyzer.OF_WHOLE_WORDS)) {
-      var builder = new QueryBuilder(analyzer);
-      for (String name : wanted.fields()) {
-        String field = WordIndex.field(name);
-        Query in =
-            phrase == null
-                ? builder.createBooleanQuery(field, word, Occur.MUST)
-                : builder.createPhraseQuery(field, phrase);
-        if (in != null) {
-          forms.add(in);
-        }
-      }
-    }
-    var any = new BooleanQuery.Builder();
-    forms.forEach(form -> any.add(form, Occur.SHOULD));
-    return forms.isEmpty() ? null : any.build();
+  private static Query phrase(String field, List<Token> tokens) {
+    var phrase = new PhraseQuery.Builder();
+    tokens.forEach(token -> phrase.add(new Term(field, token.term()), token.position()));
+    return phrase.build();
   }
 }
