@@ -120,9 +120,21 @@ public final class ReplicationConfigurator {
     Optional<ReplicationRole> now = present.get();
     if (now.isPresent() && now.get() != role) {
       problems.add(
-          "role: this node has the data of a %s and stays one at the next start, too. To make it a %s, start it with an empty data folder"
-              .formatted(word(now.get()), word(role)));
+          "role: this node is a %s, and its configuration cannot make it a %s. %s"
+              .formatted(word(now.get()), word(role), howToChange(now.get())));
     }
+  }
+
+  private static String howToChange(ReplicationRole role) {
+    return switch (role) {
+      case REPLICA, NONE ->
+          "Use POST /replication/promote or `quorate replication promote --plan`; with automatic"
+              + " failover, `quorate leader transfer`";
+      case PRIMARY ->
+          "Promote another node with POST /replication/promote or `quorate replication promote`;"
+              + " with automatic failover, run `quorate leader step-down`";
+      case WITNESS -> "A witness has no data; add a separate node as a replica";
+    };
   }
 
   private static String word(ReplicationRole role) {

@@ -117,9 +117,10 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
       throw new StartupException(
           "the state of this node cannot be opened: "
               + e.getMessage()
-              + ". It serves nothing. To re-sync it from the other members, delete the folder "
+              + ". It serves nothing. If another member has the data, move the directory "
               + folder.state()
-              + " (nothing beside it) and start it again",
+              + " (and nothing else) aside and start this node again to resync it. Keep that"
+              + " directory until the resync has finished: it may be the last copy",
           e);
     }
   }

@@ -11,8 +11,9 @@ import java.util.Objects;
 final class TwoHistories {
   static final String CHOOSE =
       "Choose one, and stop all nodes. Start those of the other one alone, save what you need"
-          + " (quorate kv export), stop them and empty their data folders. Then start the nodes"
-          + " that you keep, and the emptied ones after them";
+          + " (quorate kv export), stop them and move their data directories aside: they hold the"
+          + " only copy of that history. Then start the nodes that you keep, followed by the"
+          + " others";
 
   private TwoHistories() {}
 

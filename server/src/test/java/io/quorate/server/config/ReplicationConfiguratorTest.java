@@ -136,7 +136,7 @@ class ReplicationConfiguratorTest {
   @Test
   void noSettingMakesAPrimaryOfAReplica() {
     present = Optional.of(ReplicationRole.REPLICA);
-    assertTrue(refused("{\"role\": \"master\"}").getFirst().contains("has the data of a replica"));
+    assertTrue(refused("{\"role\": \"master\"}").getFirst().contains("POST /replication/promote"));
     configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
   }
 }

@@ -204,7 +204,7 @@ public final class Bootstrap {
                     .anyMatch(peer -> peer.grpc().equals(profile.grpc())))
         .map(
             other ->
-                "%s at %s has data of another cluster \"%s\", which has a member at %s, this node's address. This node found nobody when it started with an empty folder, and founded a cluster of its own. To join the other one, save what was written here if you need it, empty %s, and start this node again. If the other one is over, stop %s first"
+                "%s at %s has data of another cluster \"%s\", which has a member at %s, this node's address. This node found nobody when it started with an empty folder, and founded a cluster of its own. To join the other one, move %s aside (it holds the only copy of what was written here), and start this node again. If the other one is over, stop %s first"
                     .formatted(
                         other.getName(),
                         stranger,

@@ -199,8 +199,8 @@ public sealed interface Decision {
           "no member has the cluster's data, and "
               + String.join(", ", lost)
               + " had it once and lost the log: an empty cluster is not founded over it. Start a"
-              + " member that has the data, restore a backup, or empty the data directories to"
-              + " begin anew");
+              + " member that has the data, restore a backup, or move the data directories aside"
+              + " (they may hold the last copy) to bootstrap a new cluster");
     }
     String founder = profile.initialMembers().firstKey();
     return founder.equals(profile.name())

@@ -116,6 +116,7 @@ public sealed interface DirectoryCheck {
                 + profile.name()
                 + "="
                 + profile.grpc()
-                + "; else correct node.data_dir, or give this node an empty directory");
+                + "; else correct node.data_dir, or give this node a new directory and keep this"
+                + " one");
   }
 }

@@ -160,7 +160,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
                 + " has "
                 + part
                 + "/ but no node.json: it is not known whose data this is;"
-                + " restore node.json, or empty the directory to rejoin as a new node");
+                + " restore node.json"
+                + NodeRecord.OR_REJOIN);
       }
     }
   }

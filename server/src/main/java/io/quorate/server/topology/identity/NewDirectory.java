@@ -63,8 +63,8 @@ public final class NewDirectory implements AutoCloseable {
                     root,
                     String.join(", ", found),
                     found.equals(List.of("groups"))
-                        ? "this looks like what an interrupted restore leaves. If it is, delete it"
-                            + " and restore again"
+                        ? "this looks like what an interrupted restore leaves. If it is, move it"
+                            + " aside and restore again"
                         : "keep this one until you know that nobody needs it, and name another"));
       }
     }

@@ -40,6 +40,10 @@ record NodeRecord(
   /** 2: groups have folders of their own. */
   static final int FORMAT = 2;
 
+  static final String OR_REJOIN =
+      ", or move the data directory aside to rejoin as a new node. Keep it until the node has"
+          + " caught up: it may be the last copy";
+
   private static final ObjectMapper JSON =
       JsonMapper.builder()
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
@@ -107,20 +111,12 @@ record NodeRecord(
       }
       NodeRecord record = JSON.treeToValue(tree, NodeRecord.class);
       if (format < 1 || record.nodeId == null || record.cluster == null || record.name == null) {
-        throw new StartupException(
-            where
-                + " is incomplete: "
-                + tree
-                + "; restore it, or empty the data directory to rejoin as a new node");
+        throw new StartupException(where + " is incomplete: " + tree + "; restore it" + OR_REJOIN);
       }
       return record;
     } catch (JsonProcessingException e) {
       throw new StartupException(
-          where
-              + " is not readable ("
-              + e.getOriginalMessage()
-              + "); restore it, or empty the data directory to rejoin as a new node",
-          e);
+          where + " is not readable (" + e.getOriginalMessage() + "); restore it" + OR_REJOIN, e);
     }
   }
 }

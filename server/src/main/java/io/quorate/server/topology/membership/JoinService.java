@@ -73,7 +73,8 @@ public final class JoinService {
   /** Why a node that was a member cannot be one again as it is. */
   static String removed(String name) {
     return name
-        + " was removed from the cluster or replaced; to add it again, empty its data directory";
+        + " was removed from the cluster or replaced; to add it again, move its data directory"
+        + " aside";
   }
 
   private JoinReply admit(Identity peer) {

@@ -81,7 +81,8 @@ public final class MembershipCalls {
               + address
               + " belongs to another group ("
               + group
-              + "); empty its data directory first");
+              + "); move its data directory aside first, and keep it: it may be the last copy of"
+              + " that group");
     }
     String id = peer.getNodeId();
     if (isNoMember(id)) {
@@ -182,7 +183,7 @@ public final class MembershipCalls {
     return reply(
         peer.name(),
         start,
-        peer.name() + " is not a member any more; to add it again, empty its data directory");
+        peer.name() + " is not a member any more; to add it again, move its data directory aside");
   }
 
   private void requireVotes() {

@@ -286,11 +286,11 @@ class MembershipTest {
     assertTrue(registry.isRemoved("c"));
     JoinReply reply = join(C);
     assertTrue(reply.getRemoved());
-    assertTrue(refusal(reply).contains("empty its data directory"), reply::toString);
+    assertTrue(refusal(reply).contains("move its data directory aside"), reply::toString);
     RequestException failure =
         assertThrows(RequestException.class, () -> calls.add("c:0", "voter", soon()));
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
-    assertTrue(failure.error().getMessage().contains("empty its data directory"));
+    assertTrue(failure.error().getMessage().contains("move its data directory aside"));
     steward.tick();
     assertEquals(List.of("a b | "), raft.changes);
     network.runs(peer("c2", "c"), "");
