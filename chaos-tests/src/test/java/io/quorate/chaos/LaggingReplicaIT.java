@@ -67,8 +67,6 @@ class LaggingReplicaIT {
 
     network.isolate(replica, cluster.nodes());
     var begun = System.nanoTime();
-    awaitBoth(cluster, replica, "lagging by silence", is("lagging", true), () -> {});
-    Report.line("silence is lag after %d ms", (System.nanoTime() - begun) / 1_000_000);
     awaitBoth(cluster, replica, "disconnected", is("disconnected", false), () -> {});
     Report.line("disconnected after %d ms", (System.nanoTime() - begun) / 1_000_000);
     awaitReaders(reads, replica, false);

@@ -7,14 +7,16 @@ import java.util.Optional;
 /**
  * The cluster as it sees itself.
  *
- * @param mode consensus or primary-replica
+ * @param mode consensus if the members elect their leader, which includes automatic failover;
+ *     otherwise primary-replica
  * @param leader node name; empty = none known
  * @param failureTolerance how many more voters may fail
  * @param reason why it is not writable
  * @param successors nodes that would lead next, best first, if all are as far as now; empty while
  *     none can by itself
  * @param warnings what works, and not as well as it should
- * @param replication only with one primary, and while a node that knows of it answers
+ * @param replication the primary-replica mode, with or without automatic failover; empty in
+ *     consensus mode
  * @param atRisk empty = nothing, or no leader is known
  * @param backup empty if no reachable node has a backup schedule
  */
@@ -55,9 +57,11 @@ public record ClusterStatus(
    * @param members the rule in force: so many members, the primary included
    * @param wanted what the mode demands; more than {@code members} until enough replicas have
    *     caught up
-   * @param primary its name, also while it does not answer; empty where several members vote
+   * @param primary its name, also while it does not answer; empty with automatic failover
+   * @param autoFailover whether the members elect the primary
    */
-  public record Replication(String mode, int syncQuorum, int members, int wanted, String primary) {}
+  public record Replication(
+      String mode, int syncQuorum, int members, int wanted, String primary, boolean autoFailover) {}
 
   /**
    * The state of scheduled backups. Current errors appear in {@link ClusterStatus#warnings}.

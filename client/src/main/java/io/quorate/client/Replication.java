@@ -61,6 +61,33 @@ public interface Replication {
   Promotion autoFailover(boolean on);
 
   /**
+   * Changes the replication mode of the running cluster, as {@code setMode(mode, 0, false)} does.
+   *
+   * @param mode async, semi-sync or sync
+   */
+  default Promotion setMode(String mode) {
+    return setMode(mode, 0, false);
+  }
+
+  /**
+   * Changes the replication mode of the running cluster, with or without automatic failover.
+   *
+   * <p>The change begins a new epoch, so writes pause as briefly as for a planned promotion. The
+   * mode survives restarts and promotions, and overrides {@code replication.mode} on every node.
+   *
+   * @param mode async, semi-sync or sync
+   * @param syncQuorum the replicas that must store each write in mode sync, 1 to 30; 0 keeps the
+   *     current quorum if the mode is sync already, and otherwise means 1
+   * @param acceptLoss whether to proceed although unreachable replicas may have been promoted
+   * @return the new epoch and its primary
+   * @throws InvalidArgumentException if the mode or the quorum is invalid
+   * @throws RefusedException if the primary or too many replicas are unreachable, or the cluster is
+   *     in consensus mode; nothing has changed
+   * @throws UnavailableException with an unknown outcome if the change stopped halfway
+   */
+  Promotion setMode(String mode, int syncQuorum, boolean acceptLoss);
+
+  /**
    * What members had that the cluster has gone on without; of those that can be asked. In the order
    * in which they are to be replayed.
    */

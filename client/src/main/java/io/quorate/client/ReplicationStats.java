@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param lastSync when the last write that the primary has applied was made; empty = not known
  * @param operationsPending that the furthest replica has not applied; -1 = not known of any
  * @param snapshotBytes size of the largest checkpoint that a replica received last; -1 = none
- * @param connectedReplicas replicas that the primary has heard of lately
+ * @param connectedReplicas replicas for which {@link ReplicaState#isConnected} holds
  * @param offset operations that the primary has applied; -1 = not known
  * @param logSize operations kept for replicas that are away or behind; -1 = not known
  */

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
-import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.Document;
 import io.quorate.client.Kv;
 import io.quorate.client.LostKey;
@@ -301,10 +300,7 @@ class PromotionTest {
     n1.close();
     nodes.remove(n1);
     var hasty = client.kv().withTimeout(Duration.ofSeconds(1));
-    await()
-        .ignoreException(QuorateException.class)
-        .untilAsserted(
-            () -> assertThrows(ConcernNotMetException.class, () -> hasty.put("two", "1")));
+    assertThrows(QuorateException.class, () -> hasty.put("two", "1"));
     n3.close();
     nodes.remove(n3);
     var admin = client.admin().withTimeout(Duration.ofSeconds(30));

@@ -22,7 +22,6 @@ import org.awaitility.core.ConditionFactory;
 /** A primary, n1, with its replicas in this JVM. Each node keeps its folder and its address. */
 final class ReplicatedNodes implements AutoCloseable {
   private final Path folder;
-  private final String mode;
   private final Map<String, Integer> ports = new TreeMap<>();
   private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
 
@@ -31,7 +30,7 @@ final class ReplicatedNodes implements AutoCloseable {
   /** Starts none of them. */
   ReplicatedNodes(Path folder, String mode, int count) {
     this.folder = folder;
-    this.mode = mode;
+    settings.put("replication.mode", mode);
     for (var port = 22_000; ports.size() < count; port += 3) {
       if (isFree(port) && isFree(port + 1) && isFree(port + 2)) {
         ports.put("n" + (ports.size() + 1), port);
@@ -67,6 +66,10 @@ final class ReplicatedNodes implements AutoCloseable {
     return "127.0.0.1:" + ports.get(name);
   }
 
+  String httpAddress(String name) {
+    return "127.0.0.1:" + (Objects.requireNonNull(ports.get(name)) + 2);
+  }
+
   QuorateClientBuilder client(String name) {
     return QuorateClient.builder().endpoints(address(name)).timeout(Duration.ofSeconds(30));
   }
@@ -98,7 +101,6 @@ final class ReplicatedNodes implements AutoCloseable {
             .dataDir(folder.resolve(name))
             .listen("127.0.0.1", Objects.requireNonNull(ports.get(name)))
             .set("preset", "lan")
-            .set("replication.mode", mode)
             .start());
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.cluster.Settings;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.Applied;
 import io.quorate.command.Bytes;
@@ -195,6 +196,11 @@ public final class Engine implements AutoCloseable {
   /** Who belongs to the group with which primary; empty = it decides by majority. */
   public Optional<ReplicaSet> replicas() {
     return Optional.ofNullable(head.replicas());
+  }
+
+  /** Returns the replicated settings as of the last applied entry. */
+  public Settings settings() {
+    return head.settings();
   }
 
   /** No later entry has changed which nodes are registered, or how. */

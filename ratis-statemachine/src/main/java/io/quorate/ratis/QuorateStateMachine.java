@@ -3,6 +3,7 @@ package io.quorate.ratis;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
+import io.quorate.command.Proposed;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
@@ -136,7 +137,20 @@ public final class QuorateStateMachine extends BaseStateMachine {
       return;
     }
     host.whenHeld(
-        position.index(), replicas(entry).orElse(null), () -> apply(position, entry, submission));
+        position,
+        submission != null && isVisibleToClients(entry),
+        replicas(entry).orElse(null),
+        () -> apply(position, entry, submission));
+  }
+
+  private static boolean isVisibleToClients(Entry entry) {
+    for (Proposed proposed : entry.commands()) {
+      if (proposed.command() instanceof Command.Operation
+          || proposed.command() instanceof Command.ExpireLeases) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** If the entry says it: who must hold it and what follows. */
@@ -182,7 +196,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
-    host.whenHeld(index, null, () -> advance(term, index));
+    host.whenHeld(new TermIndex(term, index), false, null, () -> advance(term, index));
   }
 
   private void advance(long term, long index) {

@@ -46,9 +46,11 @@ public interface StateMachineHost {
    * An entry is committed, to Ratis. Runs what applies it, in the order of the entries, once enough
    * members hold it: at once where that is what committed means.
    *
+   * @param ownWrite whether this node proposed the entry and clients can observe its effect
    * @param replicas who must hold it and what follows; null = as before
    */
-  default void whenHeld(long index, @Nullable ReplicaSet replicas, Runnable apply) {
+  default void whenHeld(
+      TermIndex position, boolean ownWrite, @Nullable ReplicaSet replicas, Runnable apply) {
     apply.run();
   }
 

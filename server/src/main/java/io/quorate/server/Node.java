@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import io.quorate.proto.internal.v1.TakeOverReply;
 import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.NodeStatus;
@@ -10,6 +11,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.server.api.ClusterCalls;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvPorts;
 import io.quorate.server.api.RequestException;
@@ -21,6 +23,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationConfigurator;
 import io.quorate.server.config.ReplicationRole;
 import io.quorate.server.consensus.GroupSpec;
+import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.disk.DiskGuard;
 import io.quorate.server.disk.DiskSpace;
 import io.quorate.server.disk.DiskSpaceConfig;
@@ -48,6 +51,7 @@ import io.quorate.server.takeover.Seat;
 import io.quorate.server.takeover.TakeOver;
 import io.quorate.server.threads.Periodic;
 import io.quorate.server.threads.Resources;
+import io.quorate.server.threads.Waiting;
 import io.quorate.server.topology.NodeProfile;
 import io.quorate.server.topology.bootstrap.Bootstrap;
 import io.quorate.server.topology.bootstrap.DuplicateIdentityCheck;
@@ -63,6 +67,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -79,6 +84,7 @@ import org.slf4j.LoggerFactory;
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final Duration READINESS_INTERVAL = Duration.ofMillis(250);
+  private static final Duration MODE_CHANGE_WAIT = Duration.ofSeconds(1);
   private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final NodeConfig config;
@@ -263,8 +269,7 @@ public final class Node implements AutoCloseable {
         resources.add(
             new RatisHost(directory.nodeId(), RaftSettingsOf.config(config, directory.groups())));
     DurableFiles.deleteTree(directory.warmUp()); // of a process that was killed in the middle
-    GroupSpec group = bootstrap.run();
-    checkRole(group);
+    var _ = bootstrap.run();
     Stage mine =
         new Stage(
             new NodeParts(
@@ -410,7 +415,20 @@ public final class Node implements AutoCloseable {
     if (promotions == null || why != null) { // then another node may answer
       throw RequestException.unavailable(why == null ? waitingFor() : why);
     }
-    return promotions.promote(request);
+    PromotionReply reply = promotions.promote(request);
+    if (!request.getMode().isEmpty()) {
+      // The leader is ready before all replicas that the new mode needs have entered the epoch.
+      Waiting.until(
+          () ->
+              member()
+                  .map(Group::clusterStatus)
+                  .filter(ClusterStatus::getWritable)
+                  .map(ClusterStatus::getReplication)
+                  .filter(rule -> rule.getMembers() >= rule.getWanted())
+                  .isPresent(),
+          Deadline.after(MODE_CHANGE_WAIT));
+    }
+    return reply;
   }
 
   private ResyncReply resync(ResyncRequest request) {
@@ -429,21 +447,6 @@ public final class Node implements AutoCloseable {
     return own == null
         ? Seat.busy(directory, profile.name() + " is starting")
         : own.answer(request);
-  }
-
-  /** The data decides what a node is; who configures otherwise may not know that. */
-  private void checkRole(GroupSpec group) {
-    ReplicationRole role = config.replication().role();
-    if (role == ReplicationRole.WITNESS) {
-      return; // its group says what it is
-    }
-    boolean hasVote = group.peer(directory.nodeId()).filter(GroupSpec.Member::voter).isPresent();
-    if (role != ReplicationRole.NONE && hasVote != (role == ReplicationRole.PRIMARY)) {
-      LOG.warn(
-          "{} stays the {} that its data makes it: replication.role counts at the first start only",
-          profile.name(),
-          hasVote ? "primary" : "replica");
-    }
   }
 
   /** Halts the node until an operator clears the halt. Returns the reason as it was recorded. */
@@ -501,19 +504,27 @@ public final class Node implements AutoCloseable {
             group ->
                 group.isWitness()
                     ? ReplicationRole.WITNESS
-                    : group.status().getVoter() ? ReplicationRole.PRIMARY : ReplicationRole.REPLICA)
+                    : isPrimary(group.spec(), group.leads())
+                        ? ReplicationRole.PRIMARY
+                        : ReplicationRole.REPLICA)
         .or(
             () ->
                 directory
                     .formed()
                     .map(
                         group ->
-                            group
-                                    .peer(directory.nodeId())
-                                    .filter(GroupSpec.Member::voter)
-                                    .isPresent()
+                            isPrimary(group, false)
                                 ? ReplicationRole.PRIMARY
                                 : ReplicationRole.REPLICA));
+  }
+
+  /** With automatic failover replicas vote too, so only the leader or a sole voter is a primary. */
+  private boolean isPrimary(GroupSpec group, boolean leads) {
+    return leads
+        || group.voters().stream()
+            .map(PeerAddress::id)
+            .toList()
+            .equals(List.of(directory.nodeId()));
   }
 
   private String state() {

@@ -35,7 +35,8 @@ final class StatusJson {
         .add("mode", rule.mode())
         .add("sync_quorum", rule.syncQuorum())
         .add("members", rule.members())
-        .add("wanted", rule.wanted());
+        .add("wanted", rule.wanted())
+        .add("auto_failover", rule.autoFailover());
   }
 
   private static Json.Fields backup(ClusterStatus.Backup backup) {

@@ -40,14 +40,27 @@ final class StatusTable {
   private static String mode(ClusterStatus status) {
     return status
         .replication()
-        .map(rule -> status.mode() + " " + rule.mode())
+        .map(
+            rule ->
+                "primary-replica "
+                    + rule.mode()
+                    + (rule.autoFailover() ? ", automatic failover" : ""))
         .orElse(status.mode());
   }
 
   private static String health(ClusterStatus status) {
     if (!status.writable()) return "NOT WRITABLE: " + status.reason();
-    if (status.replication().isPresent()) return rule(status.replication().get());
-    return tolerance(status) + successor(status);
+    var appointed = status.replication().filter(rule -> !rule.autoFailover());
+    if (appointed.isPresent()) return rule(appointed.get());
+    return tolerance(status) + syncQuorum(status) + successor(status);
+  }
+
+  private static String syncQuorum(ClusterStatus status) {
+    return status
+        .replication()
+        .filter(rule -> rule.mode().equals("sync"))
+        .map(rule -> "; every write on %d members".formatted(rule.members()))
+        .orElse("");
   }
 
   private static String successor(ClusterStatus status) {
@@ -109,7 +122,7 @@ final class StatusTable {
   }
 
   private static String lag(NodeStatus node) {
-    if (!node.reachable()) return "?";
+    if (!node.reachable() || node.lagEntries() < 0) return "?";
     return node.lagEntries() + (node.lagMs() > 0 ? ", " + node.lagMs() + "ms" : "");
   }
 

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
       ReplicationReplicas.class,
       ReplicationStats.class,
       ReplicationConfigure.class,
+      ReplicationSetMode.class,
       ReplicationPromote.class,
       ReplicationResync.class,
       ReplicationAutoFailover.class

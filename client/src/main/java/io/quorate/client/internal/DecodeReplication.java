@@ -60,11 +60,7 @@ record DecodeReplication(ClusterStatus cluster) {
 
   private int connected() {
     if (cluster.getLeader().isEmpty()) return 0;
-    return (int)
-        others()
-            .map(DecodeReplication::state)
-            .filter(state -> state != ReplicaState.DISCONNECTED && state != ReplicaState.UNKNOWN)
-            .count();
+    return (int) others().map(DecodeReplication::state).filter(ReplicaState::isConnected).count();
   }
 
   /** A node of an older version says nothing. */
@@ -101,12 +97,6 @@ record DecodeReplication(ClusterStatus cluster) {
   }
 
   private static ReplicaState state(NodeStatus node) {
-    return switch (node.getReplicaState()) {
-      case "connected" -> ReplicaState.CONNECTED;
-      case "syncing" -> ReplicaState.SYNCING;
-      case "lagging" -> ReplicaState.LAGGING;
-      case "disconnected" -> ReplicaState.DISCONNECTED;
-      default -> ReplicaState.UNKNOWN;
-    };
+    return ReplicaState.of(node.getReplicaState());
   }
 }

@@ -98,7 +98,8 @@ final class DecodeStatus {
         rule.getSyncQuorum(),
         rule.getMembers(),
         rule.getWanted(),
-        rule.getPrimary());
+        rule.getPrimary(),
+        rule.getAutoFailover());
   }
 
   static Resync resync(io.quorate.proto.v1.ResyncReply reply) {

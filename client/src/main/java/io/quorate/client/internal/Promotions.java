@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.grpc.MethodDescriptor;
 import io.quorate.client.Outcome;
 import io.quorate.client.PendingWrites;
 import io.quorate.client.Promotion;
@@ -16,9 +17,14 @@ import java.util.Optional;
  * Asks for another leader, by any node that can be reached, over a connection of its own: members
  * that wait for one serve nothing else, and the others may end all connections on the way.
  */
-record Promotions(Unary unary, Duration timeout) {
+record Promotions(
+    Unary unary, Duration timeout, MethodDescriptor<PromotionRequest, PromotionReply> method) {
   /** For the first attempt to connect: the primary whose machine is gone may be the first node. */
   private static final Duration FIRST_PATIENCE = Duration.ofMillis(500);
+
+  Promotions(Unary unary, Duration timeout) {
+    this(unary, timeout, ClusterGrpc.getPromoteReplicaMethod());
+  }
 
   Promotion ask(PromotionRequest.Builder request) {
     var deadline = System.nanoTime() + timeout.toNanos();
@@ -43,7 +49,6 @@ record Promotions(Unary unary, Duration timeout) {
 
   private PromotionReply ask(
       String address, PromotionRequest request, Duration patience, Duration left) {
-    var method = ClusterGrpc.getPromoteReplicaMethod();
     return unary.callOf(address, method, request, patience, left, request.getPlan());
   }
 

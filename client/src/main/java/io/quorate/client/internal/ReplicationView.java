@@ -90,6 +90,17 @@ record ReplicationView(Unary unary, KvView kv, Duration timeout) implements Repl
   }
 
   @Override
+  public Promotion setMode(String mode, int syncQuorum, boolean acceptLoss) {
+    return new Promotions(unary, timeout, ClusterGrpc.getSetReplicationModeMethod())
+        .ask(
+            PromotionRequest.newBuilder()
+                .setMode(mode)
+                .setSyncQuorum(syncQuorum)
+                .setAcceptLoss(acceptLoss)
+                .setTimeoutMs(Unary.serverMs(timeout)));
+  }
+
+  @Override
   public List<Rollback> rollbacks() {
     return listed().stream().map(each -> decode(each.address(), each.rollback())).toList();
   }

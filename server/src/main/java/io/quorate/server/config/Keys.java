@@ -171,7 +171,8 @@ final class Keys {
           new Fallback.Constant<>(ReplicationMode.CONSENSUS),
           new Fallback.Constant<>(ReplicationMode.SEMI_SYNC),
           "consensus: voters decide by majority; else one primary with replicas, of which a write"
-              + " waits for none (async), one (semi-sync) or replication.sync_quorum (sync)");
+              + " waits for none (async), one (semi-sync) or replication.sync_quorum (sync); after"
+              + " the first epoch only quorate replication mode changes it");
   static final Key<Integer> SYNC_QUORUM =
       constant(
           "replication.sync_quorum",
@@ -207,7 +208,8 @@ final class Keys {
           "replication.replica_timeout",
           duration(ms(100), days(365)),
           seconds(60),
-          "a replica that is silent for longer is called disconnected");
+          "a replica whose connection is open but silent for longer is disconnected; a broken"
+              + " connection counts at once");
   static final Key<Duration> REPLICA_HEARTBEAT =
       constant(
           "replication.heartbeat_interval",

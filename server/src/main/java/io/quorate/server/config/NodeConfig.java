@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param advertiseHost the host by which others reach this node
  * @param members the initial voters; empty = wait to be added to a cluster that exists
  * @param insecure plain text is accepted on addresses that other machines can reach
+ * @param explicitKeys the keys that the operator has set, as opposed to defaults and presets
  * @param ineffective what was set and has no effect in this version, in words
  * @param sources where all this came from
  */
@@ -42,6 +44,7 @@ public record NodeConfig(
     Backup backup,
     Election election,
     List<String> ineffective,
+    Set<String> explicitKeys,
     Sources sources) {
 
   /**
@@ -295,6 +298,7 @@ public record NodeConfig(
             from.get(Keys.SUCCESSION),
             from.get(Keys.WARM_UP)),
         from.ineffective(),
+        from.explicit(),
         sources);
   }
 

@@ -127,6 +127,7 @@ final class Resolver {
       Given given = layer.get(key.name());
       if (given != null) {
         parse(key, given, settings);
+        settings.markExplicit(key);
         return;
       }
     }

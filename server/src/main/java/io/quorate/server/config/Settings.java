@@ -1,9 +1,11 @@
 package io.quorate.server.config;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * The value of every key and where it came from. Filled by {@link Resolver}, not changed
@@ -13,6 +15,7 @@ final class Settings {
   // By name: a record's own hash costs the start 7 ms, in which the JVM makes it.
   private final Map<String, Object> values = new HashMap<>();
   private final Map<String, Source> sources = new HashMap<>();
+  private final Set<String> explicit = new HashSet<>();
 
   private final List<String> ineffective;
 
@@ -30,6 +33,15 @@ final class Settings {
   <T> void put(Key<T> key, T value, Source source) {
     values.put(key.name(), value);
     sources.put(key.name(), source);
+  }
+
+  /** Records that the operator has set the key, as opposed to a default or a preset. */
+  void markExplicit(Key<?> key) {
+    explicit.add(key.name());
+  }
+
+  Set<String> explicit() {
+    return Set.copyOf(explicit);
   }
 
   boolean has(Key<?> key) {

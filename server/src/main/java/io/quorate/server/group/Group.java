@@ -16,10 +16,10 @@ import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.proto.internal.v1.NodeStatusRequest;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ReplicationRule;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.ailment.Ailments;
 import io.quorate.server.ailment.DiskStalls;
@@ -39,6 +39,7 @@ import io.quorate.server.consensus.LeaderWatch;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.ReplicationTracker;
 import io.quorate.server.consensus.Succession;
+import io.quorate.server.consensus.UnreachablePrimary;
 import io.quorate.server.copies.DigestWatch;
 import io.quorate.server.copies.HeldCopy;
 import io.quorate.server.copies.Scrub;
@@ -145,6 +146,8 @@ public final class Group implements AutoCloseable {
   private final FastFailover failover;
   private final Proposer proposer;
   private final ReplicaKeeper membersToHold;
+  private final AutoFailoverMode autoFailover;
+  private final SettingWarnings settingWarnings;
   private final WriteService writes;
   private final ReadIndex readIndex;
   private final Reader reader;
@@ -192,12 +195,6 @@ public final class Group implements AutoCloseable {
     this.state = new LocalState(thread("quorate-applied"));
     boolean intended = config.node().intended() == Intended.WITNESS;
     this.witness = directory.folder(group.groupId()).isWitness(intended);
-    if (witness != intended) {
-      LOG.warn(
-          "{} {}: node.intended and replication.role count at the first start only",
-          profile.name(),
-          witness ? "stays a witness" : "has data, and does not become a witness");
-    }
     this.fetcher =
         resources.add(
             new CheckpointFetcher(
@@ -242,6 +239,8 @@ public final class Group implements AutoCloseable {
                 ticker,
                 config.replication().reconnectDelay(),
                 LoggerFactory.getLogger(PeerLinks.class)));
+    this.autoFailover = new AutoFailoverMode(replicator, links, roster, config.replication());
+    replicator.require(autoFailover);
     this.commonLog =
         new CommonLog(replicator, replicator.log()::commonMatchIndex, links, System::nanoTime);
     LogRetention retention =
@@ -300,7 +299,7 @@ public final class Group implements AutoCloseable {
                 metrics::entryProposed,
                 ticker,
                 new Forecast(
-                    this::answersTentatively,
+                    autoFailover::answersTentatively,
                     (session, timeMs) ->
                         state
                             .ask(engine -> engine.sessionRoom(session, timeMs))
@@ -357,6 +356,9 @@ public final class Group implements AutoCloseable {
                 proposer,
                 state,
                 Futures.VIRTUAL_THREADS));
+    this.settingWarnings =
+        new SettingWarnings(
+            config, replicator, witness, this::replicationRule, () -> state.ask(Engine::settings));
     LeaderWatch watch = new LeaderWatch(replicator);
     this.writes =
         new WriteService(
@@ -367,13 +369,13 @@ public final class Group implements AutoCloseable {
                 tracker,
                 id -> replicator.replicas().isEmpty() && roster.isToVote(id),
                 roster::isWitness,
-                ofMode(config.replication(), group),
-                group.lineage() != null && group.lineage().founding().forced()),
+                autoFailover),
             new Forwarder(
                 replicator,
                 links,
                 watch,
-                () -> replicator.replicas().isPresent() && !config.replication().forwardWrites()),
+                () -> replicator.replicas().isPresent() && !config.replication().forwardWrites(),
+                () -> UnreachablePrimary.check(replicator, links::isBroken)),
             new WriteChecks(config.limits().valueBytes()),
             new WriteReplies(group.groupId(), profile.name()),
             versions::asked,
@@ -432,10 +434,11 @@ public final class Group implements AutoCloseable {
                 scrub::answer,
                 status -> {
                   status.setReplicationLogSize(config.replication().logSize());
-                  membersToHold.status().ifPresent(status::setReplication);
+                  replicationRule().ifPresent(status::setReplication);
+                  status.addAllSettingWarnings(settingWarnings.current());
                   details.addTo(status);
                   node.backups().get().ifPresent(status::setBackup);
-                  status.setAnswersTentatively(answersTentatively());
+                  status.setAnswersTentatively(autoFailover.answersTentatively());
                 },
                 config.membership().replaceAfter(),
                 why -> {
@@ -493,20 +496,9 @@ public final class Group implements AutoCloseable {
     metrics.backups(node.backups());
   }
 
-  /** With elected leaders a majority has each write anyway. */
-  private static Concern ofMode(NodeConfig.Replication config, GroupSpec group) {
-    ModeInForce mode = ModeInForce.elected(config, group);
-    return (config.autoFailover() || group.isElected()) && mode.isSync()
-        ? Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(mode.members()).build()
-        : Concern.getDefaultInstance();
-  }
-
-  /** Whether this node, when it leads, answers plain puts before a majority has them. */
-  private boolean answersTentatively() {
-    GroupSpec epoch = replicator.origin();
-    return (config.replication().autoFailover() || epoch.isElected())
-        && ModeInForce.elected(config.replication(), epoch).isAsync()
-        && !membersToHold.hasPrimary();
+  /** Returns the replication mode in force; empty in consensus mode. */
+  private Optional<ReplicationRule> replicationRule() {
+    return membersToHold.status().or(autoFailover::status);
   }
 
   private ExecutorService thread(String name) {
@@ -543,7 +535,7 @@ public final class Group implements AutoCloseable {
     metrics.atRisk(replicas::atRisk);
     metrics.differs(() -> digests.dispute().isPresent() || state.haltedBecause() != null);
     metrics.proposals(
-        proposer::queued, () -> replicator.leadership().ready() && fullDisks.refusal().isEmpty());
+        proposer::queued, () -> replicator.leadership().ready() && refusal().isEmpty());
     metrics.pinnedPages(reader::pinnedScans);
     metrics.openViews(() -> state.ask(Engine::openViews).orElse(0));
     metrics.transfers(
@@ -554,6 +546,14 @@ public final class Group implements AutoCloseable {
 
   /** Of clients' writes. */
   private Optional<Refusal> refusal() {
+    return autoFailover
+        .obstacle()
+        .map(why -> new Refusal(ErrorCode.UNAVAILABLE, why, false))
+        .or(this::leaderRefusal);
+  }
+
+  /** Ignores the sync quorum: an elected leader that lacks it needs no recovery. */
+  private Optional<Refusal> leaderRefusal() {
     return membersToHold
         .obstacle()
         .map(why -> new Refusal(ErrorCode.UNAVAILABLE, why, false))
@@ -617,6 +617,9 @@ public final class Group implements AutoCloseable {
                 fullDisks.refusal().isEmpty()
                     ? settings
                     : SettingsKeeper.withoutChanges(settings)));
+    resources.add(
+        new Periodic(
+            "quorate-setting-warnings", SettingWarnings.LOG_INTERVAL, settingWarnings::logChanges));
     resources.add(new Periodic("quorate-full-disks", FULL_DISKS_INTERVAL, fullDisks::look));
   }
 
@@ -661,12 +664,16 @@ public final class Group implements AutoCloseable {
 
   private Proposals proposals() {
     return command -> {
+      if (command instanceof Command.RegisterNode node) {
+        roster.proposed(node);
+      }
       var applied =
           proposer
               .propose(command, Deadline.after(PROPOSAL_PATIENCE))
               .thenApply(Proposer.Placed::applied);
       // Where a primary lacks replicas nothing is applied before the members have changed.
       return membersToHold.obstacle().isEmpty()
+              && !(replicator.isBlocked() && autoFailover.obstacle().isPresent())
           ? applied
           : CompletableFuture.completedFuture(new Applied(new Result.Done(), 0, false));
     };
@@ -877,7 +884,7 @@ public final class Group implements AutoCloseable {
         end,
         held,
         Holding.inDoubt(replicator.origin(), end, held, logged, voters),
-        replicator.leadership().ready() && refusal().isEmpty(),
+        replicator.leadership().ready() && leaderRefusal().isEmpty(),
         Optional.of(WITNESS)
             .filter(_ -> witness)
             .or(replicator::fencedBecause)

@@ -7,6 +7,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.Replicator;
 import io.quorate.server.consensus.Role;
+import io.quorate.server.consensus.UnreachablePrimary;
 import io.quorate.server.ratis.DivisionKeeper;
 import io.quorate.server.state.LocalState;
 import java.time.Duration;
@@ -85,7 +86,7 @@ final class MemberHealth {
     }
     long counted = countedNanos;
     if (counted == 0) {
-      return Optional.of("no leader has called this node since it started");
+      return Optional.of("no leader has called this node since it started" + advice());
     }
     return nanos - counted < ELECTION.toNanos() + limit.toNanos()
         ? Optional.empty()
@@ -94,7 +95,12 @@ final class MemberHealth {
                 ? "this leader has lost touch with a majority of the voters"
                 : "no leader has called this node for "
                     + Duration.ofNanos(nanos - counted).toSeconds()
-                    + " s");
+                    + " s"
+                    + advice());
+  }
+
+  private String advice() {
+    return UnreachablePrimary.advice(replicator).map(advice -> "; " + advice).orElse("");
   }
 
   /** Whether a leader is known, ready and confirmed by a majority just now. */

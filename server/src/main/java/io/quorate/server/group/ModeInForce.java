@@ -9,8 +9,9 @@ import io.quorate.server.consensus.Lineage;
 import java.util.Optional;
 
 /**
- * What writes wait for while this node leads. Its configuration decides, unless it was started
- * without a mode, as a replica or as a witness: then it goes on in the mode that the cluster has.
+ * The replication mode that this node enforces while it leads. In the first epoch the leader's
+ * configuration decides, unless the node was started as a replica, as a witness or without a mode.
+ * Every later epoch records its mode, and no configuration overrides that (design 038).
  *
  * @param word consensus, async, semi-sync or sync
  * @param syncQuorum replicas that mode sync waits for
@@ -25,7 +26,8 @@ public record ModeInForce(String word, int syncQuorum) {
             && config.role() != ReplicationRole.REPLICA
             && config.role() != ReplicationRole.WITNESS;
     return known
-        .filter(set -> !decides && !set.mode().equals(ReplicationMode.CONSENSUS.word()))
+        .filter(set -> !decides || set.epoch() > 1)
+        .filter(set -> !set.mode().equals(ReplicationMode.CONSENSUS.word()))
         .map(set -> new ModeInForce(set.mode(), set.syncQuorum()))
         .orElseGet(() -> new ModeInForce(config.mode().word(), config.syncQuorum()));
   }
@@ -33,6 +35,10 @@ public record ModeInForce(String word, int syncQuorum) {
   /** Where the members elect their leader, the cluster has the mode that its epoch began with. */
   public static ModeInForce elected(NodeConfig.Replication config, GroupSpec epoch) {
     return of(config, Optional.ofNullable(epoch.lineage()).map(Lineage::founding));
+  }
+
+  boolean isConsensus() {
+    return word.equals(ReplicationMode.CONSENSUS.word());
   }
 
   boolean isAsync() {

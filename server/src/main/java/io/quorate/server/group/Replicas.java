@@ -4,7 +4,9 @@ import io.quorate.proto.internal.v1.CopiesWord;
 import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.proto.v1.AtRisk;
 import io.quorate.proto.v1.ReplicaStatus;
+import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.Replicator;
+import io.quorate.server.consensus.UnreachablePrimary;
 import io.quorate.server.link.Links;
 import io.quorate.server.threads.Periodic;
 import java.time.Duration;
@@ -77,9 +79,12 @@ final class Replicas implements Periodic.Task {
 
   /** Every replica, as far as this node knows; on a replica that is at least itself. Any thread. */
   List<ReplicaStatus> all() {
+    boolean leads = replicator.leadership().leads();
     return Stream.concat(
             self().stream(),
-            word.replicas().stream().filter(each -> !each.getNodeId().equals(replicator.self())))
+            word.replicas().stream()
+                .filter(each -> !each.getNodeId().equals(replicator.self()))
+                .map(each -> leads ? withConnection(each, each.getNodeId()) : each))
         .map(
             each ->
                 witness.test(each.getNodeId())
@@ -90,7 +95,16 @@ final class Replicas implements Periodic.Task {
 
   /** This node as a replica; empty while it leads. Any thread. */
   Optional<ReplicaStatus> self() {
-    return replicator.leadership().leads() ? Optional.empty() : Optional.of(own(word));
+    Leadership leadership = replicator.leadership();
+    String leader = UnreachablePrimary.primaryOf(replicator).orElse(leadership.leader());
+    return leadership.leads() ? Optional.empty() : Optional.of(withConnection(own(word), leader));
+  }
+
+  /** A broken connection to the peer makes the replica disconnected without any timeout. */
+  private ReplicaStatus withConnection(ReplicaStatus replica, String peer) {
+    return links.isBroken(peer)
+        ? replica.toBuilder().setReplicaState(ReplicaRules.DISCONNECTED).setCatchUpMs(-1).build()
+        : replica;
   }
 
   /** On a replica itself, on the leader each of them. */
@@ -164,7 +178,7 @@ final class Replicas implements Periodic.Task {
       return;
     }
     if (replicator.leadership().leads()) {
-      told(watch.look());
+      told(watch.look().stream().map(each -> withConnection(each, each.getNodeId())).toList());
       LinkFrame news =
           LinkFrame.newBuilder()
               .setReplicas(

@@ -9,6 +9,7 @@ import io.quorate.server.ratis.NodeRegistry;
 import io.quorate.server.state.LocalState;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,12 +27,15 @@ final class Roster {
    * @param index {@link Engine#nodesIndex} at the time
    * @param voters ids of those that are to vote and hold data
    * @param witnesses ids of those that vote and hold none
+   * @param learners ids of those that hold data and are not to vote
    */
-  private record Known(long index, Set<String> voters, Set<String> witnesses) {}
+  private record Known(
+      long index, Set<String> voters, Set<String> witnesses, Set<String> learners) {}
 
   private final LocalState state;
   private final NodeRegistry registry;
-  private volatile Known known = new Known(-1, Set.of(), Set.of());
+  private volatile Known known = new Known(-1, Set.of(), Set.of(), Set.of());
+  private final Set<String> proposedWithData = ConcurrentHashMap.newKeySet();
 
   /**
    * @param registry is told, too
@@ -51,6 +55,26 @@ final class Roster {
     return known.witnesses.contains(id);
   }
 
+  /** Returns whether the member is known to keep data; an unregistered one may be a witness. */
+  boolean hasData(String id) {
+    Known now = known;
+    return now.voters.contains(id)
+        || now.learners.contains(id)
+        || (proposedWithData.contains(id) && !now.witnesses.contains(id));
+  }
+
+  /**
+   * Notes a registration that this leader has proposed. It may not be applied until the new member
+   * counts toward the sync quorum.
+   */
+  void proposed(RegisterNode node) {
+    if (node.intended().equals("witness")) {
+      proposedWithData.remove(node.id());
+    } else {
+      proposedWithData.add(node.id());
+    }
+  }
+
   Set<String> witnesses() {
     return known.witnesses;
   }
@@ -63,7 +87,9 @@ final class Roster {
     try (View view = state.view()) {
       List<RegisterNode> nodes = view.nodes();
       registry.update(nodes.stream().map(Roster::address).toList());
-      known = new Known(view.nodesIndex(), meant("voter", nodes), witnesses(nodes));
+      known =
+          new Known(
+              view.nodesIndex(), meant("voter", nodes), witnesses(nodes), meant("learner", nodes));
     } catch (RequestException e) {
       LOG.debug("the registry is read again later: {}", e.getMessage());
     }

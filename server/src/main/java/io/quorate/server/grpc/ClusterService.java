@@ -157,6 +157,18 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
+  public void setReplicationMode(PromotionRequest request, StreamObserver<PromotionReply> reply) {
+    replies.send(
+        reply,
+        () -> {
+          if (request.getMode().isEmpty() || request.getPlan()) {
+            throw RequestException.invalid("a mode change requires a mode and has no plan");
+          }
+          return CompletableFuture.completedFuture(node.promotions().apply(request));
+        });
+  }
+
+  @Override
   public void rollbacks(RollbackRequest request, StreamObserver<RollbackReply> reply) {
     replies.send(reply, () -> CompletableFuture.completedFuture(node.rollbacks().apply(request)));
   }

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.Call;
 import io.quorate.server.api.ClusterCalls;
+import io.quorate.server.api.ReplicaStates;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationConfigurator;
 import java.util.List;
@@ -117,6 +118,13 @@ final class ReplicationRoutes {
           @Nullable Boolean acceptLoss,
       @JsonPropertyDescription("only say what would happen") @Nullable Boolean plan) {}
 
+  record SetMode(
+      @JsonPropertyDescription("async, semi-sync or sync") String mode,
+      @JsonPropertyDescription("replicas that must store each write in mode sync")
+          @Nullable Integer syncQuorum,
+      @JsonPropertyDescription("proceed although an unreachable replica may have been promoted")
+          @Nullable Boolean acceptLoss) {}
+
   record Promoted(
       String from,
       String to,
@@ -150,7 +158,14 @@ final class ReplicationRoutes {
             "makes a replica the primary: this node, unless another is named",
             Promote.class,
             Promoted.class,
-            this::promote));
+            this::promote),
+        new Route<>(
+            "POST",
+            "/replication/mode",
+            "changes the replication mode of the running cluster",
+            SetMode.class,
+            Promoted.class,
+            this::setMode));
   }
 
   private <A> Route<Route.Nothing, A> view(
@@ -179,6 +194,25 @@ final class ReplicationRoutes {
             .setAcceptLoss(Boolean.TRUE.equals(fields.acceptLoss))
             .setPlan(Boolean.TRUE.equals(fields.plan))
             .build();
+    return run(request);
+  }
+
+  private CompletableFuture<Promoted> setMode(SetMode fields, Call call) {
+    if (fields.mode.isEmpty()) {
+      throw HttpException.invalid("mode must be async, semi-sync or sync");
+    }
+    if (fields.syncQuorum != null && fields.syncQuorum < 1) {
+      throw HttpException.invalid("sync_quorum must be at least 1; found " + fields.syncQuorum);
+    }
+    return run(
+        PromotionRequest.newBuilder()
+            .setMode(fields.mode)
+            .setSyncQuorum(Objects.requireNonNullElse(fields.syncQuorum, 0))
+            .setAcceptLoss(Boolean.TRUE.equals(fields.acceptLoss))
+            .build());
+  }
+
+  private CompletableFuture<Promoted> run(PromotionRequest request) {
     return CompletableFuture.supplyAsync(
             () -> promotions.apply(request),
             task -> Thread.ofPlatform().daemon().name("quorate-promotion").start(task))
@@ -228,7 +262,11 @@ final class ReplicationRoutes {
     int connected() {
       return cluster.getLeader().isEmpty()
           ? 0
-          : (int) others.stream().filter(NodeStatus::getReachable).count();
+          : (int)
+              others.stream()
+                  .map(NodeStatus::getReplicaState)
+                  .filter(ReplicaStates::isConnected)
+                  .count();
     }
 
     /** The largest of all replicas; on a replica, its own. Null = not known. */

@@ -24,4 +24,12 @@ public interface Links {
   default boolean isUp(String peer) {
     return true;
   }
+
+  /**
+   * Returns whether the connection to the peer was closed, reset or refused, and no new one has
+   * succeeded since. A peer that accepts connections but does not answer is silent, not broken.
+   */
+  default boolean isBroken(String peer) {
+    return false;
+  }
 }

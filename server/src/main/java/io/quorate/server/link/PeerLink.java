@@ -79,6 +79,7 @@ final class PeerLink {
   private final AtomicLong bytes = new AtomicLong();
   private volatile long lastHeard;
   private volatile long incarnation;
+  private volatile boolean connectionBroken;
   private final RoundTrips roundTrips = new RoundTrips();
 
   private final SynchronizationContext context;
@@ -127,6 +128,11 @@ final class PeerLink {
   /** Of the process that answered last; 0 = none did yet. */
   long incarnation() {
     return incarnation;
+  }
+
+  /** See {@link Links#isBroken}. */
+  boolean isBroken() {
+    return connectionBroken;
   }
 
   /** There and back, at best; empty = not known yet. */
@@ -269,6 +275,7 @@ final class PeerLink {
     }
     if (!greeting.greeted) {
       greeting.greeted = true;
+      connectionBroken = false;
       stranger = "";
       backoff = BACKOFF_MIN;
       long before = incarnation;
@@ -286,7 +293,8 @@ final class PeerLink {
     long now = System.nanoTime();
     if (!current.greeted) {
       if (now - current.openedAt > HELLO_TIMEOUT) {
-        drop(current, "no greeting within " + TimeUnit.NANOSECONDS.toSeconds(HELLO_TIMEOUT) + " s");
+        abandon(
+            current, "no greeting within " + TimeUnit.NANOSECONDS.toSeconds(HELLO_TIMEOUT) + " s");
       }
       return;
     }
@@ -303,12 +311,20 @@ final class PeerLink {
       current.probedAt = now;
       write(current, greeting());
     } else if (now - current.probedAt > SILENCE_BROKEN) {
-      drop(current, "silent for " + TimeUnit.NANOSECONDS.toMillis(silentFor) + " ms");
+      abandon(current, "silent for " + TimeUnit.NANOSECONDS.toMillis(silentFor) + " ms");
     }
   }
 
+  /** Abandons a stream that has failed, as opposed to one that is open but silent. */
+  private void drop(Stream failed, String cause) {
+    if (failed == stream) {
+      connectionBroken = true;
+    }
+    abandon(failed, cause);
+  }
+
   /** Throws the stream away with its channel: a new channel starts without gRPC's back-off. */
-  private void drop(Stream broken, String cause) {
+  private void abandon(Stream broken, String cause) {
     if (broken != stream) {
       return;
     }

@@ -187,6 +187,12 @@ public final class PeerLinks implements Links, LinkListener, AutoCloseable {
   }
 
   @Override
+  public boolean isBroken(String peer) {
+    PeerLink link = links.get(peer);
+    return link != null && link.isBroken();
+  }
+
+  @Override
   public void up(String peer, boolean renewed) {
     up.add(peer);
     listeners.forEach(listener -> listener.up(peer, renewed));

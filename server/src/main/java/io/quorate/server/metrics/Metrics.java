@@ -19,6 +19,7 @@ import io.quorate.proto.v1.AtRisk;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.server.api.Reads;
+import io.quorate.server.api.ReplicaStates;
 import io.quorate.server.api.Writes;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.state.Replica;
@@ -193,7 +194,8 @@ public final class Metrics implements AutoCloseable {
     MultiGauge bytes = lagGauge("bytes", "Log bytes that the replica has not applied");
     MultiGauge catchUp =
         replicaGauge("catch.up.seconds", "Until it has caught up, at its present pace");
-    MultiGauge connected = replicaGauge("connected", "1 unless the replica is disconnected");
+    MultiGauge connected =
+        replicaGauge("connected", "1 if the replica is connected, syncing or lagging");
     refresh =
         () -> {
           List<ReplicaStatus> now = replicas.get();
@@ -202,7 +204,11 @@ public final class Metrics implements AutoCloseable {
           fill(missing, now, ReplicaStatus::hasLagOperations, ReplicaStatus::getLagOperations);
           fill(bytes, now, ReplicaStatus::hasLagBytes, ReplicaStatus::getLagBytes);
           fill(catchUp, now, it -> it.getCatchUpMs() >= 0, it -> it.getCatchUpMs() / 1e3);
-          fill(connected, now, _ -> true, it -> isConnected(it) ? 1 : 0);
+          fill(
+              connected,
+              now,
+              _ -> true,
+              it -> ReplicaStates.isConnected(it.getReplicaState()) ? 1 : 0);
         };
     counter("quorate.replication.sent.bytes", "Log bytes sent to replicas", bytesSent);
     counter("quorate.replication.received.bytes", "Log bytes received", bytesReceived);
@@ -353,10 +359,6 @@ public final class Metrics implements AutoCloseable {
   private <T> T kept(T source) {
     sources.add(source);
     return source;
-  }
-
-  private static boolean isConnected(ReplicaStatus replica) {
-    return !replica.getReplicaState().equals("disconnected");
   }
 
   private MultiGauge lagGauge(String unit, String description) {

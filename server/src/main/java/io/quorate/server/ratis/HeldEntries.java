@@ -2,8 +2,10 @@ package io.quorate.server.ratis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.Holding;
 import io.quorate.server.consensus.Lineage;
+import io.quorate.server.consensus.SyncQuorum;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -26,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * applies none of them until the epoch's first entry, which says who belongs to it, is held itself
  * and known to so many that nobody can take over without it.
  *
+ * <p>An elected leader in mode sync also keeps its own writes here, until the {@link SyncQuorum}
+ * has stored them or an entry of a later term is committed (design 038).
+ *
  * <p>Threads: Ratis' updater gives entries, in their order, and applies what is held already; what
  * had to wait is applied by {@code quorate-held}, never both at once. Who hears that a member has
  * got further calls {@link #advanced}.
@@ -33,7 +38,13 @@ import org.slf4j.LoggerFactory;
 final class HeldEntries implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HeldEntries.class);
 
-  private record Waiting(long index, @Nullable ReplicaSet replicas, Runnable apply) {}
+  private static final long NO_TERM = -1;
+
+  /**
+   * @param syncTerm the term during which the entry needs the sync quorum, or {@link #NO_TERM}
+   */
+  private record Waiting(
+      long index, long syncTerm, @Nullable ReplicaSet replicas, Runnable apply) {}
 
   private final String self;
   private volatile long epoch = 1;
@@ -68,6 +79,11 @@ final class HeldEntries implements AutoCloseable {
   @GuardedBy("this")
   private boolean open;
 
+  /** The term of the last entry that was offered. */
+  @GuardedBy("this")
+  private long lastTerm;
+
+  private volatile SyncQuorum syncQuorum = SyncQuorum.NONE;
   private volatile boolean anyWaits;
   private volatile @Nullable ReplicaSet replicas;
 
@@ -107,6 +123,20 @@ final class HeldEntries implements AutoCloseable {
     founder = !elected && lineage.founding().primary().equals(self);
     follower = !founder;
     before = lineage.before();
+  }
+
+  void require(SyncQuorum quorum) {
+    syncQuorum = quorum;
+  }
+
+  /** Returns whether an elected leader must wait for more than the Raft majority. */
+  boolean hasSyncQuorum() {
+    return syncQuorum.members() > 0;
+  }
+
+  /** Returns whether a committed entry is waiting for more members. Takes no lock. */
+  boolean isBlocked() {
+    return anyWaits;
   }
 
   /** Nothing waits. */
@@ -166,11 +196,22 @@ final class HeldEntries implements AutoCloseable {
 
   /** For Ratis' updater: applies the entry now or later. */
   void offer(long index, @Nullable ReplicaSet next, Runnable apply) {
-    Waiting entry = new Waiting(index, next, apply);
+    offer(new TermIndex(0, index), false, next, apply);
+  }
+
+  /**
+   * Applies the entry now or later.
+   *
+   * @param ownWrite whether this node proposed the entry and clients can observe its effect
+   */
+  void offer(TermIndex position, boolean ownWrite, @Nullable ReplicaSet next, Runnable apply) {
+    long syncTerm = ownWrite && hasSyncQuorum() ? position.term() : NO_TERM;
+    Waiting entry = new Waiting(position.index(), syncTerm, next, apply);
     synchronized (this) {
       if (!open) {
         return;
       }
+      lastTerm = position.term();
       if (next != null) {
         changes.add(entry);
       }
@@ -239,6 +280,9 @@ final class HeldEntries implements AutoCloseable {
     learnChanges();
     // Who applies a change takes it for in force, and takes over by its rule.
     if (isFounding() || (!changes.isEmpty() && changes.getFirst().index <= first.index)) {
+      return false;
+    }
+    if (first.syncTerm == lastTerm && !syncQuorum.isMetBy(holders(first.index))) {
       return false;
     }
     ReplicaSet now = replicas;

@@ -20,6 +20,7 @@ import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.consensus.ReplicationTracker;
 import io.quorate.server.consensus.Replicator;
 import io.quorate.server.consensus.Role;
+import io.quorate.server.consensus.SyncQuorum;
 import io.quorate.server.ratis.mend.DurableAppends;
 import io.quorate.server.ratis.mend.ElectionTimeouts;
 import io.quorate.server.ratis.mend.FollowerLog;
@@ -161,7 +162,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
             origin.lineage(),
             index -> tracker.holders(index, false),
             () -> {
-              if (isPrimary()) {
+              if (delaysCommit()) {
                 tracker.wakeAppenders();
               }
             },
@@ -190,6 +191,16 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     admin.aroundTransfer(before, after);
   }
 
+  /** Makes this node's writes wait for the quorum while it leads. Call before {@link #start}. */
+  public void require(SyncQuorum quorum) {
+    entries.require(quorum);
+  }
+
+  /** Returns whether a committed entry is waiting for more members, which blocks all later ones. */
+  public boolean isBlocked() {
+    return entries.isBlocked();
+  }
+
   /**
    * How many of the entries that it proposed since it was last elected were answered as of unknown
    * outcome.
@@ -216,6 +227,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     log.look();
     if (!confirmed && readyTerm == currentTerm() && checkConfirmation()) {
       events.leadershipChanged();
+    }
+    if (entries.hasSyncQuorum()) {
+      entries.advanced(); // the quorum also changes with the membership
     }
     found();
     channels.look(System.nanoTime());
@@ -473,7 +487,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public long commitIndex() {
-    return isPrimary() ? Math.max(log.commitIndex(), loggedAtElection) : log.commitIndex();
+    return delaysCommit() ? Math.max(log.commitIndex(), loggedAtElection) : log.commitIndex();
   }
 
   @Override
@@ -674,13 +688,23 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   }
 
   @Override
-  public void whenHeld(long index, @Nullable ReplicaSet next, Runnable apply) {
-    entries.offer(index, next, apply);
+  public void whenHeld(
+      TermIndex position, boolean ownWrite, @Nullable ReplicaSet next, Runnable apply) {
+    entries.offer(position, ownWrite, next, apply);
   }
 
   @Override
   public long held(long committed) {
-    return isPrimary() ? Math.min(committed, entries.last()) : committed;
+    return delaysCommit() ? Math.min(committed, entries.last()) : committed;
+  }
+
+  /** Returns whether this node requires more of an entry than the commit by Ratis. */
+  private boolean delaysCommit() {
+    if (!entries.hasSyncQuorum()) {
+      return isPrimary();
+    }
+    RaftServer.Division current = division.current();
+    return current != null && current.getInfo().isLeader();
   }
 
   /** Until it is known who belongs to the group, a lone voter is taken for a primary. */

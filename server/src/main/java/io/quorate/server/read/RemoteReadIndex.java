@@ -8,6 +8,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.consensus.Leadership;
+import io.quorate.server.consensus.UnreachablePrimary;
 import io.quorate.server.link.LinkException;
 import io.quorate.server.link.Links;
 import java.util.Map;
@@ -55,7 +56,8 @@ final class RemoteReadIndex {
     Leadership leadership = replicator.leadership();
     if (leadership.leader().isEmpty() || leadership.leader().equals(replicator.self())) {
       return CompletableFuture.failedFuture(
-          RequestException.unavailable("this node knows no leader"));
+          RequestException.unavailable(
+              UnreachablePrimary.advice(replicator).orElse("this node knows no leader")));
     }
     var question = new Question(leadership.leader(), new CompletableFuture<>());
     inFlight.add(question);
@@ -111,7 +113,8 @@ final class RemoteReadIndex {
               "the leader "
                   + replicator.membership().nameOf(leader)
                   + " gave no read index: "
-                  + link.getMessage());
+                  + link.getMessage()
+                  + UnreachablePrimary.advice(replicator).map(advice -> "; " + advice).orElse(""));
       case null, default ->
           RequestException.unavailable("the leader's answer was no read index: " + cause);
     };

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** How an epoch begins, by what the members have answered. */
 final class NextEpoch {
@@ -48,17 +49,22 @@ final class NextEpoch {
    * The epoch that goes on from all that the sealed members have.
    *
    * @param elected its members elect their leader; else the founder is their primary
+   * @param change the mode of the new epoch; null keeps the current one
    */
-  static GroupSpec onLongestLog(Answers sealed, Ballot ballot, String founder, boolean elected) {
-    ReplicaSet founding = founding(sealed, ballot, founder, elected);
+  static GroupSpec onLongestLog(
+      Answers sealed, Ballot ballot, String founder, boolean elected, @Nullable ModeChange change) {
+    ReplicaSet founding = founding(sealed, ballot, founder, elected, change);
     return next(sealed, ballot, founding, Answers.end(sealed.best()), false);
   }
 
   private static ReplicaSet founding(
-      Answers sealed, Ballot ballot, String founder, boolean elected) {
+      Answers sealed, Ballot ballot, String founder, boolean elected, @Nullable ModeChange change) {
     GroupSpec best = GroupSpec.of(sealed.best().getGroup());
     boolean forced = !sealed.loss().isNone();
     ReplicaSet known = sealed.lastInModeOf(founder);
+    if (change != null) {
+      known = known.inMode(change.mode(), change.syncQuorum());
+    }
     Set<String> members = new HashSet<>(known.members());
     members.add(founder);
     if (elected) {
@@ -76,7 +82,7 @@ final class NextEpoch {
     return new ReplicaSet(
         founder,
         members,
-        Math.min(Answers.rule(known), Math.max(1, rule)),
+        Math.min(change == null ? Answers.rule(known) : known.wanted(), Math.max(1, rule)),
         known.mode().equals("consensus") ? "semi-sync" : known.mode(),
         Math.max(1, known.syncQuorum()),
         forced,

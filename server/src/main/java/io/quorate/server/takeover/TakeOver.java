@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +47,7 @@ public final class TakeOver {
   private static final long CLOSE = 100;
 
   /** As long as it takes a target to get what it lacks now, nobody takes writes. */
-  private static final long LATE = 1000;
+  static final long LATE = 1000;
 
   private static final Duration CATCH_UP = Duration.ofSeconds(10);
 
@@ -131,6 +132,15 @@ public final class TakeOver {
     Deed deed = new Deed();
     steps.redial();
     Answers now = lookWithoutRival(request);
+    if (!request.getMode().isEmpty()) {
+      return ModeChange.run(
+          request,
+          now,
+          (promotion, change) -> {
+            deed.modeChange = change;
+            return attempt(promotion, now, deed);
+          });
+    }
     return request.getBackupIndex() > 0 ? restore.run(request) : attempt(request, now, deed);
   }
 
@@ -209,6 +219,9 @@ public final class TakeOver {
 
     String lowered = "";
 
+    /** The mode of the next epoch; null keeps the current one. */
+    @Nullable ModeChange modeChange;
+
     /** Whether a member took writes until it began. */
     boolean planned;
 
@@ -276,7 +289,8 @@ public final class TakeOver {
       deed.wanted = attempt == 1 && !elected ? now.name(target) : deed.wanted;
       PromotionReply.Builder reply =
           PromotionReply.newBuilder().setFrom(former).setTo(now.name(target));
-      if (isDone(now, target, elected)) {
+      if (isDone(now, target, elected)
+          && (deed.modeChange == null || deed.modeChange.isRecordedIn(now))) {
         if (attempt > 1) {
           if (!elected
               && !now.name(target).equals(deed.wanted)
@@ -533,7 +547,7 @@ public final class TakeOver {
     String founder = sealed.founder(target);
     // Else a primary is first, and the next attempt has them elect.
     boolean mayElect = elected && (sealed.mayElect(founder) || !loss.isNone());
-    GroupSpec next = NextEpoch.onLongestLog(sealed, ballot, founder, mayElect);
+    GroupSpec next = NextEpoch.onLongestLog(sealed, ballot, founder, mayElect, deed.modeChange);
     LOG.info("{} founds epoch {}", sealed.name(founder), epoch);
     deed.lost = deed.lost.isEmpty() && !loss.isNone() ? before.lost() : deed.lost;
     deed.lowered = deed.lowered.isEmpty() ? before.lowered(founder, mayElect) : deed.lowered;

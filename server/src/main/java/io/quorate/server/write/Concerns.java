@@ -11,6 +11,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.ReplicationTracker;
+import io.quorate.server.consensus.SyncQuorum;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -34,10 +35,7 @@ public final class Concerns {
   private final ReplicationTracker tracker;
   private final Predicate<String> toVote;
   private final Predicate<String> witness;
-  private final Concern elected;
-
-  /** Members were given up, and as many as the mode asks for have not been there since. */
-  private volatile boolean forced;
+  private final SyncQuorum syncQuorum;
 
   private volatile @Nullable Held lastHeld;
 
@@ -48,28 +46,23 @@ public final class Concerns {
 
   /** Where a write that says nothing waits for the majority, if the leader is elected. */
   public Concerns(Consensus replicator, ReplicationTracker tracker, Predicate<String> toVote) {
-    this(replicator, tracker, toVote, _ -> false, Concern.getDefaultInstance(), false);
+    this(replicator, tracker, toVote, _ -> false, SyncQuorum.NONE);
   }
 
   /**
    * @param toVote id of a learner → whether it is to have a vote: it is joining, and no write waits
    *     for it
    * @param witness whether a member has no data: it counts for the commit alone
-   * @param elected what a write waits for that has no concern of its own, where the leader is
-   *     elected
-   * @param forced the epoch began without members that were given up: until they have their votes
-   *     again, the mode asks for no more members than there are
+   * @param syncQuorum the minimum for every write while the members elect their leader
    */
   public Concerns(
       Consensus replicator,
       ReplicationTracker tracker,
       Predicate<String> toVote,
       Predicate<String> witness,
-      Concern elected,
-      boolean forced) {
-    this.forced = forced;
+      SyncQuorum syncQuorum) {
     this.witness = witness;
-    this.elected = elected;
+    this.syncQuorum = syncQuorum;
     this.replicator = replicator;
     this.tracker = tracker;
     this.toVote = toVote;
@@ -99,14 +92,10 @@ public final class Concerns {
   }
 
   private Concern elected() {
-    if (!forced || elected.getKind() != Concern.Kind.MEMBERS) {
-      return elected;
-    }
-    int there = memberIds(replicator.membership()).size();
-    if (there >= elected.getMembers()) {
-      forced = false;
-    }
-    return elected.toBuilder().setMembers(Math.min(elected.getMembers(), there)).build();
+    int members = syncQuorum.members();
+    return members == 0
+        ? Concern.getDefaultInstance()
+        : Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(members).build();
   }
 
   /** Whether the write itself asks for no more than the leader's disk. */
@@ -125,7 +114,7 @@ public final class Concerns {
   /** Refuses a concern that can never be met by this cluster. */
   public void check(Concern concern) {
     if (concern.getKind() == Concern.Kind.MEMBERS) {
-      int members = memberIds(replicator.membership()).size();
+      int members = Math.max(syncQuorum.members(), memberIds(replicator.membership()).size());
       if (concern.getMembers() < 1 || concern.getMembers() > members) {
         throw RequestException.invalid(
             "concern of %d members: the cluster has %d with data"
@@ -139,6 +128,15 @@ public final class Concerns {
 
   /** Names of the members that hold the entry, once they are enough. */
   public CompletableFuture<List<String>> await(Concern concern, long index, Deadline deadline) {
+    // A leader change can apply a write that lacks the sync quorum. It must not be acknowledged.
+    return syncQuorum.members() == 0
+        ? awaitConcern(concern, index, deadline)
+        : awaitConcern(elected(), index, deadline)
+            .thenCompose(_ -> awaitConcern(concern, index, deadline));
+  }
+
+  private CompletableFuture<List<String>> awaitConcern(
+      Concern concern, long index, Deadline deadline) {
     Membership membership = replicator.membership();
     if (isMetByTheCommit(concern)) {
       return CompletableFuture.completedFuture(held(membership, index));

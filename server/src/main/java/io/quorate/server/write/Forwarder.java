@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -32,6 +33,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -57,17 +59,25 @@ public final class Forwarder implements Writes {
   private final LeaderWatch watch;
   private final Links links;
   private final BooleanSupplier readOnly;
+  private final Supplier<Optional<String>> unreachablePrimary;
   private final AtomicInteger writes = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
 
   public Forwarder(Consensus replicator, Links links, LeaderWatch watch) {
-    this(replicator, links, watch, () -> false);
+    this(replicator, links, watch, () -> false, Optional::empty);
   }
 
   /**
    * @param readOnly whether it refuses what clients write, and names the leader once it knows one
+   * @param unreachablePrimary the advice for callers while this replica cannot reach its primary
    */
-  public Forwarder(Consensus replicator, Links links, LeaderWatch watch, BooleanSupplier readOnly) {
+  public Forwarder(
+      Consensus replicator,
+      Links links,
+      LeaderWatch watch,
+      BooleanSupplier readOnly,
+      Supplier<Optional<String>> unreachablePrimary) {
+    this.unreachablePrimary = unreachablePrimary;
     this.readOnly = readOnly;
     this.replicator = replicator;
     this.watch = watch;
@@ -128,8 +138,12 @@ public final class Forwarder implements Writes {
     } else if (readOnly.getAsBoolean()) {
       RequestException refusal =
           notLeader(
-              "this node is a replica and takes no writes, its primary does: "
-                  + replicator.leaderAddress());
+              unreachablePrimary
+                  .get()
+                  .orElseGet(
+                      () ->
+                          "this node is a replica and takes no writes, its primary does: "
+                              + replicator.leaderAddress()));
       together.forEach(write -> write.reply.completeExceptionally(refusal));
     } else {
       send(leader, together);
@@ -138,6 +152,10 @@ public final class Forwarder implements Writes {
 
   /** Who must be back for there to be a leader; empty = there is about to be one. */
   private String silent() {
+    Optional<String> advice = unreachablePrimary.get();
+    if (advice.isPresent()) {
+      return "; " + advice.get();
+    }
     Membership membership = replicator.membership();
     Set<String> silent =
         membership

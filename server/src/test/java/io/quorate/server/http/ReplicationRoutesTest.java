@@ -217,6 +217,7 @@ class ReplicationRoutesTest {
                             switch (path.getKey()) {
                               case "/kv/set" -> "{\"key\":\"a\",\"value\":\"b\"}";
                               case "/replication/promote" -> "{}";
+                              case "/replication/mode" -> "{\"mode\":\"sync\"}";
                               case "/collections/create" -> "{\"name\":\"c\"}";
                               case "/documents/put" -> "{\"collection\":\"c\",\"documents\":[]}";
                               case "/documents/delete" -> "{\"collection\":\"c\",\"ids\":[]}";

@@ -110,6 +110,7 @@ class SilentPeerTest {
     assertTrue(failure.sent());
     assertFalse(failure.timedOut(), "broken before the deadline");
     assertEquals(2, hellos.get(), "it was probed");
+    assertFalse(links.isBroken("b"), "a silent peer is not reported as disconnected");
   }
 
   @Test

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.Lineage;
+import io.quorate.server.consensus.SyncQuorum;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +59,36 @@ class HeldEntriesTest {
   @AfterEach
   void close() {
     entries.close();
+  }
+
+  @Test
+  void anElectedLeaderAppliesItsWritesWithTheSyncQuorumOrInALaterTerm() {
+    entries.require(
+        new SyncQuorum() {
+          @Override
+          public int members() {
+            return 3;
+          }
+
+          @Override
+          public boolean isMetBy(Set<String> holders) {
+            return holders.size() >= members();
+          }
+        });
+    entries.opened(0, Optional.empty());
+    has("a", 4);
+    entries.offer(new TermIndex(1, 1), false, null, () -> applied.add(1L));
+    entries.offer(new TermIndex(2, 2), true, null, () -> applied.add(2L));
+    entries.offer(new TermIndex(2, 3), true, null, () -> applied.add(3L));
+    Awaitility.await().until(entries::isSettled);
+    awaitApplied(1);
+
+    has("b", 2);
+    Awaitility.await().until(entries::isSettled);
+    awaitApplied(2);
+
+    entries.offer(new TermIndex(3, 4), false, null, () -> applied.add(4L));
+    awaitApplied(4);
   }
 
   @Test

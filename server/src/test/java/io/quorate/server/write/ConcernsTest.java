@@ -25,6 +25,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Committed;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.ReplicationTracker;
+import io.quorate.server.consensus.SyncQuorum;
 import io.quorate.server.link.FakeGroup;
 import io.quorate.server.threads.Ticker;
 import java.time.Duration;
@@ -75,9 +76,7 @@ class ConcernsTest {
     var tracker = new ReplicationTracker(Runnable::run);
     tracker.followerAdded(1, "b");
     tracker.followerAdded(1, "c");
-    var concerns =
-        new Concerns(
-            group, tracker, joining::contains, "c"::equals, Concern.getDefaultInstance(), false);
+    var concerns = new Concerns(group, tracker, joining::contains, "c"::equals, SyncQuorum.NONE);
     assertThrows(
         RequestException.class, () -> concerns.check(concern(Concern.Kind.MEMBERS, 3, false)));
     for (Concern concern :

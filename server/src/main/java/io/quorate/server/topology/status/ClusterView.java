@@ -1,5 +1,6 @@
 package io.quorate.server.topology.status;
 
+import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.Acknowledgement;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
@@ -7,6 +8,7 @@ import io.quorate.proto.v1.ReplicationRule;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.consensus.Succession;
+import io.quorate.server.consensus.UnreachablePrimary;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,17 +17,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The members and what each said of itself, at about one time.
  *
+ * @param observer peer id of the node that has asked the members
  * @param answers peer id → its own status; silent members are absent
  * @param strangers who answers in the place of a member, by the member's id
  * @param silence for which the leader must have heard nothing from a member that does not count
  */
 record ClusterView(
+    String observer,
     Membership membership,
     Map<String, NodeStatus> answers,
     Map<String, String> strangers,
@@ -114,11 +120,30 @@ record ClusterView(
    * How many more of the live voters may fail, whichever they are; -1 when there is no majority
    * already.
    */
-  static int tolerance(Membership membership, Set<String> live) {
+  private static int majorityTolerance(Membership membership, Set<String> live) {
     int tolerance = spare(membership.voters(), live);
     return membership.previousVoters().isEmpty()
         ? tolerance
         : Math.min(tolerance, spare(membership.previousVoters(), live));
+  }
+
+  /** Returns how many more members may fail before writes stop, if these voters are live. */
+  int tolerance(Set<String> live) {
+    int majority = majorityTolerance(membership, live);
+    return replication()
+        .filter(rule -> rule.getAutoFailover() && rule.getMode().equals("sync"))
+        .map(
+            rule ->
+                rule.getMemberIdsList().stream()
+                        .filter(
+                            id ->
+                                live.contains(id)
+                                    || (membership.learners().contains(id)
+                                        && silence(id).isEmpty()))
+                        .count()
+                    - rule.getMembers())
+        .map(spare -> (int) Math.min(majority, spare))
+        .orElse(majority);
   }
 
   private static int spare(Set<String> voters, Set<String> live) {
@@ -137,9 +162,15 @@ record ClusterView(
         .map(NodeStatus::getReplication);
   }
 
+  /** Returns whether the cluster has a primary that no election replaces. */
+  private boolean hasAppointedPrimary() {
+    return replication().filter(rule -> !rule.getAutoFailover()).isPresent();
+  }
+
   /** Why writes would wait if this replica stopped; empty = they would not. */
   Optional<String> unheldWithout(PeerAddress node) {
     return replication()
+        .filter(rule -> !rule.getAutoFailover() || rule.getMode().equals("sync"))
         .filter(
             rule ->
                 rule.getMemberIdsList().stream()
@@ -157,11 +188,10 @@ record ClusterView(
     Set<String> live = liveVoters();
     Optional<ReplicationRule> replication = replication();
     if (!membership.isMajority(live)) {
-      if (replication.isPresent()) {
+      if (hasAppointedPrimary()) {
         return Optional.of(
-            "the primary "
-                + membership.allVoters().map(membership::nameOf).collect(Collectors.joining(", "))
-                + " cannot be reached: its replicas serve reads, and writes wait until it is back");
+            UnreachablePrimary.advice(
+                membership.names(membership.voters()), membership.nameOf(observer)));
       }
       String silent =
           membership
@@ -201,8 +231,9 @@ record ClusterView(
     Optional<String> obstacle = obstacle();
     ClusterStatus.Builder status =
         ClusterStatus.newBuilder()
-            .setMode(replication().isPresent() ? "primary-replica" : "consensus")
-            .setFailureTolerance(Math.max(0, tolerance(membership, liveVoters())))
+            .setReportedBy(membership.nameOf(observer))
+            .setMode(hasAppointedPrimary() ? "primary-replica" : "consensus")
+            .setFailureTolerance(Math.max(0, tolerance(liveVoters())))
             .setWritable(obstacle.isEmpty())
             .setReason(obstacle.orElse(""));
     answers.values().stream().mapToLong(NodeStatus::getTerm).max().ifPresent(status::setTerm);
@@ -218,14 +249,56 @@ record ClusterView(
         .addAllSuccessors(successors())
         .addAllWarnings(nobodyElse().stream().toList())
         .addAllWarnings(lossAtFailOver().stream().toList())
+        .addAllWarnings(settingWarnings())
+        .addAllWarnings(modeAfterFailover())
         .addAllWarnings(Distances.warnings(answers.values()))
         .addAllNodes(nodes());
   }
 
-  /** The name of the only voter; empty where there are several. */
+  /** Returns the members' warnings, with one line for all members that have the same warning. */
+  private List<String> settingWarnings() {
+    Map<String, Set<String>> nodesByWarning = new TreeMap<>();
+    for (NodeStatus node : answers.values()) {
+      for (String warning : node.getSettingWarningsList()) {
+        nodesByWarning.computeIfAbsent(warning, _ -> new TreeSet<>()).add(node.getId());
+      }
+    }
+    return nodesByWarning.entrySet().stream()
+        .map(each -> String.join(", ", each.getValue()) + ": " + each.getKey())
+        .toList();
+  }
+
+  /** In the first epoch each elected leader uses its own configuration, so all must agree. */
+  private List<String> modeAfterFailover() {
+    Optional<NodeStatus> leader = leader().filter(it -> it.getReplication().getAutoFailover());
+    if (leader.isEmpty() || TermHistory.epochOf(leader.get().getTerm()) > 1) {
+      return List.of();
+    }
+    String inForce = modeArguments(leader.get());
+    return answers.values().stream()
+        .filter(node -> node.getVoter() && !node.getRole().equals("witness"))
+        .filter(node -> !modeArguments(node).equals(inForce))
+        .map(
+            node ->
+                "%s: its configuration would change replication.mode to %s after a failover; run `quorate replication mode %s` to keep the mode in force"
+                    .formatted(node.getId(), modeArguments(node), inForce))
+        .sorted()
+        .toList();
+  }
+
+  private static String modeArguments(NodeStatus node) {
+    ReplicationRule rule = node.getReplication();
+    return switch (rule.getMode()) {
+      case "" -> "consensus";
+      case "sync" -> "sync --sync-quorum " + rule.getSyncQuorum();
+      default -> rule.getMode();
+    };
+  }
+
+  /** The name of the only voter; empty where there are several, or with automatic failover. */
   private String primary() {
     List<String> voters = membership.allVoters().distinct().toList();
-    return voters.size() == 1 ? membership.nameOf(voters.getFirst()) : "";
+    return voters.size() == 1 && hasAppointedPrimary() ? membership.nameOf(voters.getFirst()) : "";
   }
 
   private Optional<String> lossAtFailOver() {
@@ -240,7 +313,7 @@ record ClusterView(
   /** Where members are to take over by themselves, and too few vote for it; else empty. */
   private Optional<String> nobodyElse() {
     int voters = membership.voters().size();
-    return replication().isPresent() || voters > 2 || membership.peers().size() < 2
+    return hasAppointedPrimary() || voters > 2 || membership.peers().size() < 2
         ? Optional.empty()
         : Optional.of(
             "nobody would take over by itself: that needs 3 members that vote, and there %s. The third may be a witness, which keeps no data (replication.role: witness)"
@@ -254,7 +327,7 @@ record ClusterView(
   private List<String> successors() {
     Set<String> others = answeringVoters();
     leader().ifPresent(leader -> others.remove(leader.getNodeId()));
-    if (leader().isEmpty() || replication().isPresent() || !membership.isMajority(others)) {
+    if (leader().isEmpty() || hasAppointedPrimary() || !membership.isMajority(others)) {
       return List.of();
     }
     return answers.values().stream()

@@ -22,8 +22,7 @@ final class OkToStop {
     Set<String> after = new HashSet<>(before);
     after.remove(node.id());
     OkToStopReply.Builder reply =
-        OkToStopReply.newBuilder()
-            .setFailureToleranceAfter(Math.max(0, ClusterView.tolerance(membership, after)));
+        OkToStopReply.newBuilder().setFailureToleranceAfter(Math.max(0, view.tolerance(after)));
     boolean voter = membership.allVoters().anyMatch(node.id()::equals);
     boolean answers = view.answers().containsKey(node.id());
     if (!answers) {

@@ -132,7 +132,8 @@ public final class StatusService {
               Map<String, NodeStatus> answers = new HashMap<>();
               pending.forEach(
                   (id, answer) -> answer.join().ifPresent(status -> answers.put(id, status)));
-              return new ClusterView(membership, answers, strangers, replicator.silence(SILENT));
+              return new ClusterView(
+                  replicator.self(), membership, answers, strangers, replicator.silence(SILENT));
             });
   }
 }

@@ -1,0 +1,50 @@
+package io.quorate.cli.replication;
+
+import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.QuorateClient;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code quorate replication mode}. */
+@Command(
+    name = "mode",
+    description = {
+      "Changes the replication mode of a running cluster, with or without automatic failover.",
+      "Writes pause briefly. The new mode overrides replication.mode on every node."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate replication mode semi-sync",
+      "  quorate replication mode sync --sync-quorum 2"
+    })
+final class ReplicationSetMode extends ClientVerb {
+  @Parameters(
+      paramLabel = "async|semi-sync|sync",
+      description = "A write waits for no replica, for one, or for the sync quorum.")
+  private String mode = "";
+
+  @Option(
+      names = "--sync-quorum",
+      paramLabel = "N",
+      description = "Replicas that must store each write in mode sync (default: unchanged, or 1).")
+  private @Nullable Integer syncQuorum;
+
+  @Option(
+      names = "--accept-loss",
+      description = "Proceed although an unreachable replica may have been promoted.")
+  private boolean acceptLoss;
+
+  @Override
+  protected int run(QuorateClient client) {
+    if (syncQuorum != null && syncQuorum < 1) {
+      throw usage("--sync-quorum must be at least 1; found " + syncQuorum);
+    }
+    var quorum = syncQuorum == null ? 0 : syncQuorum;
+    PromotionOutput.print(output(), client.replication().setMode(mode, quorum, acceptLoss));
+    return ExitCode.DONE;
+  }
+}
