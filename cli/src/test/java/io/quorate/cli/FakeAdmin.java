@@ -1,7 +1,14 @@
 package io.quorate.cli;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.StreamObserver;
@@ -36,7 +43,10 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
       Metadata.Key.of(
           "quorate-error-bin", ProtoUtils.metadataMarshaller(Error.getDefaultInstance()));
 
+  private static final Context.Key<String> SERVER = Context.key("server");
+
   private final FakeCluster cluster;
+  private String isolated = "";
   private String leader = "n1";
   private long term = 3;
   private boolean writable = true;
@@ -65,6 +75,29 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setInheritedEntries(4)
             .setUnknownEntries(-1)
             .build());
+  }
+
+  /** Returns this service as the named node offers it. */
+  ServerServiceDefinition servedBy(String node) {
+    return ServerInterceptors.intercept(
+        this,
+        new ServerInterceptor() {
+          @Override
+          public <Q, A> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            return Contexts.interceptCall(
+                Context.current().withValue(SERVER, node), call, headers, next);
+          }
+        });
+  }
+
+  /** Partitions a node from the other nodes, but not from clients. */
+  public synchronized void isolate(String node) {
+    isolated = node;
+  }
+
+  private boolean isVisible(String node) {
+    return isolated.equals(node) == isolated.equals(SERVER.get());
   }
 
   synchronized String leader() {
@@ -106,10 +139,10 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setMode("consensus")
             .setEpoch(1)
             .setTerm(term)
-            .setLeader(leader)
+            .setLeader(isVisible(leader) || leader.isEmpty() ? leader : "")
             .setCommitIndex(cluster.store().index())
             .setFailureTolerance(writable && away.isEmpty() ? 1 : 0)
-            .setWritable(writable)
+            .setWritable(writable && isVisible(leader))
             .setReason(writable ? "" : "no leader: 2 of 3 voters do not answer");
     for (var i = 0; i < 3; i++) {
       var name = "n" + (i + 1);
@@ -120,16 +153,20 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setRole(name.equals(leader) ? "leader" : "follower")
               .setVoter(true)
               .setState("running")
-              .setReachable((writable || i == 0) && !name.equals(away))
+              .setReachable((writable || i == 0) && !name.equals(away) && isVisible(name))
               .setTerm(term)
               .setNodeId("id-" + (i + 1))
-              .setReplicaState(
-                  name.equals(leader) ? "" : lagging.equals(name) ? "lagging" : "connected")
+              .setReplicaState(name.equals(leader) ? "" : replicaState(name, away))
               .setLagEntries(i)
               .setLagMs(i == 0 ? 0 : 12)
               .setVersion("0.1.0"));
     }
     answer(reply, status.build());
+  }
+
+  private String replicaState(String node, String away) {
+    if (node.equals(away) || !isVisible(node)) return "disconnected";
+    return lagging.equals(node) ? "lagging" : "connected";
   }
 
   @Override

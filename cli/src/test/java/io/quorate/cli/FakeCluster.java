@@ -43,7 +43,7 @@ public final class FakeCluster implements AutoCloseable {
       return NettyServerBuilder.forAddress(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
           .addService(new FakeKv(this, name))
-          .addService(admin)
+          .addService(admin.servedBy(name))
           .build()
           .start();
     } catch (IOException e) {

@@ -16,6 +16,18 @@ public interface Admin {
   /** As the cluster sees itself, asked of any node that answers. */
   ClusterStatus status();
 
+  /**
+   * Asks every endpoint and every member for the cluster's status, and compares the answers.
+   *
+   * <p>Unlike {@link #status}, this detects a partition between nodes that the client can all
+   * reach. An endpoint that does not answer delays the call by up to about two seconds.
+   *
+   * @return the view of the most recent leader, or of the best-informed node if there is no leader,
+   *     with a {@linkplain ClusterStatus#warnings warning} for each disagreement
+   * @throws QuorateException if no node answers within the timeout
+   */
+  ClusterStatus statusFromAllEndpoints();
+
   /** Of the node at {@code endpoint} ({@code host:port}), without asking any other. */
   NodeStatus localStatus(String endpoint);
 

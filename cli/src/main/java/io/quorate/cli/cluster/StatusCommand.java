@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
     description = {
       "Shows the cluster: who leads, who follows and how far behind, and how many more nodes may"
           + " fail.",
+      "Asks every endpoint, and reports where their views disagree.",
       "Exit code 3 when it takes no writes, or when no node answers."
     },
     footer = {
@@ -51,7 +52,7 @@ public final class StatusCommand extends ClientVerb {
 
   private int show(QuorateClient client) {
     try {
-      var status = client.admin().status();
+      var status = client.admin().statusFromAllEndpoints();
       print(status);
       return status.writable() ? ExitCode.DONE : ExitCode.UNHEALTHY;
     } catch (QuorateException e) {
@@ -62,7 +63,7 @@ public final class StatusCommand extends ClientVerb {
   private void watchOnce(QuorateClient client) {
     if (terminal().interactive() && !output().json()) output().text(CLEAR);
     try {
-      print(client.admin().status());
+      print(client.admin().statusFromAllEndpoints());
     } catch (QuorateException e) {
       terminal().err().println("quorate: " + e.getMessage());
     }

@@ -2,6 +2,7 @@ package io.quorate.cli.replication;
 
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.ReplicaState;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -34,12 +35,21 @@ record Replication(ClusterStatus cluster) {
         : Character.toUpperCase(state.charAt(0)) + state.substring(1);
   }
 
-  static boolean isConnected(NodeStatus replica) {
-    return replica.reachable() && replica.replicaState().equals("connected");
+  /** Returns whether every replica is connected and neither syncing nor lagging. */
+  boolean isUpToDate() {
+    return primary().isPresent()
+        && replicas().stream()
+            .allMatch(
+                replica ->
+                    replica.reachable()
+                        && ReplicaState.of(replica.replicaState()) == ReplicaState.CONNECTED);
   }
 
   long connected() {
-    return replicas().stream().filter(Replication::isConnected).count();
+    if (primary().isEmpty()) return 0;
+    return replicas().stream()
+        .filter(replica -> ReplicaState.of(replica.replicaState()).isConnected())
+        .count();
   }
 
   /** The largest of the replicas' values; empty = not known of any. */

@@ -24,12 +24,14 @@ import picocli.CommandLine.Option;
       "  quorate replication replicas --check || echo 'look at the replicas'"
     })
 final class ReplicationReplicas extends ClientVerb {
-  @Option(names = "--check", description = "Exit code 3 when a replica is not connected.")
+  @Option(
+      names = "--check",
+      description = "Exit code 3 when a replica is disconnected, unreachable, syncing or lagging.")
   private boolean check;
 
   @Override
   protected int run(QuorateClient client) {
-    var replication = new Replication(client.admin().status());
+    var replication = new Replication(client.admin().statusFromAllEndpoints());
     if (output().json()) {
       output()
           .document(
@@ -41,8 +43,7 @@ final class ReplicationReplicas extends ClientVerb {
     } else {
       output().text(table(replication).toString());
     }
-    var all = replication.connected() == replication.replicas().size();
-    return check && !all ? ExitCode.UNHEALTHY : ExitCode.DONE;
+    return check && !replication.isUpToDate() ? ExitCode.UNHEALTHY : ExitCode.DONE;
   }
 
   private static Json.Fields json(NodeStatus replica) {
@@ -75,7 +76,7 @@ final class ReplicationReplicas extends ClientVerb {
       table.row(
           replica.id(),
           Replication.state(replica) + (replica.reachable() ? "" : ", unreachable"),
-          replica.servesReads() ? "yes" : "no",
+          replica.reachable() && replica.servesReads() ? "yes" : "no",
           Values.time(replica.lagMs()),
           Values.text(replica.lagOperations()),
           Values.text(replica.lagBytes()),

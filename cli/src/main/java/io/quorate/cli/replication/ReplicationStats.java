@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 final class ReplicationStats extends ClientVerb {
   @Override
   protected int run(QuorateClient client) {
-    var replication = new Replication(client.admin().status());
+    var replication = new Replication(client.admin().statusFromAllEndpoints());
     var sent =
         replication.replicas().stream().mapToLong(node -> Math.max(0, node.logBytesSent())).sum();
     var stats =

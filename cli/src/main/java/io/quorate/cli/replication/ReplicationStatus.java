@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 final class ReplicationStatus extends ClientVerb {
   @Override
   protected int run(QuorateClient client) {
-    var replication = new Replication(client.admin().status());
+    var replication = new Replication(client.admin().statusFromAllEndpoints());
     var primary = replication.primary();
     var lag = replication.most(NodeStatus::lagMs);
     if (output().json()) {

@@ -37,6 +37,27 @@ class ReplicationVerbsTest {
   }
 
   @Test
+  void aLaggingReplicaCountsAsConnected() {
+    cluster.admin().lag("n3");
+    var status = JsonDocument.of(cluster.run("replication", "status", "-o", "json").out());
+    assertEquals("2", String.valueOf(status.get("connected_replicas")));
+  }
+
+  @Test
+  void statusReportsALeaderThatOnlyTheClientCanReach() {
+    cluster.admin().isolate("n1");
+    var ran = cluster.run("status");
+    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+    assertTrue(
+        ran.out().contains("n1 answers and accepts writes, but n2, n3 cannot reach it"),
+        ran::toString);
+    assertTrue(ran.out().contains("n2 answers, but n1 cannot reach it"), ran::toString);
+    var status = JsonDocument.of(cluster.run("status", "-o", "json").out());
+    assertEquals("n1", status.get("leader"));
+    assertEquals("cut_off", status.get("nodes.1.state"));
+  }
+
+  @Test
   void everyFieldOfTheGuidesIsThere() {
     var replicas = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
     for (var name :

@@ -45,6 +45,11 @@ record AdminView(Unary unary, Duration timeout, String clientName) implements Ad
   }
 
   @Override
+  public ClusterStatus statusFromAllEndpoints() {
+    return DecodeStatus.cluster(new StatusSurvey(unary, timeout).run());
+  }
+
+  @Override
   public NodeStatus localStatus(String endpoint) {
     var request = StatusRequest.newBuilder().setTimeoutMs(Unary.serverMs(timeout)).build();
     return DecodeStatus.node(
