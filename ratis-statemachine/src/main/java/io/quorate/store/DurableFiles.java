@@ -42,10 +42,31 @@ public final class DurableFiles {
     }
   }
 
-  /** Within one directory; a file that has the name already is replaced. */
+  /**
+   * Renames a file or directory within one file system, replacing an existing file, and fsyncs the
+   * directories involved. The caller must have fsynced the content.
+   */
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     sync(parent(to));
+    if (!parent(from).equals(parent(to))) {
+      sync(parent(from));
+    }
+  }
+
+  /** Deletes a file if it exists, and fsyncs its directory. */
+  public static void delete(Path file) throws IOException {
+    if (Files.deleteIfExists(file)) {
+      sync(parent(file));
+    }
+  }
+
+  /** Truncates a file to {@code sizeBytes} and fsyncs it. */
+  public static void truncate(Path file, long sizeBytes) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.truncate(sizeBytes);
+      channel.force(true);
+    }
   }
 
   /**
@@ -60,9 +81,7 @@ public final class DurableFiles {
     for (int attempt = 1; Files.exists(target); attempt++) {
       target = to.resolveSibling(to.getFileName() + "." + attempt);
     }
-    Files.move(from, target, StandardCopyOption.ATOMIC_MOVE);
-    sync(parent(target));
-    sync(parent(from));
+    rename(from, target);
   }
 
   /** Creates the directory and its missing parents. */

@@ -34,7 +34,7 @@ public final class StateDirectory {
    */
   public RocksStore open(StoreOptions options) {
     try {
-      Files.createDirectories(directory);
+      DurableFiles.createDirectories(directory);
       String current = current();
       if (current.isEmpty()) {
         return create(PREFIX + 1, options);
@@ -115,7 +115,7 @@ public final class StateDirectory {
 
   private void install(Checkpoint checkpoint, Placing placing) {
     try {
-      Files.createDirectories(directory);
+      DurableFiles.createDirectories(directory);
       String next =
           PREFIX + (1 + generations().stream().mapToLong(StateDirectory::number).max().orElse(0));
       Path unfinished = unfinished(next);

@@ -3,10 +3,11 @@ package io.quorate.cli.local;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.output.Json;
 import io.quorate.server.config.Intended;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -124,16 +125,15 @@ record ClusterFile(Path folder, int basePort, Map<String, String> settings, List
 
   /** Replaces the file in one step, so that a reader never meets half of it. */
   void save() throws IOException {
-    Files.createDirectories(folder);
-    var next = folder.resolve("cluster.json.next");
+    DurableFiles.createDirectories(folder);
     var document =
         Json.fields()
             .add("nodes", nodes.stream().map(LocalNode::toJson).toList())
             .add("mode", mode())
             .add("base_port", basePort)
             .add("settings", settings);
-    Files.writeString(next, Json.text(document) + "\n");
-    Files.move(next, path(folder), StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.replace(
+        path(folder), (Json.text(document) + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
   /** Empty when there is no local cluster in the folder. */

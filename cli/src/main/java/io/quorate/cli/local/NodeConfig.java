@@ -2,9 +2,9 @@ package io.quorate.cli.local;
 
 import io.quorate.cli.output.Json;
 import io.quorate.server.config.Intended;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.StandardCopyOption;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,10 +28,8 @@ final class NodeConfig {
   private NodeConfig() {}
 
   static void write(ClusterFile cluster, LocalNode node) throws IOException {
-    Files.createDirectories(node.folder());
-    // Replaced in one step, because a node that is still starting may be reading it.
-    var next = Files.writeString(node.folder().resolve("quorate.yaml.next"), text(cluster, node));
-    Files.move(next, node.config(), StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.createDirectories(node.folder());
+    DurableFiles.replace(node.config(), text(cluster, node).getBytes(StandardCharsets.UTF_8));
   }
 
   /**

@@ -101,7 +101,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     this.stock = stock;
     this.usableSpace = usableSpace;
     this.backoff = new Backoff(config.minBackoff(), config.maxBackoff());
-    Files.createDirectories(root);
+    DurableFiles.createDirectories(root);
   }
 
   /**

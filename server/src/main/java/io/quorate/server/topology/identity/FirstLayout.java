@@ -7,6 +7,7 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +58,8 @@ final class FirstLayout {
     try {
       if (Files.isSymbolicLink(from)) { // a relative one would point nowhere from there
         Files.createSymbolicLink(to, from.toRealPath());
-        Files.delete(from);
+        DurableFiles.sync(Objects.requireNonNull(to.getParent()));
+        DurableFiles.delete(from);
       } else {
         DurableFiles.moveIfPresent(from, to);
       }
