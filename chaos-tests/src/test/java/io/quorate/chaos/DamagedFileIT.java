@@ -1,7 +1,6 @@
 package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +14,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.regex.Pattern;
@@ -32,11 +32,8 @@ class DamagedFileIT {
   private static final Duration CALL = Duration.ofSeconds(2);
 
   @Test
-  void inTheLogTheNodeEndsAndRejoinsAsANewPeer() throws Exception {
-    Cluster.named("damaged-log")
-        .set("raft.log_segment_size", "4MiB")
-        .allowErrors("cannot start")
-        .run(this::damageLog);
+  void inTheLogTheNodeKeepsTheFileAndCatchesUp() throws Exception {
+    Cluster.named("damaged-log").set("raft.log_segment_size", "4MiB").run(this::damageLog);
   }
 
   private void damageLog(Cluster cluster) throws IOException {
@@ -47,13 +44,12 @@ class DamagedFileIT {
       node.terminate();
       var file = Damage.flipBytes(node.data(), CLOSED_SEGMENT);
       node.start();
-      assertEquals(1, node.awaitExit(Cluster.SOON));
-      assertSays(node.log().tail(20), file, "start");
+      cluster.awaitAllServing();
       load.awaitAcknowledged(100);
 
-      node.start();
-      cluster.awaitAllServing();
-      assertNotEquals(oldId, cluster.status(node).nodeId(), "its votes went with its log");
+      assertTrue(node.log().contains(file.getFileName() + " is damaged"));
+      assertTrue(Files.exists(node.group().resolve("damaged-log").resolve(file.getFileName())));
+      assertEquals(oldId, cluster.status(node).nodeId());
       load.stop();
       load.verify(cluster);
     }

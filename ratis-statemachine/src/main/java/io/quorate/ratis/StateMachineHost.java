@@ -18,7 +18,7 @@ public interface StateMachineHost {
    * The division begins to start. When that fails Ratis closes neither the division nor its state
    * machine: the host must.
    */
-  default void starting(RaftServer.Division division) {}
+  default void starting(RaftServer.Division division) throws IOException {}
 
   /**
    * Opens the current generation of the state; called when the division starts and after a

@@ -269,7 +269,7 @@ public final class Node implements AutoCloseable {
         resources.add(
             new RatisHost(directory.nodeId(), RaftSettingsOf.config(config, directory.groups())));
     DurableFiles.deleteTree(directory.warmUp()); // of a process that was killed in the middle
-    var _ = bootstrap.run();
+    Groups.recoverLog(directory, bootstrap.run());
     Stage mine =
         new Stage(
             new NodeParts(

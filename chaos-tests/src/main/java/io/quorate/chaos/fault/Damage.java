@@ -64,6 +64,19 @@ public final class Damage {
     return file;
   }
 
+  /**
+   * Zeroes one sector in the second half of the newest matching log file and returns the file. A
+   * power cut leaves such a hole when later pages of an unfinished fsync reach the disk first.
+   */
+  public static Path zeroSector(Path directory, Pattern name) throws IOException {
+    var file = newest(directory, name);
+    try (var access = new RandomAccessFile(file.toFile(), "rw")) {
+      access.seek(written(access) * 2 / 3 / SECTOR * SECTOR);
+      access.write(new byte[SECTOR]);
+    }
+    return file;
+  }
+
   /** Without the zeros by which the file is extended in advance. */
   private static long written(RandomAccessFile access) throws IOException {
     var bytes = new byte[Math.toIntExact(access.length())];

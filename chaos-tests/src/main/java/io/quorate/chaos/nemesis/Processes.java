@@ -15,10 +15,6 @@ import java.util.regex.Pattern;
 final class Processes {
   private static final Pattern OPEN_SEGMENT = Pattern.compile("log_inprogress_\\d+");
   private static final Duration STARVED = Duration.ofSeconds(4);
-  private static final Duration EXIT = Duration.ofMinutes(1);
-
-  private static final String DAMAGED_LOG =
-      "ERROR Main cannot start: the Raft log of this node is damaged: ";
 
   private Processes() {}
 
@@ -33,8 +29,7 @@ final class Processes {
         Nemesis.of("starved-leader", Means.PROCESSOR, Toll.ALL, Processes::starveLeader),
         Nemesis.of("rolling-restart", PROCESS, Toll.ONE, Processes::restartAll),
         Nemesis.of("torn-log-tail", PROCESS, Toll.ONE, arena -> change(arena, Damage::tearTail)),
-        Nemesis.of("corrupted-log-tail", PROCESS, Toll.DATA_OF_ONE, Processes::corruptTail)
-            .provoking(List.of(DAMAGED_LOG)),
+        Nemesis.of("corrupted-log-tail", PROCESS, Toll.DATA_OF_ONE, Processes::corruptTail),
         Nemesis.of("wipe-and-rejoin", PROCESS, Toll.DATA_OF_ONE, Processes::wipe),
         Nemesis.of(
             "wipe-while-another-lags",
@@ -125,16 +120,12 @@ final class Processes {
     Path in(Path folder, Pattern name) throws Exception;
   }
 
-  /** Flips a byte of what the node had acknowledged: it refuses to start, then joins anew. */
+  /** Flips a bit in an entry that the node has acknowledged, which it must then fetch again. */
   private static Mending corruptTail(Arena arena) throws Exception {
     var victim = arena.takeFollower();
     victim.kill();
     Damage.flipWritten(victim.data().resolve("groups"), OPEN_SEGMENT);
-    return () -> {
-      victim.start();
-      victim.awaitExit(EXIT);
-      start(arena, victim);
-    };
+    return () -> start(arena, victim);
   }
 
   private static Mending wipe(Arena arena) {

@@ -517,6 +517,10 @@ public final class Group implements AutoCloseable {
   }
 
   private Optional<String> incomplete() {
+    Optional<String> appendObstacle = replicator.appendObstacle();
+    if (appendObstacle.isPresent()) {
+      return appendObstacle;
+    }
     if (replicator.log().replays()) {
       return Optional.of(replicator.log().toString());
     }
@@ -931,8 +935,12 @@ public final class Group implements AutoCloseable {
 
   /** See {@link Place#hasLeader}. */
   public boolean hasLeader() {
+    // A voter with a damaged log cannot campaign, so it tries a promotion without loss instead.
+    boolean blocked =
+        replicator.logDamage().isPresent()
+            && replicator.membership().voters().contains(replicator.self());
     return !replicator.leadership().leader().isEmpty()
-        || TermHistory.epochOf(state.applied().term()) == replicator.epoch();
+        || (!blocked && TermHistory.epochOf(state.applied().term()) == replicator.epoch());
   }
 
   public boolean isIn(GroupSpec epoch) {

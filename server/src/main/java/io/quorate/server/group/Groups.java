@@ -54,6 +54,15 @@ public final class Groups implements AutoCloseable {
     }
   }
 
+  /**
+   * Repairs the group's log after a crash or damage. Must run before anything else reads it.
+   *
+   * @throws io.quorate.server.api.StartupException if it cannot be repaired
+   */
+  public static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
+    StateOpening.recoverLog(directory, group);
+  }
+
   /** With those who became members after the node had written the group down. */
   public static GroupSpec remembered(DataDirectory directory, GroupSpec group) throws IOException {
     return Inheritance.withMembers(directory.folder(group.groupId()).log(), group);

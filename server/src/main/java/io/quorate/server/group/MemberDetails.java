@@ -97,6 +97,8 @@ final class MemberDetails {
         .setLogBytesReceived(replicator.log().bytesReceived())
         .setBytesReceived(transfers.bytesReceived())
         .setFullSyncs(transfers.fullSyncs());
+    Optional<String> appendObstacle = replicator.appendObstacle();
+    status.setCannotAppend(appendObstacle.isPresent());
     Optional<String> halted = Optional.ofNullable(state.haltedBecause());
     Optional<String> unconfirmed = replicator.unconfirmedBecause();
     if (halted.isPresent()) {
@@ -110,6 +112,8 @@ final class MemberDetails {
       status.setState("starting");
     } else if (fetcher.isFetching()) {
       status.setState("syncing");
+    } else if (appendObstacle.isPresent()) {
+      status.setState("recovering").setReason(appendObstacle.get());
     } else if (replicator.log().replays() && !status.getRole().equals(Role.NONE.word())) {
       status.setState("replaying").setReason(replicator.log().toString());
     } else if (unconfirmed.isPresent()) {

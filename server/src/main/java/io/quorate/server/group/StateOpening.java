@@ -8,9 +8,9 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.ratis.log.LogDamagedException;
+import io.quorate.server.ratis.log.LogRecovery;
 import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.ratis.log.LogSummary;
-import io.quorate.server.ratis.log.LogVerifier;
 import io.quorate.server.search.SearchIndexes;
 import io.quorate.server.state.Checkpoints;
 import io.quorate.server.topology.identity.DataDirectory;
@@ -64,7 +64,7 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
    * Verifies the log, opens the state and, if the log does not go on from it, fetches a checkpoint
    * from the other members first.
    *
-   * @throws StartupException when the log is damaged, or the state is
+   * @throws StartupException if the log's metadata or the state is damaged
    */
   static StateOpening prepare(
       NodeConfig config, DataDirectory directory, GroupSpec group, CheckpointFetcher fetcher)
@@ -93,36 +93,89 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
   }
 
   private void open(DataDirectory directory, GroupSpec group) throws IOException {
-    LogSummary log = verify(directory);
     try {
       installStaged();
-      Engine first = Engine.open(folder.state(), options);
-      opened = first;
-      long applied = first.applied().index();
-      if (log.isEmpty() && applied > 0 && applied != installedIndex()) {
-        throw damaged(
-            directory, "the log is empty, and the state has applied entries up to " + applied);
+      opened = Engine.open(folder.state(), options);
+      TermIndex applied = opened.applied();
+      LogRecovery recovery = new LogRecovery(folder.log(), group);
+      LogSummary log = repair(folder, group, applied::index);
+      if (log.isEmpty() && applied.index() > 0 && applied.index() != installedIndex()) {
+        recovery.markLost(
+            "the log is empty, but the state has applied entries up to " + applied.index());
+        folder.markInstalled(applied.index());
       }
-      if (!log.isEmpty() && log.last().index() < applied) {
+      if (!log.carriesOnFrom(applied.index())) {
+        applied = bridge(log, group, directory.nodeId());
+      }
+      recovery.repairMetadata(log, applied.compareTo(log.last()) > 0 ? applied : log.last());
+      // Ratis cannot append after a gap between the log and the state.
+      if (!log.isEmpty() && log.last().index() < applied.index()) {
         LOG.info(
-            "the log ends at {}, before the state at {}, and begins anew after it",
+            "discarding the log, which ends at {}, before the state at {}",
             log.last().index(),
-            applied);
-        folder.markInstalled(applied);
+            applied.index());
+        folder.markInstalled(applied.index());
         LogSegmentFile.deleteAll(folder.log());
-      } else if (!log.carriesOnFrom(applied)) {
-        bridge(log, group, directory.nodeId());
       }
     } catch (StorageException e) {
+      throw unreadableState(folder, e);
+    }
+  }
+
+  /**
+   * Repairs the log at process start, before a promotion or a change of epoch reads it.
+   *
+   * @throws StartupException if the log's metadata is damaged, or both the log and the state are
+   */
+  static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
+    GroupFolder folder = directory.folder(group.groupId());
+    try {
+      repair(
+          folder,
+          group,
+          () -> {
+            try (Engine state = Engine.open(folder.state(), StoreOptions.SMALL)) {
+              return state.applied().index();
+            }
+          });
+    } catch (StorageException e) {
+      throw unreadableState(folder, e);
+    }
+  }
+
+  private static LogSummary repair(
+      GroupFolder folder, GroupSpec group, LogRecovery.AppliedIndex applied) throws IOException {
+    try {
+      return new LogRecovery(folder.log(), group)
+          .repairSegments(
+              () -> {
+                long index = applied.get();
+                // The repair may leave a log that ends before the state.
+                folder.markInstalled(index);
+                return index;
+              });
+    } catch (LogDamagedException e) {
       throw new StartupException(
-          "the state of this node cannot be opened: "
+          "the Raft metadata of this node is damaged: "
               + e.getMessage()
-              + ". It serves nothing. If another member has the data, move the directory "
-              + folder.state()
-              + " (and nothing else) aside and start this node again to resync it. Keep that"
-              + " directory until the resync has finished: it may be the last copy",
+              + ". Nothing was removed. If the other members have a leader, move node.data_dir aside and"
+              + " start this node again. Otherwise this may be the last copy of the data; see"
+              + " \"Damaged log\" in docs/runbooks.md (lowest term: "
+              + group.termBefore()
+              + ")",
           e);
     }
+  }
+
+  private static StartupException unreadableState(GroupFolder folder, StorageException e) {
+    return new StartupException(
+        "the state of this node cannot be opened: "
+            + e.getMessage()
+            + ". It serves nothing. If another member has the data, move the directory "
+            + folder.state()
+            + " (and nothing else) aside and start this node again to resync it. Keep that"
+            + " directory until the resync has finished: it may be the last copy",
+        e);
   }
 
   private static StoreOptions options(NodeConfig config) {
@@ -151,38 +204,11 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
     return Math.min(wanted, most);
   }
 
-  private LogSummary verify(DataDirectory directory) throws IOException {
-    try {
-      LogSummary log = LogVerifier.verify(folder.log());
-      if (log.tear().isPresent()) {
-        LOG.info(
-            "the log ends in a record that a crash cut off; it was never acknowledged and is"
-                + " removed: {}",
-            log.tear().get());
-        LogVerifier.cut(log.tear().get());
-      }
-      return log;
-    } catch (LogDamagedException e) {
-      throw damaged(directory, String.valueOf(e.getMessage()));
-    }
-  }
-
-  private StartupException damaged(DataDirectory directory, String what) {
-    directory.markDamaged(groupId, what);
-    return new StartupException(
-        "the Raft log of this node is damaged: "
-            + what
-            + ". It may have lost what it acknowledged, so it serves nothing and must not vote"
-            + " again. To re-sync it, start it once more: it then joins as a new node and copies"
-            + " everything from the others; the damaged files are kept in old-"
-            + directory.nodeId());
-  }
-
   /**
    * The log begins after what the state holds (its folder was deleted, say): a checkpoint of
    * another member closes the gap.
    */
-  private void bridge(LogSummary log, GroupSpec group, String self) throws IOException {
+  private TermIndex bridge(LogSummary log, GroupSpec group, String self) throws IOException {
     LOG.warn(
         "the state ends before the log begins at {}: a full sync is needed before this node can"
             + " start",
@@ -209,6 +235,7 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
     }
     installStaged();
     opened = Engine.open(folder.state(), options);
+    return opened.applied();
   }
 
   private boolean isFetched(List<String> addresses, long minimumIndex)

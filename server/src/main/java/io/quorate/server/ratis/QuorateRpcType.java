@@ -118,6 +118,17 @@ public final class QuorateRpcType implements RpcType {
       return CheckpointNotice.of(getServer(), getFollowerId(), term, first);
     }
 
+    /**
+     * Believes a follower that reports a shorter log than it has acknowledged, which it does after
+     * it has removed a damaged tail. Ratis would ignore that for the rest of the term (RATIS-2523).
+     */
+    @Override
+    protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+      return replyNextIndex <= getFollower().getMatchIndex() && replyNextIndex != requestFirstIndex
+          ? replyNextIndex
+          : super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
+    }
+
     @Override
     public boolean shouldSendAppendEntries() {
       return !fence.isUp() && super.shouldSendAppendEntries();

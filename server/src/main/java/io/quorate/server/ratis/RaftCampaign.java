@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
@@ -33,7 +34,7 @@ final class RaftCampaign implements Campaign, AutoCloseable {
   private final Supplier<RaftServer.@Nullable Division> division;
   private final DurableAppends appends;
   private final Consumer<String> resetChannel;
-  private final Fence fence;
+  private final BooleanSupplier fit;
   private final Logger log;
   private final ExecutorService calls =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("quorate-greeting").factory());
@@ -44,7 +45,7 @@ final class RaftCampaign implements Campaign, AutoCloseable {
       Supplier<RaftServer.@Nullable Division> division,
       DurableAppends appends,
       Consumer<String> resetChannel,
-      Fence fence,
+      BooleanSupplier fit,
       Logger log) {
     this.log = log;
     this.server = server;
@@ -52,7 +53,7 @@ final class RaftCampaign implements Campaign, AutoCloseable {
     this.division = division;
     this.appends = appends;
     this.resetChannel = resetChannel;
-    this.fence = fence;
+    this.fit = fit;
   }
 
   @Override
@@ -64,7 +65,7 @@ final class RaftCampaign implements Campaign, AutoCloseable {
 
   @Override
   public boolean isFit() {
-    return !fence.isUp();
+    return fit.getAsBoolean();
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -198,6 +199,11 @@ final class RaftDivision implements DivisionLife {
   @Override
   public void dropLog(long upTo) throws IOException {
     LogSegmentFile.delete(folder().resolve("current"), upTo);
+  }
+
+  /** Fsyncs the directory of the log and its metadata. */
+  void syncDirectory() throws IOException {
+    DurableFiles.sync(folder().resolve("current"));
   }
 
   private Path folder() {

@@ -49,6 +49,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.Appointment;
+import org.apache.ratis.server.impl.DurableStorage;
 import org.apache.ratis.server.impl.LeaderHeard;
 import org.apache.ratis.server.impl.PromotedLearner;
 import org.apache.ratis.util.LifeCycle;
@@ -75,6 +76,8 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   private final PendingCheckpoint checkpoint;
   private final Fence fence = new Fence();
   private final EpochGate gate;
+  private final VoteGuard voteGuard;
+  private final AppendMonitor appendMonitor = new AppendMonitor(System::nanoTime);
   private final RaftServer server;
   private final RaftRequests requests;
   private final RaftEvents events = new RaftEvents();
@@ -142,6 +145,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     this.division = new RaftDivision(host, origin, requests, pending, events, registry);
     this.admin = new RaftAdmin(server, requests, failures);
     this.log = new LogProgress(division, appends, local.state(), this::held);
+    this.voteGuard = new VoteGuard(this::origin, log::end);
     this.elections = new ElectionWatch(this, server, settings, events::leadershipChanged);
     this.channels = new PeerChannels(this, host.connections());
     this.campaign =
@@ -151,7 +155,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
             division::current,
             appends,
             channels::reset,
-            fence,
+            () -> !fence.isUp() && voteGuard.damage().isEmpty(),
             LoggerFactory.getLogger(RaftCampaign.class));
     this.turns =
         new ApplyTurns(
@@ -179,7 +183,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
             List.of(
                 appends,
                 checkpoint,
-                new LowestNextIndex(),
+                new LowestNextIndex(FollowerLog.of(this::ratisDivision)),
+                appendMonitor,
+                voteGuard,
                 new PromotedLearner(this::ratisDivision),
                 elections.votes(),
                 gate)));
@@ -231,6 +237,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     if (entries.hasSyncQuorum()) {
       entries.advanced(); // the quorum also changes with the membership
     }
+    voteGuard.refresh();
     found();
     channels.look(System.nanoTime());
     elections.look();
@@ -393,6 +400,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     entries.begin(Objects.requireNonNull(next.lineage()));
     origin = next;
     confirmed = true; // the promotion has consulted the members, or the operator overrode them
+    voteGuard.refresh();
   }
 
   /**
@@ -413,6 +421,29 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   /** Why it neither leads nor campaigns; empty when it may. */
   public Optional<String> fencedBecause() {
     return fence.reason();
+  }
+
+  /** Describes the damage while this node's log may lack entries that it has acknowledged. */
+  public Optional<String> logDamage() {
+    return voteGuard.damage();
+  }
+
+  /** Returns why this node cannot be relied on to append a leader's entries, or empty if it can. */
+  public Optional<String> appendObstacle() {
+    Optional<String> damage = logDamage();
+    if (damage.isPresent()) {
+      return Optional.of(
+          "the Raft log is damaged and may lack acknowledged entries (%s); waiting for a member that has them. If no member does, see `quorate %s`"
+              .formatted(
+                  damage.get(), hasPrimary() ? "replication promote --plan" : "recover plan"));
+    }
+    Leadership now = leadership();
+    if (now.leads() || now.leader().isEmpty()) {
+      return Optional.empty();
+    }
+    return checkpoint.exists()
+        ? Optional.of("this node accepts no entries until its full sync has finished")
+        : appendMonitor.obstacle();
   }
 
   /** For its keeper. */
@@ -644,9 +675,12 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   // ---- what Ratis tells us ----
 
   @Override
-  public void starting(RaftServer.Division started) {
+  public void starting(RaftServer.Division started) throws IOException {
     ElectionTimeouts.install(started);
     division.starting(started);
+    DurableStorage.install(started);
+    voteGuard.starting(started);
+    appendMonitor.reset(false);
   }
 
   @Override
@@ -770,6 +804,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     local.state().hurry();
     if (leader.equals(self)) {
       pending.forgetUnknown();
+      appendMonitor.reset(true);
     }
     elections.history().leads(leader, currentTerm());
     events.leadershipChanged();
@@ -827,6 +862,11 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public void configurationChanged(long term, long index) {
+    try {
+      division.syncDirectory(); // Ratis has just renamed raft-meta.conf.
+    } catch (IOException e) {
+      logFailed(e);
+    }
     events.leadershipChanged();
   }
 

@@ -47,7 +47,7 @@ public final class RehearsalMember implements Consensus, Campaign {
     this.requests = new RaftRequests(host.self(), group);
     this.campaign =
         new RaftCampaign(
-            server, group, this::division, appends, id -> {}, new Fence(), NOPLogger.NOP_LOGGER);
+            server, group, this::division, appends, id -> {}, () -> true, NOPLogger.NOP_LOGGER);
   }
 
   static RehearsalMember start(

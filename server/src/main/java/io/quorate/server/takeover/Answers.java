@@ -247,7 +247,24 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
             .map(reply -> new TermIndex(reply.getHeldTerm(), reply.getHeldIndex()))
             .max(Comparator.naturalOrder())
             .orElseThrow();
-    return Holding.lossOf(inDoubt(), byId.keySet(), end(best()), heard);
+    Set<String> complete = new HashSet<>(byId.keySet());
+    complete.removeAll(damaged());
+    return Holding.lossOf(inDoubt(), complete, end(best()), heard);
+  }
+
+  /**
+   * Returns the members whose damaged logs may have held entries that the longest log lacks. They
+   * cannot confirm that nothing is lost.
+   */
+  Set<String> damaged() {
+    TermIndex longest = end(best());
+    return byId.values().stream()
+        .filter(reply -> reply.getFloorTerm() > 0)
+        .filter(
+            reply ->
+                new TermIndex(reply.getFloorTerm(), reply.getFloorIndex()).compareTo(longest) > 0)
+        .map(TakeOverReply::getNodeId)
+        .collect(Collectors.toSet());
   }
 
   String names(Collection<String> ids) {
@@ -289,6 +306,11 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
       return "";
     }
     String silent = names(silent());
+    if (!damaged().isEmpty()) {
+      return ". Acknowledged writes may be lost: the log is damaged on %s, and no member that answers has the missing entries%s"
+          .formatted(
+              names(damaged()), silent.isEmpty() ? "" : ". Start " + silent + " first if you can");
+    }
     String leader = name(last().primary());
     if (!last().elected() && byId.containsKey(last().primary())) {
       return ". Nothing on %s is lost, but %s cannot be asked: one of them may have taken over"
@@ -308,6 +330,9 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
 
   private String plan(String target, boolean elected, String silent) {
     boolean electedNow = last().elected();
+    if (elected && electedNow && silent.isEmpty()) {
+      return "The cluster continues from the log of " + best().getName();
+    }
     if (elected && electedNow) {
       return "%s %s on without %s"
           .formatted(names(byId.keySet()), byId.size() == 1 ? "goes" : "go", silent);

@@ -13,6 +13,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Ballot;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.Lineage;
+import io.quorate.server.ratis.log.VoteFloor;
 import io.quorate.server.topology.identity.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -330,6 +331,10 @@ public final class Seat {
         .folder(standing.group().groupId())
         .restoredEnd()
         .ifPresent(copied -> reply.setCopiedTerm(copied.term()).setCopiedIndex(copied.index()));
+    VoteFloor.read(directory.folder(standing.group().groupId()).log())
+        .filter(floor -> floor.isAbove(end, standing.group()))
+        .map(floor -> floor.requiredIn(standing.group()))
+        .ifPresent(floor -> reply.setFloorTerm(floor.term()).setFloorIndex(floor.index()));
     standing.inDoubt().forEach(set -> reply.addInDoubt(ClusterCodec.encode(set)));
   }
 }

@@ -198,6 +198,7 @@ final class Steps {
     }
     Set<String> both = Set.of(leader, target);
     return !before.isAnySealed()
+        && before.byId().values().stream().allMatch(reply -> reply.getFloorTerm() == 0)
         && GroupSpec.of(successor.getGroup()).epochId().equals(before.group().epochId())
         && !before.last().elected()
         && Holding.isHeld(before.last(), both)

@@ -78,6 +78,16 @@ class AnswersTest {
   }
 
   @Test
+  void aDamagedLogCountsOnlyIfAnotherLogReachesItsFloor() {
+    TakeOverReply damaged = reply("b", 5, ALL).toBuilder().setFloorTerm(1).setFloorIndex(9).build();
+
+    assertFalse(answers(damaged, reply("c", 7, ALL)).loss().isNone());
+    assertTrue(answers(damaged, reply("c", 9, ALL)).loss().isNone());
+    // No majority had entries 8 and 9, so they were never acknowledged.
+    assertTrue(answers(reply("a", 7, ALL), damaged, reply("c", 7, ALL)).loss().isNone());
+  }
+
+  @Test
   void aWitnessDoesNotGoOnAlone() {
     assertThrows(RequestException.class, answers(reply("a", 7, ALL))::checkData);
     answers(reply("a", 7, ALL), reply("b", 1, ALL)).checkData();

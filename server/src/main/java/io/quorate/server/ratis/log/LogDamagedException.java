@@ -3,11 +3,7 @@ package io.quorate.server.ratis.log;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * The Raft log or its metadata is not what was once fsynced here. Entries that this node
- * acknowledged may be gone, or its vote: it must not take part in elections under its identity any
- * more.
- */
+/** A log segment or a metadata file does not contain what was written to it. */
 public final class LogDamagedException extends IOException {
   private static final long serialVersionUID = 1;
 

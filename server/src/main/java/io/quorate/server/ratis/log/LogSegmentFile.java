@@ -1,5 +1,6 @@
 package io.quorate.server.ratis.log;
 
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ public record LogSegmentFile(
   public static void delete(Path current, long upTo) throws IOException {
     for (LogSegmentFile segment : scan(current)) {
       if (segment.end().orElse(Long.MAX_VALUE) <= upTo) {
-        Files.delete(segment.file());
+        DurableFiles.delete(segment.file());
       }
     }
   }
@@ -81,6 +82,20 @@ public record LogSegmentFile(
             open ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(name.group(2))),
             attributes.size(),
             attributes.lastModifiedTime().toInstant()));
+  }
+
+  /** Returns the path of the closed segment with these first and last indexes. */
+  public static Path closedPath(Path current, long start, long end) {
+    return current.resolve("log_" + start + "-" + end);
+  }
+
+  /** Renames this segment so that it is open, and returns its path. */
+  Path reopen() throws IOException {
+    Path open = file.resolveSibling("log_inprogress_" + start);
+    if (!isOpen()) {
+      DurableFiles.rename(file, open);
+    }
+    return open;
   }
 
   public boolean isOpen() {

@@ -11,18 +11,19 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /*
- * Where a segment ends, and whether that is how a crash or how damage leaves it.
+ * The open segment is extended with zeros and filled with records, which are acknowledged after an
+ * fsync. A crash can leave the data written since the last fsync cut off by the end of the file, or
+ * with sectors that read as zeros. If no intact record follows, the tail is torn and can be removed
+ * (etcd's WAL uses the same rule).
  *
- * The open segment is extended with zeros and filled with records, which are acknowledged after an fsync. A crash leaves what was
- * written since the last fsync in any state: cut off by the end of the file, or with sectors missing, which read as zeros. Such a
- * tail was acknowledged to nobody and may go. Everything else that does not read is damage: in particular a record that is all
- * there with a wrong checksum, and anything unreadable with intact records behind it, for those may have been acknowledged. (A
- * power cut can write a later sector and lose an earlier one; then what follows was not acknowledged either, but the file cannot
- * tell, so it counts as damage.)
+ * Anything else that cannot be read is reported as damage, because it may have been acknowledged.
+ * That includes a hole with intact records after it. A power cut leaves one when later pages reach
+ * the disk first, but so does a disk that loses a sector, and the file does not tell which it was.
  */
-/** Reads one segment of the Raft log from its start. */
+/** Reads one segment of the Raft log and determines where its intact records end. */
 final class LogSegmentScan {
   private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
+  static final int HEADER_BYTES = HEADER.length;
   private static final int SECTOR_BYTES = 512;
 
   /** Far above what a segment is configured to be; it is read into memory. */
@@ -63,8 +64,7 @@ final class LogSegmentScan {
   private static ByteBuffer read(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       if (channel.size() > MAX_BYTES) {
-        throw new LogDamagedException(
-            file, MAX_BYTES, "longer than any segment: " + channel.size());
+        throw new LogDamagedException(file, 0, "longer than any segment: " + channel.size());
       }
       ByteBuffer bytes = ByteBuffer.allocate((int) channel.size());
       try {
@@ -97,6 +97,49 @@ final class LogSegmentScan {
       offset = record.get().endOffset();
     }
     return OptionalLong.empty();
+  }
+
+  /**
+   * Returns the highest position that a possibly damaged segment may have held. The index is {@link
+   * VoteFloor#UNKNOWN_INDEX} if an open segment ends in an unknown number of damaged records.
+   *
+   * @param currentTerm the term in {@code raft-meta}, assumed when no record can be read
+   */
+  static TermIndex reach(LogSegmentFile segment, long currentTerm) throws IOException {
+    try {
+      var before = new TermIndex(0, segment.start() - 1);
+      return new LogSegmentScan(segment, read(segment.file()), before).reach(currentTerm);
+    } catch (LogDamagedException unreadable) {
+      return new TermIndex(currentTerm, segment.end().orElse(VoteFloor.UNKNOWN_INDEX));
+    }
+  }
+
+  private TermIndex reach(long currentTerm) {
+    int end = Math.min(HEADER.length, bytes.limit());
+    boolean contiguous = true;
+    for (int offset = end; offset < bytes.limit(); ) {
+      Optional<LogRecord> record =
+          isRecordAfter(offset) ? LogRecord.read(bytes, offset) : Optional.empty();
+      // After a hole, what looks like a record may be part of a value.
+      if (record.isPresent()
+          && (contiguous || record.get().position().term() <= Math.max(currentTerm, last.term()))
+          && record.get().position().index() < segment.start() + offset) {
+        TermIndex position = record.get().position();
+        last = new TermIndex(Math.max(last.term(), position.term()), position.index());
+        end = record.get().endOffset();
+        offset = end;
+      } else {
+        contiguous = false;
+        offset++;
+      }
+    }
+    boolean found = last.index() >= segment.start();
+    long term = found ? last.term() : currentTerm;
+    if (!segment.isOpen()) {
+      return new TermIndex(term, segment.end().getAsLong());
+    }
+    boolean endIsKnown = isZero(end, bytes.limit()) || isTorn(end);
+    return new TermIndex(term, endIsKnown ? last.index() : VoteFloor.UNKNOWN_INDEX);
   }
 
   private Found scan() throws LogDamagedException {
@@ -145,7 +188,8 @@ final class LogSegmentScan {
 
   private void closedEndsAt(int offset) throws LogDamagedException {
     long expected = segment.end().getAsLong();
-    if (last.index() != expected || offset != bytes.limit()) {
+    // A power cut can undo the removal of the padding.
+    if (last.index() != expected || !isZero(offset, bytes.limit())) {
       throw damaged(
           offset,
           "a closed segment up to %d reads to %s and has %d bytes left"
@@ -160,19 +204,26 @@ final class LogSegmentScan {
         throw damaged(offset, "unreadable, and an intact record follows at byte " + later);
       }
     }
+    if (!isTorn(offset)) {
+      throw damaged(offset, "the record after %s has a wrong CRC32C".formatted(last));
+    }
+  }
+
+  /** Returns whether the record at this offset is cut off or lacks a sector. */
+  private boolean isTorn(int offset) {
     Optional<LogRecord.Frame> frame = LogRecord.frame(bytes, offset);
     if (frame.isEmpty() || frame.get().endOffset() > bytes.limit()) {
-      return;
+      return true;
     }
     int end = (int) frame.get().endOffset();
     for (int from = offset; from < end; ) {
       int to = Math.min(end, (from / SECTOR_BYTES + 1) * SECTOR_BYTES);
       if (isZero(from, to)) {
-        return;
+        return true;
       }
       from = to;
     }
-    throw damaged(offset, "the record after %s has a wrong CRC32C".formatted(last));
+    return false;
   }
 
   /**

@@ -1,11 +1,10 @@
 package io.quorate.server.ratis.log;
 
 import io.quorate.command.TermIndex;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -47,12 +46,6 @@ public final class LogVerifier {
       ended = segment.isOpen();
       tear = tear(segment, found.tornAt());
     }
-    if (meta.term() < last.term()) {
-      throw new LogDamagedException(
-          current.resolve("raft-meta"),
-          0,
-          "says term %d, the log has reached term %d".formatted(meta.term(), last.term()));
-    }
     boolean empty = last.index() < first;
     return new LogSummary(first, empty ? TermIndex.NONE : last, meta.term(), tear);
   }
@@ -74,9 +67,6 @@ public final class LogVerifier {
 
   /** Removes the half-written record, so that Ratis opens the log. */
   public static void cut(LogSummary.Tear tear) throws IOException {
-    try (FileChannel channel = FileChannel.open(tear.file(), StandardOpenOption.WRITE)) {
-      channel.truncate(tear.offset());
-      channel.force(true);
-    }
+    DurableFiles.truncate(tear.file(), tear.offset());
   }
 }

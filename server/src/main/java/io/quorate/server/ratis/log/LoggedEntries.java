@@ -5,10 +5,8 @@ import io.quorate.command.TermIndex;
 import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -107,8 +105,9 @@ public final class LoggedEntries {
         taker);
   }
 
-  /** Removes the record that a crash has cut off, which nobody was told of. */
+  /** Finishes an interrupted truncation and removes a torn final record. */
   public static void mend(Path current) throws IOException {
+    TruncationMarker.finish(current);
     for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
       if (segment.isOpen()) {
         OptionalLong tear =
@@ -124,22 +123,16 @@ public final class LoggedEntries {
   public static void cut(Path current, TermIndex end) throws IOException {
     for (LogSegmentFile segment : LogSegmentFile.scan(current).reversed()) {
       if (segment.start() > end.index()) {
-        Files.delete(segment.file());
+        DurableFiles.delete(segment.file());
         continue;
       }
       OptionalLong start = LogSegmentScan.startAbove(segment, end);
-      if (start.isEmpty()) {
-        break; // nor is anything before it
+      if (start.isEmpty() && segment.end().orElse(-1) <= end.index()) {
+        break; // Earlier segments have nothing above the position either.
       }
-      // Of an open one nobody expects how far it reaches: a crash in between does no harm.
-      Path open = current.resolve("log_inprogress_" + segment.start());
-      if (!segment.isOpen()) {
-        DurableFiles.rename(segment.file(), open);
-      }
-      try (FileChannel channel = FileChannel.open(open, StandardOpenOption.WRITE)) {
-        channel.truncate(start.getAsLong());
-        channel.force(true);
-      }
+      // The name of an open segment does not say where it ends, so a crash here does no harm.
+      Path open = segment.reopen();
+      DurableFiles.truncate(open, start.orElse(segment.sizeBytes()));
     }
     DurableFiles.sync(current);
   }

@@ -1,6 +1,7 @@
 package io.quorate.server.ratis.log;
 
 import com.google.protobuf.UnknownFieldSet;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -50,6 +51,15 @@ record RaftMeta(long term, String votedFor) {
     } catch (IllegalArgumentException | java.nio.charset.CharacterCodingException e) {
       throw new LogDamagedException(file, 0, "not readable: " + e.getMessage());
     }
+  }
+
+  /**
+   * Durably sets the term. The node may have voted in it, so it grants no further vote in that
+   * term.
+   */
+  static void setTerm(Path current, long term) throws IOException {
+    String content = "term=" + term + "\nvotedFor=unknown\n";
+    DurableFiles.replace(current.resolve(FILE), content.getBytes(StandardCharsets.UTF_8));
   }
 
   private static void checkConfiguration(Path file) throws IOException {

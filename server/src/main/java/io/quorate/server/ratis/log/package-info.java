@@ -1,8 +1,8 @@
 /**
- * The files of the Raft log, read as bytes by their format, so that they are judged before Ratis
- * opens them ({@link io.quorate.server.ratis.log.LogVerifier}): Ratis drops a tail that it cannot
- * read, refuses one that a crash left half-written, and waits for ever on a gap. And which of them
- * may go ({@link io.quorate.server.ratis.log.LogRetention}).
+ * The files of the Raft log. They are verified ({@link io.quorate.server.ratis.log.LogVerifier})
+ * and repaired ({@link io.quorate.server.ratis.log.LogRecovery}) before Ratis opens them, because
+ * Ratis drops a tail that it cannot read, refuses a torn one, and waits forever at a gap. {@link
+ * io.quorate.server.ratis.log.LogRetention} decides which segments may be purged.
  */
 @NullMarked
 package io.quorate.server.ratis.log;

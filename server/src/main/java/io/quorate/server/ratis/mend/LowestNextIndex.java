@@ -9,16 +9,21 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Keeps a leader from going back behind what a follower knows to be committed. In Ratis 3.3.0 a
- * follower that has a checkpoint and no log refuses a heartbeat that names an earlier entry, and
- * asks for the one before that. And a leader that pauses after errors for longer than its heartbeat
- * interval sends heartbeats only. So it went back through its whole log, ten entries a second, and
- * the follower got nothing meanwhile.
+ * Makes a follower whose log does not match ask for the entry after its commit index. In Ratis
+ * 3.3.0 it asks for the entry before the one that it rejected, even below its own checkpoint. The
+ * leader pauses after each rejection, so it walked back through the log at ten entries per second
+ * while the follower received nothing.
  *
- * <p>No issue is known. Held by {@code LowestNextIndexTest}; {@code ForcedPromotionTest} meets it
- * in some rounds.
+ * <p>No upstream issue is known. Tested by {@code LowestNextIndexTest} and {@code
+ * FollowerMismatchTest}.
  */
 public final class LowestNextIndex implements ServerInterceptor {
+  private final FollowerLog log;
+
+  public LowestNextIndex(FollowerLog log) {
+    this.log = log;
+  }
+
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -28,16 +33,18 @@ public final class LowestNextIndex implements ServerInterceptor {
           @SuppressWarnings("unchecked") // a reply stays a reply
           public void sendMessage(R message) {
             super.sendMessage(
-                message instanceof AppendEntriesReplyProto reply ? (R) raised(reply) : message);
+                message instanceof AppendEntriesReplyProto reply
+                        && reply.getResult() == AppendResult.INCONSISTENCY
+                    ? (R) corrected(reply, log.nextIndex())
+                    : message);
           }
         },
         headers);
   }
 
-  /** To what Ratis itself answers when it is sent entries that are committed already. */
-  static AppendEntriesReplyProto raised(AppendEntriesReplyProto reply) {
-    return reply.getResult() == AppendResult.INCONSISTENCY
-            && reply.getNextIndex() <= reply.getFollowerCommit()
+  /** Leaves only a request for the end of a log that is merely too short unchanged. */
+  static AppendEntriesReplyProto corrected(AppendEntriesReplyProto reply, long logNextIndex) {
+    return reply.getNextIndex() < logNextIndex || reply.getNextIndex() <= reply.getFollowerCommit()
         ? reply.toBuilder().setNextIndex(reply.getFollowerCommit() + 1).build()
         : reply;
   }

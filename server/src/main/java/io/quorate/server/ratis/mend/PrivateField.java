@@ -25,7 +25,7 @@ public final class PrivateField {
   }
 
   /** As {@link #read}, of a field that the owner's own class declares and that is never null. */
-  static Object of(Object owner, String name) {
+  public static Object of(Object owner, String name) {
     return Objects.requireNonNull(read(owner, owner.getClass(), name));
   }
 

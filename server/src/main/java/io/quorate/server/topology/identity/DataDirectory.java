@@ -109,7 +109,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     NodeRecord found = NodeRecord.parse(Files.readAllBytes(file), file);
     refuseOther(root, "cluster", "cluster", found.cluster(), cluster);
     refuseOther(root, "node", "node.name", found.name(), name);
-    found = inGroups(root, found);
+    found = inGroups(root, reinstate(root, found));
     Optional<String> death = causeOfDeath(root, found);
     if (death.isEmpty()) {
       return found;
@@ -124,6 +124,38 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
         old);
     setAside(root, old);
     return create(root, cluster, name, found.nodeId());
+  }
+
+  /**
+   * Takes back a log that an earlier version set aside as damaged, unless the identity that
+   * replaced it has joined a cluster since. It may be the last copy.
+   */
+  private static NodeRecord reinstate(Path root, NodeRecord found) throws IOException {
+    if (found.formed() != null || found.previous() == null) {
+      return found;
+    }
+    Path old = OldIdentities.of(root, found.previous());
+    Path file = old.resolve("node.json");
+    if (!Files.exists(file)) {
+      return found;
+    }
+    NodeRecord previous = NodeRecord.parse(Files.readAllBytes(file), file);
+    GroupSpec group = previous.formed();
+    if (group == null) {
+      return found;
+    }
+    if (Files.exists(folder(old, group.groupId()).damaged())
+        && !holdsData(root.resolve("groups"))) {
+      DurableFiles.deleteTree(root.resolve("groups"));
+      DurableFiles.rename(old.resolve("groups"), root.resolve("groups"));
+    }
+    if (!Files.exists(folder(root, group.groupId()).damaged())) {
+      return found;
+    }
+    LOG.warn("Restoring the identity {} and its log from {}", previous.nodeId(), old);
+    DurableFiles.moveIfPresent(old.resolve("members"), root.resolve("members"));
+    DurableFiles.rename(file, root.resolve("node.json"));
+    return previous;
   }
 
   /** As this version lays it out. */
@@ -190,11 +222,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       return Optional.empty();
     }
     GroupFolder group = folder(root, formed.groupId());
-    if (Files.exists(group.damaged())) {
-      return Optional.of(
-          "its Raft log is damaged (" + Files.readString(group.damaged()).strip() + ")");
-    }
-    return Files.exists(group.raftMeta())
+    // Earlier versions marked a log to be discarded. It is now verified and repaired instead.
+    DurableFiles.delete(group.damaged());
+    return Files.exists(group.raftMeta()) || group.hasSegments()
         ? Optional.empty()
         : Optional.of("its Raft log is gone (no " + group.raftMeta() + ")");
   }
@@ -223,6 +253,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
     DurableFiles.createDirectories(groups());
     OldIdentities.prune(root);
+    // A killed process may have renamed node.json, with a promise, and not fsynced the directory.
+    DurableFiles.sync(root);
     return this;
   }
 
@@ -435,14 +467,6 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     if (formed != null && !formed.withAddress(self).equals(formed)) {
       enter(formed.withAddress(self));
     }
-  }
-
-  /**
-   * The group's log or raft-meta is damaged: at the next start this identity ends and the node
-   * rejoins as a new one.
-   */
-  public void markDamaged(String groupId, String reason) {
-    write(folder(groupId).damaged(), reason + "\n");
   }
 
   /** Ratis' storage directory: each group has a folder in it that is named by its id. */

@@ -47,9 +47,15 @@ public record GroupFolder(Path root) {
   }
 
   private boolean isNew() throws IOException {
+    return Files.notExists(state()) && !hasSegments();
+  }
+
+  boolean hasSegments() throws IOException {
+    if (Files.notExists(log())) {
+      return false;
+    }
     try (var files = Files.list(log())) {
-      return Files.notExists(state())
-          && files.noneMatch(file -> file.getFileName().toString().startsWith("log_"));
+      return files.anyMatch(file -> file.getFileName().toString().startsWith("log_"));
     }
   }
 
@@ -78,7 +84,7 @@ public record GroupFolder(Path root) {
     return log().resolve("raft-meta");
   }
 
-  /** A file: why the log or the vote is not to be trusted. */
+  /** The file with which earlier versions marked a log that they considered damaged. */
   Path damaged() {
     return root.resolve("DAMAGED");
   }

@@ -7,7 +7,7 @@
  * DIR/node.json        the identity, replaced atomically
  * DIR/groups/GROUP/    what is here of one group:
  *     current/         Ratis' log and raft-meta
- *     DAMAGED          present = they are known to be damaged; holds the reason
+ *     damaged-log/     damaged segments, kept for the operator
  *     state/           the engine
  *     transfer/        a checkpoint on its way in
  *     installed-checkpoint   index of the last one that became the state
@@ -20,7 +20,7 @@
  * <p><b>An identity lives exactly as long as its memory of votes and log.</b> A voter that forgot
  * what it voted for may vote twice in one term, and one that forgot entries may elect a leader that
  * lacks an acknowledged write. So raft-meta is made <em>before</em> node.json says that a group was
- * entered, and from then on a group without raft-meta means: wiped. A wiped or damaged log ends the
+ * entered, and from then on a group without raft-meta or segments was wiped. A wiped log ends the
  * identity; the directory goes on under a new UUID, as a new peer that joins as a learner. The
  * state alone may be lost: it is rebuilt from the log or from a checkpoint, and the identity stays.
  */

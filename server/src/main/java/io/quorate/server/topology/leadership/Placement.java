@@ -32,6 +32,7 @@ public final class Placement {
           "stopped",
           "starting",
           "replaying",
+          "recovering",
           "syncing");
 
   private final Replicator replicator;

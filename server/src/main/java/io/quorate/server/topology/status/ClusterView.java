@@ -111,6 +111,7 @@ record ClusterView(
 
   private static boolean isAcknowledging(@Nullable NodeStatus answer) {
     return answer != null
+        && !answer.getCannotAppend()
         && (!NOT_ACKNOWLEDGING.contains(answer.getState())
             // It goes on with what is left, until nothing is.
             || (answer.getState().equals(FullDisks.STATE) && !answer.getRole().equals("none")));
@@ -175,6 +176,7 @@ record ClusterView(
             rule ->
                 rule.getMemberIdsList().stream()
                         .filter(id -> !id.equals(node.id()) && silence(id).isEmpty())
+                        .filter(id -> !answers.containsKey(id) || isAcknowledging(answers.get(id)))
                         .count()
                     < rule.getMembers())
         .map(
@@ -188,6 +190,23 @@ record ClusterView(
     Set<String> live = liveVoters();
     Optional<ReplicationRule> replication = replication();
     if (!membership.isMajority(live)) {
+      Optional<NodeStatus> recovering =
+          membership
+              .allVoters()
+              .map(answers::get)
+              .filter(answer -> answer != null && answer.getCannotAppend())
+              .min(Comparator.comparing(NodeStatus::getId));
+      if (recovering.isPresent()) {
+        return recovering.map(
+            node ->
+                "no majority: %d of %d voters can acknowledge writes; %s is %s: %s"
+                    .formatted(
+                        live.size(),
+                        membership.allVoters().count(),
+                        node.getId(),
+                        node.getState(),
+                        node.getReason()));
+      }
       if (hasAppointedPrimary()) {
         return Optional.of(
             UnreachablePrimary.advice(

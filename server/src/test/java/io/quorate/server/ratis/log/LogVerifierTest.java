@@ -1,11 +1,14 @@
 package io.quorate.server.ratis.log;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
+import io.quorate.server.consensus.GroupSpec;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -13,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -196,13 +200,6 @@ class LogVerifierTest {
   }
 
   @Test
-  void aRaftMetaThatForgotATermOfTheLogIsDamage() throws IOException {
-    Path meta = log.resolve("raft-meta");
-    Files.writeString(meta, Files.readString(meta).replaceAll("term=\\d+", "term=0"));
-    damaged(meta, 0);
-  }
-
-  @Test
   void anUnreadableConfigurationIsDamage() throws IOException {
     Path conf = log.resolve("raft-meta.conf");
     assertTrue(Files.exists(conf));
@@ -210,6 +207,140 @@ class LogVerifierTest {
     damaged(conf, 0);
     Files.write(conf, new byte[0]);
     damaged(conf, 0);
+  }
+
+  @Test
+  void recoveryRaisesATermThatAPowerCutRolledBack() throws IOException {
+    Path meta = log.resolve("raft-meta");
+    Files.writeString(meta, Files.readString(meta).replaceAll("term=\\d+", "term=0"));
+
+    LogSummary summary = recover(-1);
+
+    assertEquals(new RaftMeta(summary.last().term(), "unknown"), RaftMeta.read(log));
+  }
+
+  @Test
+  void recoveryClosesSegmentsWhoseRenameAndTruncationWereLost() throws Exception {
+    TermIndex end = LogVerifier.verify(log).last();
+    List<LogSegmentFile> closed = closed();
+    for (LogSegmentFile segment : closed) {
+      truncate(segment.file(), segment.sizeBytes() + 4096);
+    }
+    closed.get(0).reopen();
+    closed.get(1).reopen();
+
+    assertEquals(end, recover(-1).last());
+
+    assertEquals(closed.size(), closed().size());
+    assertEquals(Optional.empty(), VoteFloor.read(log));
+    assertRatisAppendsAfter(end);
+  }
+
+  @Test
+  void recoveryFinishesAnInterruptedTruncation() throws Exception {
+    // Ratis deletes the closed segments before the open one, and renames the shortened one last.
+    LogSegmentFile first = closed().getFirst();
+    TruncationMarker.begin(log, 2);
+    for (LogSegmentFile later : closed().subList(1, closed().size())) {
+      Files.delete(later.file());
+    }
+    truncate(first.file(), recordOffset(first.file(), 3));
+
+    TermIndex end = recover(-1).last();
+
+    assertEquals(2, end.index());
+    assertEquals(Optional.empty(), VoteFloor.read(log));
+    assertRatisAppendsAfter(end);
+  }
+
+  @Test
+  void recoveryKeepsTheFileWithAHoleAndStoresAFloor() throws Exception {
+    TermIndex end = LogVerifier.verify(log).last();
+    LogSegmentFile open = open();
+    overwrite(open.file(), recordOffset(open.file(), 0), new byte[600]);
+    byte[] damaged = Files.readAllBytes(open.file());
+
+    TermIndex left = recover(-1).last();
+
+    assertEquals(open.start() - 1, left.index());
+    assertEquals(end, VoteFloor.read(log).orElseThrow().position());
+    Path kept = temp.resolve("damaged-log").resolve(open.file().getFileName());
+    assertArrayEquals(damaged, Files.readAllBytes(kept));
+    assertEquals(left, recover(-1).last());
+    assertEquals(end, VoteFloor.read(log).orElseThrow().position(), "it survives a restart");
+    recover(end.index());
+    assertEquals(Optional.empty(), VoteFloor.read(log), "the state has reached it");
+  }
+
+  @Test
+  void aDamagedLastRecordLeavesAFloorThatOnlyALaterTermReaches() throws IOException {
+    long term = LogVerifier.verify(log).term();
+    Path file = open().file();
+    flip(file, recordOffset(file, records(file) - 1) + 5);
+
+    recover(-1);
+    recover(-1);
+
+    assertEquals(
+        new TermIndex(term, VoteFloor.UNKNOWN_INDEX), VoteFloor.read(log).orElseThrow().position());
+    assertEquals(term + 1, RaftMeta.read(log).term());
+  }
+
+  @Test
+  void damageThatTheStateCoversLosesNothing() throws IOException {
+    TermIndex end = LogVerifier.verify(log).last();
+    LogSegmentFile first = closed().getFirst();
+    flip(first.file(), 100);
+    Files.delete(closed().get(2).file());
+
+    LogSummary summary = recover(end.index());
+
+    assertEquals(end, summary.last());
+    assertEquals(Optional.empty(), VoteFloor.read(log));
+  }
+
+  /** Whatever is damaged, the log or its floor reaches as far as the log did. */
+  @Test
+  void recoveryNeverUnderstatesHowFarTheLogReached() throws IOException {
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    var random = new Random(seed);
+    TermIndex end = LogVerifier.verify(log).last();
+    for (int round = 0; round < 20; round++) {
+      DurableFiles.deleteTree(log);
+      copy();
+      List<LogSegmentFile> segments = LogSegmentFile.scan(log);
+      LogSegmentFile victim = segments.get(random.nextInt(segments.size()));
+      // Zeros in the last record are a torn write by definition.
+      int offset =
+          random.nextInt((int) recordOffset(victim.file(), records(victim.file()) - 2) + 1);
+      switch (random.nextInt(victim.isOpen() || victim.start() == 0 ? 2 : 3)) {
+        case 0 -> flip(victim.file(), offset);
+        case 1 -> overwrite(victim.file(), offset, new byte[16]);
+        default -> Files.delete(victim.file());
+      }
+
+      TermIndex left = recover(-1).last();
+
+      TermIndex reached = VoteFloor.read(log).map(VoteFloor::position).orElse(left);
+      assertTrue(reached.compareTo(end) >= 0, "round " + round + " of -Dquorate.seed=" + seed);
+    }
+  }
+
+  private LogSummary recover(long applied) throws IOException {
+    var recovery = new LogRecovery(log, new GroupSpec("group", 0, List.of(), null));
+    LogSummary summary = recovery.repairSegments(() -> applied);
+    var state = new TermIndex(summary.term(), applied);
+    recovery.repairMetadata(summary, applied > summary.last().index() ? state : summary.last());
+    return summary;
+  }
+
+  private void assertRatisAppendsAfter(TermIndex end) throws Exception {
+    Path storage = temp.resolve("storage");
+    Path group = Files.createDirectories(storage.resolve(RatisLog.GROUP.getUuid().toString()));
+    Files.move(log, group.resolve("current"));
+    try (RatisLog ratisLog = new RatisLog(storage, SEGMENT_BYTES)) {
+      assertTrue(ratisLog.append(1) > end.index());
+    }
   }
 
   private void damaged(Path file, long offset) {

@@ -29,7 +29,7 @@ import org.awaitility.Awaitility;
 
 /** A Raft log that Ratis itself wrote: one voter, without a state machine of its own. */
 final class RatisLog implements AutoCloseable {
-  private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(1, 2));
+  static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(1, 2));
 
   private final ClientId client = ClientId.randomId();
   private final RaftServer server;

@@ -25,6 +25,6 @@ class LowestNextIndexTest {
             .setResult(AppendResult.INCONSISTENCY)
             .setNextIndex(next)
             .setFollowerCommit(committed);
-    return LowestNextIndex.raised(refusal.build()).getNextIndex();
+    return LowestNextIndex.corrected(refusal.build(), next).getNextIndex();
   }
 }

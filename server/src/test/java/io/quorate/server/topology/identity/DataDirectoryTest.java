@@ -153,16 +153,39 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aDamagedLogEndsTheIdentity() {
+  void aLogThatAnEarlierVersionMarkedAsDamagedIsKept() throws IOException {
     String id = formed();
+    Files.writeString(temp.resolve("data/groups").resolve(GROUP).resolve("DAMAGED"), "a reason");
     try (DataDirectory directory = open()) {
-      directory.markDamaged(GROUP, "checksum of log_0-17");
-      assertEquals(id, directory.nodeId(), "the running process is not touched");
+      assertEquals(id, directory.nodeId());
     }
+  }
+
+  @Test
+  void aLogThatAnEarlierVersionSetAsideIsTakenBack() throws IOException {
+    String id = formed();
+    Path data = temp.resolve("data");
+    Path meta = Path.of("groups", GROUP, "current", "raft-meta");
+    Files.delete(data.resolve(meta));
+    open().close();
+    Path old = data.resolve("old-" + id);
+    Files.writeString(old.resolve(meta), "term=3\nvotedFor=\n");
+    Files.writeString(old.resolve("groups").resolve(GROUP).resolve("DAMAGED"), "a reason");
+
     try (DataDirectory directory = open()) {
-      assertNotEquals(id, directory.nodeId());
-      assertTrue(directory.rejoins());
-      assertFalse(Files.exists(directory.folder(GROUP).root()), "the new identity starts clean");
+      assertEquals(id, directory.nodeId());
+      assertTrue(directory.formed().isPresent());
+      assertTrue(Files.exists(data.resolve(meta)));
+    }
+  }
+
+  @Test
+  void segmentsWithoutRaftMetaAreNotSetAside() throws IOException {
+    String id = formed();
+    Path log = temp.resolve("data/groups").resolve(GROUP).resolve("current");
+    Files.move(log.resolve("raft-meta"), log.resolve("log_inprogress_0"));
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
     }
   }
 

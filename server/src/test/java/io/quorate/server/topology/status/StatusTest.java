@@ -111,6 +111,17 @@ class StatusTest {
   }
 
   @Test
+  void aNodeThatCannotAppendIsNotCounted() {
+    nodes.put("b", get("b").toBuilder().setState("recovering").setCannotAppend(true).build());
+
+    assertTrue(status().getWritable());
+    assertEquals(0, status().getFailureTolerance());
+    assertEquals(List.of(), status().getSuccessorsList());
+    assertFalse(okToStop("c").getOk());
+    assertTrue(okToStop("b").getOk());
+  }
+
+  @Test
   void aSilentMemberIsListedWithWhatIsKnown() {
     nodes.remove("c");
     ClusterStatus status = status();

@@ -1,0 +1,240 @@
+package io.quorate.chaos;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.cluster.CommandLine;
+import io.quorate.chaos.fault.Damage;
+import io.quorate.client.WriteConcern;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Nodes start with the logs that power cuts, bad disks and repairs leave behind. */
+@Tag(Tier.STORAGE)
+class LogRecoveryIT {
+  private static final Pattern OPEN_SEGMENT = Pattern.compile("log_inprogress_\\d+");
+  private static final int KEYS = 30;
+  private static final String VALUE = "v".repeat(1000);
+
+  @Test
+  void aNodeWithAHoleInItsLogDoesNotHelpToElectALeaderThatLacksTheEntries() throws Exception {
+    Cluster.named("log-hole-vote")
+        .run(
+            cluster -> {
+              var leader = cluster.leader();
+              var damaged = cluster.followers().getFirst();
+              var lagging = cluster.followers().getLast();
+              var id = cluster.status(damaged).nodeId();
+              lagging.kill();
+              write(cluster, "majority");
+              leader.kill();
+              damaged.kill();
+              var file = Damage.zeroSector(damaged.group().resolve("current"), OPEN_SEGMENT);
+
+              damaged.start();
+              lagging.start();
+              awaitRecovering(damaged, file);
+              cluster.status(lagging);
+              Await.during(
+                  "no leader is elected",
+                  Duration.ofSeconds(5),
+                  () -> cluster.readyLeader().isEmpty(),
+                  cluster::describe);
+
+              leader.start();
+              cluster.awaitAllServing();
+              assertAllKeys(cluster);
+              assertEquals(id, cluster.status(damaged).nodeId());
+            });
+  }
+
+  @Test
+  void holesInAllLogsWaitForTheOperator() throws Exception {
+    Cluster.named("log-hole-all").run(LogRecoveryIT::damageAllAndRecover);
+  }
+
+  @Test
+  void aHoleInTheLogOfASingleNodeWaitsForTheOperator() throws Exception {
+    Cluster.named("log-hole-single")
+        .nodes(1)
+        .allowErrors("the Raft metadata of this node is damaged")
+        .run(
+            cluster -> {
+              damageAllAndRecover(cluster);
+              damageAndRewriteMetadata(cluster.node(1));
+              cluster.awaitWritable(Cluster.SOON);
+              assertTrue(cluster.client().kv().get("key-0").found());
+            });
+  }
+
+  @Test
+  void aPrimaryWithTheOnlyCopyWaitsForTheOperator() throws Exception {
+    Cluster.named("log-hole-async")
+        .nodes(1)
+        .primary("async")
+        .run(cluster -> damageAllAndRun(cluster, "replication promote --node n1 --plan", "replication promote --node n1"));
+  }
+
+  /** Follows the runbook. */
+  private static void damageAndRewriteMetadata(ClusterNode node) throws IOException {
+    var file = node.group().resolve("current/raft-meta");
+    node.kill();
+    Files.writeString(file, "garbage");
+    node.start();
+    assertEquals(1, node.awaitExit(Cluster.SOON));
+    var term = Pattern.compile("lowest term: (\\d+)").matcher(node.log().tail(10));
+    assertTrue(term.find(), () -> node.log().tail(10));
+    Files.writeString(file, "term=" + term.group(1) + "\nvotedFor=unknown\n");
+    node.start();
+  }
+
+  private static void damageAllAndRecover(Cluster cluster) throws IOException {
+    damageAllAndRun(cluster, "recover plan", "recover apply");
+  }
+
+  private static CommandLine.Ended quorate(Cluster cluster, String line) {
+    return CommandLine.runHere((line + " --endpoints " + cluster.node(1).address()).split(" ", -1));
+  }
+
+  private static void damageAllAndRun(Cluster cluster, String plan, String apply) throws IOException {
+    write(cluster, "all");
+    cluster.nodes().forEach(ClusterNode::kill);
+    var files = new HashMap<ClusterNode, Path>();
+    for (var node : cluster.nodes()) {
+      files.put(node, Damage.zeroSector(node.group().resolve("current"), OPEN_SEGMENT));
+      node.start();
+    }
+    files.forEach(LogRecoveryIT::awaitRecovering);
+
+    var planned = quorate(cluster, plan).expect(0);
+    assertTrue(planned.out().contains("the log is damaged on n1"), planned::toString);
+    quorate(cluster, apply).expect(5);
+    quorate(cluster, apply + " --accept-loss").expect(0);
+
+    cluster.metAnew().awaitAllServing();
+    assertTrue(cluster.client().kv().get("key-0").found());
+    cluster.awaitWritable(Cluster.SOON);
+  }
+
+  @Test
+  void aReplicaAndThenThePrimaryRecoverFromAHoleWithoutAnOperator() throws Exception {
+    Cluster.named("log-hole-primary")
+        .primary("semi-sync")
+        .run(
+            cluster -> {
+              write(cluster, "all");
+              for (var node : List.of(cluster.node(2), cluster.node(1))) {
+                node.kill();
+                Damage.zeroSector(node.group().resolve("current"), OPEN_SEGMENT);
+                node.start();
+                cluster.awaitAllServing();
+                cluster.awaitEqualDigests();
+              }
+              assertAllKeys(cluster);
+              assertEquals(cluster.node(1), cluster.leader());
+            });
+  }
+
+  @Test
+  void nodesStartWithTheLostRenameThatAnEarlierVersionReportedAsDamage() throws Exception {
+    Cluster.named("lost-rename")
+        .run(
+            cluster -> {
+              rollSegment(cluster);
+              write(cluster, "all");
+              cluster.nodes().forEach(ClusterNode::kill);
+              for (var node : cluster.nodes()) {
+                var first = firstSegment(node);
+                Files.move(first, first.resolveSibling("log_inprogress_0"));
+                Files.writeString(node.group().resolve("DAMAGED"), "expected a segment\n");
+                node.start();
+              }
+              Await.until(
+                  "a leader is elected",
+                  Duration.ofSeconds(25),
+                  () -> cluster.readyLeader().isPresent(),
+                  cluster::describe);
+              assertAllKeys(cluster);
+            });
+  }
+
+  @Test
+  void aNodeWhoseStateWasDeletedFollowsAfterItsFullSync() throws Exception {
+    Cluster.named("state-deleted")
+        .run(
+            cluster -> {
+              rollSegment(cluster);
+              write(cluster, "all");
+              var node = cluster.followers().getFirst();
+              node.kill();
+              Files.delete(firstSegment(node)); // as a purge does
+              node.wipeState();
+              write(cluster, "majority");
+
+              node.start();
+              node.awaitLogged("full sync done", Cluster.SOON);
+              cluster.status(node);
+              cluster
+                  .client()
+                  .kv()
+                  .withConcern(WriteConcern.parse("all"))
+                  .withTimeout(Duration.ofSeconds(10))
+                  .put("after", "the full sync");
+            });
+  }
+
+  private static void rollSegment(Cluster cluster) {
+    var next = cluster.followers().getFirst().name();
+    cluster.client().admin().transferLeadership(next, Cluster.SOON);
+  }
+
+  private static Path firstSegment(ClusterNode node) throws IOException {
+    try (var files = Files.newDirectoryStream(node.group().resolve("current"), "log_0-*")) {
+      return files.iterator().next();
+    }
+  }
+
+  private static void write(Cluster cluster, String concern) {
+    var kv = cluster.client().kv().withConcern(WriteConcern.parse(concern));
+    for (var i = 0; i < KEYS; i++) {
+      kv.put("key-" + i, VALUE);
+    }
+  }
+
+  private static void assertAllKeys(Cluster cluster) {
+    for (var i = 0; i < KEYS; i++) {
+      assertTrue(cluster.client().kv().get("key-" + i).found(), "key-" + i);
+    }
+  }
+
+  /** Waits until the node reports the damaged file as its reason for not being ready. */
+  private static void awaitRecovering(ClusterNode node, Path file) {
+    var request = HttpRequest.newBuilder(URI.create("http://" + node.http() + "/readyz")).build();
+    try (var http = HttpClient.newHttpClient()) {
+      Await.until(
+          node + " reports its damaged log",
+          Cluster.SOON,
+          () -> {
+            assertTrue(node.isRunning(), () -> node.log().tail(5));
+            var reply = http.send(request, HttpResponse.BodyHandlers.ofString());
+            assertEquals(503, reply.statusCode());
+            return reply.body().contains(file.getFileName().toString());
+          },
+          () -> node.log().tail(10));
+    }
+    assertTrue(Files.exists(node.group().resolve("damaged-log")), "the file was not kept");
+  }
+}

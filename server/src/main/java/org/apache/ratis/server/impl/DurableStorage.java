@@ -1,0 +1,62 @@
+package org.apache.ratis.server.impl;
+
+import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.server.ratis.log.LoggedEntries;
+import io.quorate.server.ratis.log.TruncationMarker;
+import io.quorate.server.ratis.mend.PrivateField;
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.DurableLogQueue;
+import org.apache.ratis.server.storage.DurableMetadataFile;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.util.MemoizedSupplier;
+
+/**
+ * Adds the fsyncs that Ratis 3.3.0 omits for its log and metadata (design 036). This class is in
+ * Ratis' package because the server state is not public. Tested by {@code FollowerMismatchTest} and
+ * {@code PowerCutIT}.
+ */
+public final class DurableStorage {
+  private DurableStorage() {}
+
+  /** Prepares a division whose storage is initialized and whose log is not open yet. */
+  public static void install(RaftServer.Division division) throws IOException {
+    Path directory = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+    TruncationMarker.finish(directory);
+    // Ratis counts all that it reads as flushed, but a killed process may have left it in the page
+    // cache only.
+    DurableFiles.syncAll(directory);
+    DurableMetadataFile.install(division.getRaftStorage());
+    PrivateField.<MemoizedSupplier<RaftLog>>replace(
+        ((RaftServerImpl) division).getState(),
+        ServerState.class,
+        "log",
+        original ->
+            MemoizedSupplier.valueOf(
+                () -> {
+                  discardLogBehindState(division, directory);
+                  RaftLog log = original.get();
+                  DurableLogQueue.install(log, directory);
+                  return log;
+                }));
+  }
+
+  /**
+   * Discards a log that ends before the state, because Ratis cannot append after a gap. A division
+   * that restarts gets into this situation when it installs a checkpoint that it had fetched.
+   */
+  private static void discardLogBehindState(RaftServer.Division division, Path directory) {
+    SnapshotInfo state = division.getStateMachine().getLatestSnapshot();
+    try {
+      if (state != null && LoggedEntries.end(directory).index() < state.getIndex()) {
+        LogSegmentFile.deleteAll(directory);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,18 @@
+package org.apache.ratis.server.impl;
+
+import org.apache.ratis.server.RaftServer;
+
+/**
+ * Keeps a member from starting elections. When its election timeout expires, a paused member
+ * becomes a candidate that does nothing, until {@link VoteFile#mend} or a leader makes it a
+ * follower again. This class is in Ratis' package because the public request needs a running
+ * division.
+ */
+public final class ElectionPause {
+  private ElectionPause() {}
+
+  /** Pauses or resumes the division's elections. Does not block. */
+  public static void set(RaftServer.Division division, boolean paused) {
+    ((RaftServerImpl) division).getRole().setLeaderElectionPause(paused);
+  }
+}

@@ -1,0 +1,181 @@
+package org.apache.ratis.server.raftlog.segmented;
+
+import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.server.ratis.log.TruncationMarker;
+import io.quorate.server.ratis.mend.PrivateField;
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog.Task;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache.SegmentFileInfo;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache.TruncationSegments;
+import org.apache.ratis.util.DataBlockingQueue;
+import org.apache.ratis.util.DataQueue;
+import org.apache.ratis.util.SizeInBytes;
+import org.apache.ratis.util.TimeDuration;
+
+/**
+ * The task queue of the log writer, which makes every change to the log directory durable before
+ * the next task runs. Ratis 3.3.0 creates, renames, truncates and deletes segments without an
+ * fsync. This class is in Ratis' package because the tasks are not public. Only the writer thread
+ * polls the queue.
+ */
+public final class DurableLogQueue extends DataBlockingQueue<Task> {
+  /** Still holds the tasks, because a gauge and the writer's first poll refer to it. */
+  private final DataBlockingQueue<Task> queue;
+
+  private final Path directory;
+
+  /** Whether a change to the directory has failed. The writer then fails all later tasks. */
+  private boolean failed;
+
+  private DurableLogQueue(DataBlockingQueue<Task> queue, Path directory) {
+    super(
+        directory,
+        SizeInBytes.valueOf(queue.getByteLimit()),
+        queue.getElementLimit(),
+        Task::getSerializedSize);
+    this.queue = queue;
+    this.directory = directory;
+  }
+
+  /** Wraps the queue of a log that has just been opened and that no other thread uses yet. */
+  public static void install(RaftLog log, Path directory) {
+    Object writer = PrivateField.of(log, "fileLogWorker");
+    PrivateField.<DataBlockingQueue<Task>>replace(
+        writer, writer.getClass(), "queue", queue -> new DurableLogQueue(queue, directory));
+    // The writer may already be waiting on the wrapped queue, and would run its next task as it is.
+    LogBarrier.offer((DataQueue<?>) PrivateField.of(writer, "queue"), () -> {});
+  }
+
+  @Override
+  public Task poll(TimeDuration timeout) throws InterruptedException {
+    Task task = queue.poll(timeout);
+    return task == null || (!failed && isAppend(task)) ? task : new DurableTask(task);
+  }
+
+  @Override
+  public boolean offer(Task task) {
+    return queue.offer(task);
+  }
+
+  @Override
+  public boolean offer(Task task, TimeDuration timeout) throws InterruptedException {
+    return queue.offer(task, timeout);
+  }
+
+  @Override
+  public Task peek() {
+    return queue.peek();
+  }
+
+  @Override
+  public void clear() {
+    queue.clear();
+  }
+
+  @Override
+  public int getNumElements() {
+    return queue.getNumElements();
+  }
+
+  private static boolean isAppend(Task task) {
+    return task instanceof LogBarrier || kind(task).equals("WriteLog");
+  }
+
+  /** Returns the name of the task's class, which is private. */
+  private static String kind(Task task) {
+    return task.getClass().getSimpleName();
+  }
+
+  private final class DurableTask extends Task {
+    private final Task task;
+
+    DurableTask(Task task) {
+      this.task = task;
+    }
+
+    @Override
+    void execute() throws IOException {
+      try {
+        switch (kind(task)) {
+          case "FinalizeLogSegment" -> closeSegment();
+          case "TruncateLog" -> truncate();
+          default -> {
+            task.execute();
+            DurableFiles.sync(directory);
+          }
+        }
+      } catch (IOException e) {
+        failed |= !isPurge();
+        throw e;
+      }
+    }
+
+    private void closeSegment() throws IOException {
+      task.execute();
+      long start = (Long) PrivateField.of(task, "startIndex");
+      Path closed = LogSegmentFile.closedPath(directory, start, task.getEndIndex());
+      if (Files.exists(closed)) { // An empty segment is deleted instead.
+        DurableFiles.sync(closed);
+      }
+      DurableFiles.sync(directory);
+    }
+
+    private void truncate() throws IOException {
+      var segments = (TruncationSegments) PrivateField.of(task, "segments");
+      SegmentFileInfo shortened = segments.getToTruncate();
+      long lastKept =
+          shortened != null
+              ? shortened.getNewEndIndex()
+              : Arrays.stream(segments.getToDelete())
+                      .mapToLong(SegmentFileInfo::getStartIndex)
+                      .min()
+                      .orElseThrow()
+                  - 1;
+      TruncationMarker.begin(directory, lastKept);
+      task.execute();
+      if (shortened != null) {
+        DurableFiles.sync(
+            LogSegmentFile.closedPath(directory, shortened.getStartIndex(), lastKept));
+      }
+      TruncationMarker.end(directory);
+    }
+
+    private boolean isPurge() {
+      return kind(task).equals("PurgeLog");
+    }
+
+    /**
+     * The writer ignores the failure of a task whose index is below the last one written. That is
+     * harmless only for a purge.
+     */
+    @Override
+    long getEndIndex() {
+      return isPurge() ? task.getEndIndex() : Long.MAX_VALUE;
+    }
+
+    @Override
+    void stopTimerOnDequeue() {
+      task.stopTimerOnDequeue();
+    }
+
+    @Override
+    void done() {
+      task.done();
+    }
+
+    @Override
+    void failed(IOException e) {
+      task.failed(e);
+    }
+
+    @Override
+    public String toString() {
+      return task.toString();
+    }
+  }
+}

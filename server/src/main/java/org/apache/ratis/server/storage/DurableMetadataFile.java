@@ -1,0 +1,51 @@
+package org.apache.ratis.server.storage;
+
+import io.quorate.server.ratis.mend.PrivateField;
+import io.quorate.store.DurableFiles;
+import java.io.File;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The file {@code raft-meta}, with an fsync of its directory after every change. Ratis 3.3.0
+ * replaces the file by a rename that it never makes durable, so a node could forget a term or a
+ * vote in a power cut. This class is in Ratis' package because the class that it extends is not
+ * public. Thread-safe.
+ */
+public final class DurableMetadataFile extends RaftStorageMetadataFileImpl {
+  private final File file;
+  private volatile RaftStorageMetadata durable;
+
+  private DurableMetadataFile(File file, RaftStorageMetadata current) {
+    super(file);
+    this.file = file;
+    this.durable = current;
+  }
+
+  /** Replaces the metadata file of an initialized storage whose log is not open yet. */
+  public static void install(RaftStorage storage) throws IOException {
+    var replacement =
+        new DurableMetadataFile(
+            ((RaftStorageImpl) storage).getStorageDir().getMetaFile(),
+            storage.getMetadataFile().getMetadata());
+    PrivateField.<AtomicReference<RaftStorageMetadataFileImpl>>replace(
+        PrivateField.of(storage, "metaFile"),
+        RaftStorageImpl.MetaFile.class,
+        "ref",
+        _ -> new AtomicReference<>(replacement));
+  }
+
+  @Override
+  public RaftStorageMetadata getMetadata() {
+    return durable;
+  }
+
+  @Override
+  public synchronized void persist(RaftStorageMetadata metadata) throws IOException {
+    if (!metadata.equals(durable)) {
+      atomicWrite(metadata, file);
+      DurableFiles.sync(file.getParentFile().toPath());
+      durable = metadata;
+    }
+  }
+}
