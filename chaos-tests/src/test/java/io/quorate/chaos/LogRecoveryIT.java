@@ -85,7 +85,12 @@ class LogRecoveryIT {
     Cluster.named("log-hole-async")
         .nodes(1)
         .primary("async")
-        .run(cluster -> damageAllAndRun(cluster, "replication promote --node n1 --plan", "replication promote --node n1"));
+        .run(
+            cluster ->
+                damageAllAndRun(
+                    cluster,
+                    "replication promote --node n1 --plan",
+                    "replication promote --node n1"));
   }
 
   /** Follows the runbook. */
@@ -109,7 +114,8 @@ class LogRecoveryIT {
     return CommandLine.runHere((line + " --endpoints " + cluster.node(1).address()).split(" ", -1));
   }
 
-  private static void damageAllAndRun(Cluster cluster, String plan, String apply) throws IOException {
+  private static void damageAllAndRun(Cluster cluster, String plan, String apply)
+      throws IOException {
     write(cluster, "all");
     cluster.nodes().forEach(ClusterNode::kill);
     var files = new HashMap<ClusterNode, Path>();

@@ -7,9 +7,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A disk of its own for one folder: a file with an ext4, mounted by a loop device. It can be filled
- * and freed, frozen and thawed, made slow, and it can lose its power, and with it all that was not
- * fsynced.
+ * A file system on a loop device, mounted on one directory. It can be filled, frozen and throttled,
+ * and it can lose power, which discards everything that was not fsynced.
  */
 public final class LoopDisk implements AutoCloseable {
   private static final String PATH = "PATH=$PATH:/usr/sbin:/sbin exec ";
@@ -28,15 +27,40 @@ public final class LoopDisk implements AutoCloseable {
     this.filler = new Filler(folder);
   }
 
-  /** Makes the disk in the file {@code image} and mounts it on {@code folder}. */
-  public static LoopDisk mount(Path image, Path folder, int megabytes) {
+  /** The file systems that a disk can be formatted with. */
+  public enum FileSystem {
+    EXT4("mkfs.ext4", "-q -F -m 0"),
+    XFS("mkfs.xfs", "-q -f"),
+    BTRFS("mkfs.btrfs", "-q -f");
+
+    final String program;
+    private final String options;
+
+    FileSystem(String program, String options) {
+      this.program = program;
+      this.options = options;
+    }
+  }
+
+  /** Creates an ext4 file system in the file {@code image} and mounts it on {@code directory}. */
+  public static LoopDisk mount(Path image, Path directory, int megabytes) {
+    return mount(image, directory, megabytes, FileSystem.EXT4);
+  }
+
+  /** Creates a file system in the file {@code image} and mounts it. XFS needs at least 300 MiB. */
+  public static LoopDisk mount(Path image, Path directory, int megabytes, FileSystem type) {
     sh("truncate -s " + megabytes + "M '" + image + "'");
-    sh("mkfs.ext4 -q -F -m 0 '" + image + "'");
-    var disk = new LoopDisk(image, folder);
+    sh(type.program + " " + type.options + " '" + image + "'");
+    var disk = new LoopDisk(image, directory);
     disk.mount();
-    // The server wants its data directory empty.
-    sh("rmdir '" + folder.resolve("lost+found") + "'");
+    // The server requires an empty data directory.
+    sh("rm -df '" + directory.resolve("lost+found") + "'");
     return disk;
+  }
+
+  /** Commits everything to the disk, as the file system does periodically. */
+  public void sync() {
+    sh("sync -f '" + folder + "'");
   }
 
   private void mount() {

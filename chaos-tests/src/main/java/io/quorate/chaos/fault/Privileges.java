@@ -31,6 +31,11 @@ public final class Privileges {
         .or(() -> missingTool("xfs_io"));
   }
 
+  /** Returns why disks with this file system cannot be created, or empty if they can. */
+  public static Optional<String> missingForDisks(LoopDisk.FileSystem type) {
+    return missingForDisks().or(() -> missingTool(type.program));
+  }
+
   /** Why no folder can be made that takes no writes. */
   public static Optional<String> missingForUnwritableFolders() {
     return UnwritableFolder.isPossible()

@@ -158,9 +158,9 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
       throw new StartupException(
           "the Raft metadata of this node is damaged: "
               + e.getMessage()
-              + ". Nothing was removed. If the other members have a leader, move node.data_dir aside and"
-              + " start this node again. Otherwise this may be the last copy of the data; see"
-              + " \"Damaged log\" in docs/runbooks.md (lowest term: "
+              + ". Nothing was removed. If the other members have a leader, move node.data_dir"
+              + " aside and start this node again. Otherwise this may be the last copy of the data;"
+              + " see \"Damaged log\" in docs/runbooks.md (lowest term: "
               + group.termBefore()
               + ")",
           e);

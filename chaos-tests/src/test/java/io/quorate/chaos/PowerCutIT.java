@@ -1,0 +1,44 @@
+package io.quorate.chaos;
+
+import io.quorate.chaos.PowerCuts.Event;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.fault.LoopDisk.FileSystem;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * All nodes lose power right after an election, a restart, a segment roll and a promotion. They
+ * must start without an operator and lose no acknowledged write. {@code -Dquorate.rounds} sets the
+ * number of runs for each event.
+ */
+@Tag(Tier.STORAGE)
+class PowerCutIT {
+  private static final int ROUNDS = Integer.getInteger("quorate.rounds", 3);
+
+  @Test
+  void ext4() throws Exception {
+    run(FileSystem.EXT4);
+  }
+
+  @Test
+  void xfs() throws Exception {
+    run(FileSystem.XFS);
+  }
+
+  @Test
+  void btrfs() throws Exception {
+    run(FileSystem.BTRFS);
+  }
+
+  private static void run(FileSystem type) throws Exception {
+    PowerCuts.run(
+        Cluster.named("power-cut-consensus"),
+        type,
+        ROUNDS,
+        Event.ELECTION,
+        Event.RESTART,
+        Event.SEGMENT_ROLL);
+    PowerCuts.run(
+        Cluster.named("power-cut-primary").primary("semi-sync"), type, ROUNDS, Event.PROMOTION);
+  }
+}
