@@ -146,9 +146,9 @@ class ChangeLogTest {
   @Test
   void aReaderMayBeginAndEndWithinAnEntry() {
     Proposed put = Proposed.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1 << 20])));
-    driver.entry(Collections.nCopies(7, put).toArray(Proposed[]::new));
+    applyWithoutWorkBudget(Collections.nCopies(7, put));
     driver.put("b", "1");
-    driver.entry(Collections.nCopies(3, put).toArray(Proposed[]::new));
+    applyWithoutWorkBudget(Collections.nCopies(3, put));
     for (long from = 0; from <= 11; from++) {
       long first = Math.max(1, from);
       assertEquals(
@@ -159,6 +159,12 @@ class ChangeLogTest {
     assertEquals(List.of(2L, 3L, 4L, 5L), counters(2, 1000), "4 MiB");
     assertEquals(List.of(8L, 9L, 10L, 11L), counters(8, 1000));
     assertEquals(List.of(), counters(12, 1000));
+  }
+
+  /** Uses an older entry version, because the work budget would defer some of the commands. */
+  private void applyWithoutWorkBudget(List<Proposed> commands) {
+    var entry = new Entry(Entry.BOUNDED_WORK - 1, driver.timeMs, driver.timeMs, commands);
+    var _ = driver.engine.apply(1, ++driver.index, entry);
   }
 
   private List<Long> counters(long from, int limit) {
