@@ -19,6 +19,7 @@ public final class RequestMemory {
 
   private static final int SMALL_BYTES = 16 << 10;
   private static final int RETRY_AFTER_MS = 50;
+private static final int ADVANCE_FACTOR = 4;
 
   private final long limit;
 
@@ -83,19 +84,50 @@ public final class RequestMemory {
   public final class Reservation implements AutoCloseable {
     private volatile long bytes;
 
-    private Reservation() {}
+    /** The part of {@link #bytes} that was reserved in advance and is not used yet. */
+@GuardedBy("this")
+private long unused;
+
+@GuardedBy("this")
+private long advance;
+
+private Reservation() {}
+
+/**
+ * Starts an attempt at work whose need is not known. After a refusal, it reserves several times
+ * what the last attempt reached. Otherwise concurrent attempts would keep refusing each other
+ * halfway through, and none would finish.
+ *
+ * @throws RequestException {@code OVERLOADED} if that much is not available yet
+ */
+public synchronized void beginAttempt() {
+if (advance > 0) {
+RequestMemory.this.grow(this, advance);
+unused = advance;
+}
+}
+
+/** Releases what a refused attempt reserved beyond {@code bytesBefore}. */
+public synchronized void abandonAttempt(long bytesBefore) {
+advance = Math.min(limit, Math.max(advance, ADVANCE_FACTOR * (bytes - bytesBefore)));
+resize(bytesBefore);
+}
 
     /**
      * Reserves more memory.
      *
      * @throws RequestException {@code OVERLOADED} if other requests hold too much
      */
-    public void grow(long more) {
-      RequestMemory.this.grow(this, more);
+    public synchronized void grow(long more) {
+if (more > unused) {
+RequestMemory.this.grow(this, more - unused);
+}
+unused = Math.max(0, unused - more);
     }
 
     /** Sets the size regardless of the limit, for memory that is already allocated or freed. */
-    public void resize(long newBytes) {
+    public synchronized void resize(long newBytes) {
+unused = 0;
       RequestMemory.this.resize(this, newBytes);
     }
 

@@ -282,10 +282,11 @@ public final class Reader implements Reads, AutoCloseable {
       long reserved = call.memory().bytes();
       B answer;
       try {
-        answer = reading.read(taken);
+        call.memory().beginAttempt();
+answer = reading.read(taken);
       } catch (RequestException refused) {
         // Waiting while holding memory could deadlock, so the read releases it and starts over.
-        call.memory().resize(reserved);
+call.memory().abandonAttempt(reserved);
         if (refused.error().getCode() != ErrorCode.OVERLOADED
             || call.deadline().remaining().compareTo(MEMORY_RETRY_MARGIN) < 0) {
           throw refused;
