@@ -19,7 +19,7 @@ public final class RequestMemory {
 
   private static final int SMALL_BYTES = 16 << 10;
   private static final int RETRY_AFTER_MS = 50;
-private static final int ADVANCE_FACTOR = 4;
+  private static final int ADVANCE_FACTOR = 4;
 
   private final long limit;
 
@@ -85,33 +85,33 @@ private static final int ADVANCE_FACTOR = 4;
     private volatile long bytes;
 
     /** The part of {@link #bytes} that was reserved in advance and is not used yet. */
-@GuardedBy("this")
-private long unused;
+    @GuardedBy("this")
+    private long unused;
 
-@GuardedBy("this")
-private long advance;
+    @GuardedBy("this")
+    private long advance;
 
-private Reservation() {}
+    private Reservation() {}
 
-/**
- * Starts an attempt at work whose need is not known. After a refusal, it reserves several times
- * what the last attempt reached. Otherwise concurrent attempts would keep refusing each other
- * halfway through, and none would finish.
- *
- * @throws RequestException {@code OVERLOADED} if that much is not available yet
- */
-public synchronized void beginAttempt() {
-if (advance > 0) {
-RequestMemory.this.grow(this, advance);
-unused = advance;
-}
-}
+    /**
+     * Starts an attempt at work whose need is not known. After a refusal, it reserves several times
+     * what the last attempt reached. Otherwise concurrent attempts would keep refusing each other
+     * halfway through, and none would finish.
+     *
+     * @throws RequestException {@code OVERLOADED} if that much is not available yet
+     */
+    public synchronized void beginAttempt() {
+      if (advance > 0) {
+        RequestMemory.this.grow(this, advance);
+        unused = advance;
+      }
+    }
 
-/** Releases what a refused attempt reserved beyond {@code bytesBefore}. */
-public synchronized void abandonAttempt(long bytesBefore) {
-advance = Math.min(limit, Math.max(advance, ADVANCE_FACTOR * (bytes - bytesBefore)));
-resize(bytesBefore);
-}
+    /** Releases what a refused attempt reserved beyond {@code bytesBefore}. */
+    public synchronized void abandonAttempt(long bytesBefore) {
+      advance = Math.min(limit, Math.max(advance, ADVANCE_FACTOR * (bytes - bytesBefore)));
+      resize(bytesBefore);
+    }
 
     /**
      * Reserves more memory.
@@ -119,15 +119,15 @@ resize(bytesBefore);
      * @throws RequestException {@code OVERLOADED} if other requests hold too much
      */
     public synchronized void grow(long more) {
-if (more > unused) {
-RequestMemory.this.grow(this, more - unused);
-}
-unused = Math.max(0, unused - more);
+      if (more > unused) {
+        RequestMemory.this.grow(this, more - unused);
+      }
+      unused = Math.max(0, unused - more);
     }
 
     /** Sets the size regardless of the limit, for memory that is already allocated or freed. */
     public synchronized void resize(long newBytes) {
-unused = 0;
+      unused = 0;
       RequestMemory.this.resize(this, newBytes);
     }
 

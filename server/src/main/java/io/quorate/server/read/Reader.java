@@ -283,10 +283,10 @@ public final class Reader implements Reads, AutoCloseable {
       B answer;
       try {
         call.memory().beginAttempt();
-answer = reading.read(taken);
+        answer = reading.read(taken);
       } catch (RequestException refused) {
         // Waiting while holding memory could deadlock, so the read releases it and starts over.
-call.memory().abandonAttempt(reserved);
+        call.memory().abandonAttempt(reserved);
         if (refused.error().getCode() != ErrorCode.OVERLOADED
             || call.deadline().remaining().compareTo(MEMORY_RETRY_MARGIN) < 0) {
           throw refused;

@@ -34,19 +34,19 @@ class RequestMemoryTest {
     assertThrows(RequestException.class, () -> memory.open().grow(1024));
   }
 
-@Test
-void aRepeatedAttemptReservesInAdvance() {
-var other = memory.open();
-var read = memory.open();
-read.beginAttempt();
-read.grow(MIB / 2);
-other.grow(3 * MIB);
-assertThrows(RequestException.class, () -> read.grow(MIB));
-read.abandonAttempt(0);
-assertThrows(RequestException.class, read::beginAttempt);
-other.resize(2 * MIB);
-read.beginAttempt();
-read.grow(2 * MIB);
-assertEquals(4 * MIB, memory.reserved());
-}
+  @Test
+  void aRepeatedAttemptReservesInAdvance() {
+    var other = memory.open();
+    var read = memory.open();
+    read.beginAttempt();
+    read.grow(MIB / 2);
+    other.grow(3 * MIB);
+    assertThrows(RequestException.class, () -> read.grow(MIB));
+    read.abandonAttempt(0);
+    assertThrows(RequestException.class, read::beginAttempt);
+    other.resize(2 * MIB);
+    read.beginAttempt();
+    read.grow(2 * MIB);
+    assertEquals(4 * MIB, memory.reserved());
+  }
 }

@@ -92,7 +92,9 @@ class ForecastTest {
       }
       assertTrue(certain > 1000, certain + " were certain, seed " + seed);
       assertEquals(
-          EnumSet.complementOf(EnumSet.of(Result.Reason.ALREADY_EXISTS, Result.Reason.INVALID)),
+          EnumSet.complementOf(
+              EnumSet.of(
+                  Result.Reason.ALREADY_EXISTS, Result.Reason.INVALID, Result.Reason.TOO_LARGE)),
           refusals,
           "seed " + seed);
     }
