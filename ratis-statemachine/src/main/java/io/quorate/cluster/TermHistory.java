@@ -6,6 +6,7 @@ import io.quorate.store.Batch;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Reader;
 import io.quorate.store.Space;
+import io.quorate.text.Terms;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ public final class TermHistory {
    * Each epoch begins so many terms further than the one before, so that no term is ever used
    * twice: a log can then be told from that of another epoch by its terms alone.
    */
-  public static final long TERMS_OF_AN_EPOCH = 1_000_000_000_000L;
+  public static final long TERMS_OF_AN_EPOCH = Terms.PER_EPOCH;
 
   private record Start(long epoch, long term, long index) {}
 

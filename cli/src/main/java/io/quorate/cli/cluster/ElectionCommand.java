@@ -7,6 +7,7 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
+import io.quorate.text.Terms;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -54,7 +55,7 @@ public final class ElectionCommand extends Noun {
         for (var election : elections) {
           table.row(
               local(election.time()),
-              election.term(),
+              Terms.formatCell(election.term()),
               Names.orNone(election.from()),
               Names.orNone(election.to()),
               election.trigger(),
@@ -86,13 +87,13 @@ public final class ElectionCommand extends Noun {
 
     private static String sentence(Election election) {
       return """
-      %s  term %d: %s took over from %s. Trigger: %s. Cause: %s.
+      %s  %s: %s took over from %s. Trigger: %s. Cause: %s.
           %sDetected after %s, elected after %s%s, no write was possible for %s.
           In flight: %s; %s.\
       """
           .formatted(
               local(election.time()),
-              election.term(),
+              Terms.format(election.term()),
               Names.orNone(election.to()),
               Names.orNone(election.from()),
               election.trigger(),

@@ -5,6 +5,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
+import io.quorate.text.Terms;
 import picocli.CommandLine.Command;
 
 /** {@code quorate leader show}. */
@@ -34,7 +35,7 @@ final class LeaderShow extends ClientVerb {
                   .add(
                       "took_ms", last.map(Election::electedMs).filter(ms -> ms >= 0).orElse(null)));
     } else {
-      output().line(Names.orNone(status.leader()) + ", term " + status.term());
+      output().line(Names.orNone(status.leader()) + ", " + Terms.format(status.term()));
     }
     return status.leader().isEmpty() ? ExitCode.UNHEALTHY : ExitCode.DONE;
   }

@@ -9,6 +9,7 @@ import io.quorate.client.Admin;
 import io.quorate.client.LeaderChange;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.text.Terms;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
@@ -42,10 +43,10 @@ abstract class LeaderVerb extends ClientVerb {
     } else {
       output()
           .line(
-              "%s leads in term %d, after %s, within %d ms"
+              "%s leads in %s, after %s, within %d ms"
                   .formatted(
                       change.leader(),
-                      change.term(),
+                      Terms.format(change.term()),
                       Names.orNone(change.previous()),
                       change.took().toMillis()));
     }
@@ -60,8 +61,8 @@ abstract class LeaderVerb extends ClientVerb {
         throw CommandFailure.of(
             ExitCode.UNKNOWN,
             "TIMEOUT",
-            "%s was elected in term %d, but the cluster takes no writes yet after %s"
-                .formatted(change.leader(), change.term(), Durations.text(timeout)));
+            "%s was elected in %s, but the cluster takes no writes yet after %s"
+                .formatted(change.leader(), Terms.format(change.term()), Durations.text(timeout)));
       }
       Thread.sleep(PAUSE_MS);
     }

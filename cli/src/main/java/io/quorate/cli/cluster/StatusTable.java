@@ -3,6 +3,7 @@ package io.quorate.cli.cluster;
 import io.quorate.cli.output.Table;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.text.Terms;
 import java.util.Comparator;
 import java.util.List;
 
@@ -24,11 +25,11 @@ final class StatusTable {
   private StatusTable() {}
 
   static String of(ClusterStatus status) {
-    return "cluster %s   %s, term %d, %s %s, commit %d%n%s%n%n%s%s"
+    return "cluster %s   %s, %s, %s %s, commit %d%n%s%n%n%s%s"
         .formatted(
             status.cluster(),
             mode(status),
-            status.term(),
+            Terms.format(status.term()),
             status.mode().equals("consensus") ? "leader" : "primary",
             Names.orNone(status.leader()),
             status.commitIndex(),
@@ -102,7 +103,7 @@ final class StatusTable {
           Names.role(status, node),
           node.reachable() ? node.state() : "unreachable",
           node.address(),
-          node.term(),
+          Terms.formatCell(node.term()),
           node.appliedIndex(),
           node.durableIndex(),
           leads ? "-" : lag(node),

@@ -1,6 +1,7 @@
 package io.quorate.cli.drill;
 
 import io.quorate.cli.Durations;
+import io.quorate.text.Terms;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -96,7 +97,7 @@ final class ReportText {
       rows.add(
           new Row(
               "election",
-              "term %d, %s leads".formatted(election.term(), election.to()),
+              "%s, %s leads".formatted(Terms.format(election.term()), election.to()),
               election.trigger() + ": " + election.cause()));
     }
     rows.add(new Row("history", report.history().toString(), ""));

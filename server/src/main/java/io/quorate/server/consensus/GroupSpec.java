@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.cluster.TermHistory;
 import io.quorate.proto.internal.v1.GroupDescription;
 import io.quorate.proto.internal.v1.Peer;
+import io.quorate.text.Terms;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,7 +25,7 @@ public record GroupSpec(
     long epoch,
     List<Member> peers,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Lineage lineage) {
-  private static final long TERMS = 1_000_000;
+  private static final long TERMS = Terms.PER_RANGE;
   private static final int ROOMS = (int) (TermHistory.TERMS_OF_AN_EPOCH / TERMS);
 
   public GroupSpec {

@@ -30,6 +30,7 @@ import io.quorate.server.ratis.mend.PendingCheckpoint;
 import io.quorate.server.state.ApplyTurns;
 import io.quorate.server.state.LocalCopy;
 import io.quorate.server.threads.Ticker;
+import io.quorate.text.Terms;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -627,7 +628,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
                 elections.isIsolated(term)
                     ? "this leader has lost touch with a majority of the voters: nothing heard of "
                         + membership().names(silent())
-                    : "elected in term " + term + " and not ready yet");
+                    : "elected in " + Terms.format(term) + " and not ready yet");
   }
 
   private List<String> silent() {

@@ -13,6 +13,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.state.Replica;
+import io.quorate.text.Terms;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -218,8 +219,7 @@ final class ReadBarrier {
     if (view.onHistory(token.getEpoch(), token.getTerm(), token.getIndex())) {
       return;
     }
-    String position =
-        "epoch " + token.getEpoch() + ", term " + token.getTerm() + ", index " + token.getIndex();
+    String position = Terms.format(token.getTerm()) + ", index " + token.getIndex();
     throw RequestException.of(
         ErrorCode.WRITE_LOST,
         Outcome.NOT_APPLIED,

@@ -12,6 +12,7 @@ import io.quorate.server.consensus.Holding;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.link.Links;
+import io.quorate.text.Terms;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -150,7 +151,7 @@ public final class ReadIndex implements AutoCloseable {
             replicator
                 .unconfirmedBecause()
                 .orElse(
-                    "this node was elected in term " + leadership.term() + " and is not ready yet"))
+                    "this node was elected in " + Terms.format(leadership.term()) + " and is not ready yet"))
         : notLeader("this node does not lead");
   }
 
@@ -213,10 +214,10 @@ public final class ReadIndex implements AutoCloseable {
             notLeader(
                 "node "
                     + membership.nameOf(voter)
-                    + " is at term "
-                    + term
+                    + " is at "
+                    + Terms.format(term)
                     + ", this node led in "
-                    + point.term()));
+                    + Terms.format(point.term())));
       } else if (term < point.term()) {
         failed(voter, null);
       } else if (isConfirmedWith(voter)) {
@@ -235,7 +236,7 @@ public final class ReadIndex implements AutoCloseable {
         outcome.complete(point);
       } else {
         outcome.completeExceptionally(
-            notLeader("this node lost its leadership of term " + point.term()));
+            notLeader("this node lost its leadership of " + Terms.format(point.term())));
       }
     }
 

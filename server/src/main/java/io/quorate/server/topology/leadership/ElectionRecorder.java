@@ -19,6 +19,7 @@ import io.quorate.server.threads.Waiting;
 import io.quorate.server.topology.Proposals;
 import io.quorate.server.topology.Registry;
 import io.quorate.server.topology.membership.Reconfiguration;
+import io.quorate.text.Terms;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -113,7 +114,7 @@ public final class ElectionRecorder {
     RecordElection election =
         describe(
             former, term, wallMs, former.equals(heard) ? testimony : testimonies.of(former, term));
-    LOG.info("{} leads in term {}: {}", election.to(), term, election.cause());
+    LOG.info("{} leads in {}: {}", election.to(), Terms.format(term), election.cause());
     unrecorded.put(term, election);
     if (unrecorded.size() > AMENDABLE) {
       unrecorded.pollFirstEntry();
@@ -289,7 +290,7 @@ public final class ElectionRecorder {
       return;
     }
     RecordElection amended = ElectionAmendment.of(election, leader);
-    LOG.info("of the change to term {}: {}", amended.term(), amended.cause());
+    LOG.info("cause of the election in {}: {}", Terms.format(amended.term()), amended.cause());
     Waiting.result(
         proposals.propose(amended),
         Deadline.after(Deadline.DEFAULT),

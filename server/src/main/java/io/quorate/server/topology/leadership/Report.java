@@ -8,6 +8,7 @@ import io.quorate.server.ailment.Ailment;
 import io.quorate.server.consensus.LeaderHistory.Led;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.Replicator;
+import io.quorate.text.Terms;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -81,7 +82,8 @@ public final class Report {
     if (ledTerm != begunTerm) {
       signals
           .ailment(ledTerm)
-          .ifPresent(what -> LOG.info("this node led in term {} and {}", ledTerm, what.cause()));
+          .ifPresent(
+              what -> LOG.info("this node led in {} and {}", Terms.format(ledTerm), what.cause()));
       begunTerm = ledTerm;
       firstNanos = nanoTime.getAsLong();
     } else if (nanoTime.getAsLong() - firstNanos > LIMIT_NANOS) {
