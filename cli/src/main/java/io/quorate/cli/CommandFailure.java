@@ -5,12 +5,15 @@ import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.OpResult;
 import io.quorate.client.OperationId;
+import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.server.api.RequestException;
 import java.io.Serial;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
@@ -58,13 +61,8 @@ public final class CommandFailure extends RuntimeException {
   /** Of the server's own code, called here without a server. */
   static CommandFailure of(RequestException e) {
     var error = e.error();
-    var exitCode =
-        switch (error.getCode()) {
-          case REFUSED -> ExitCode.REFUSED;
-          case DATA_CORRUPT -> ExitCode.UNHEALTHY;
-          default -> ExitCode.FAILED;
-        };
-    return of(exitCode, error.getCode().name(), error.getMessage());
+    var code = error.getCode().name();
+    return of(exitCode(code), code, error.getMessage());
   }
 
   /** The same, where the verb gives it another exit code. */
@@ -104,22 +102,58 @@ public final class CommandFailure extends RuntimeException {
     };
   }
 
-  /*
-   * The client repeats what may succeed later until the deadline, so such a code means that the time was up. What was
-   * invalid can never succeed: the command line was wrong.
-   */
+  /** Codes 2, 3 and 5 promise that nothing was applied, so the outcome takes precedence. */
   private static int exitCode(QuorateException e) {
-    return switch (e.code()) {
-      case REFUSED -> ExitCode.REFUSED;
-      case INVALID_ARGUMENT, TOO_LARGE -> ExitCode.USAGE;
-      case NOT_LEADER, UNAVAILABLE, OVERLOADED, TIMEOUT, CONCERN_NOT_MET, STALENESS_NOT_MET ->
-          ExitCode.UNKNOWN;
-      default ->
-          switch (e.outcome()) {
-            case UNKNOWN -> ExitCode.UNKNOWN;
-            case APPLIED, NOT_APPLIED -> ExitCode.FAILED;
-          };
+    return e.outcome() == Outcome.NOT_APPLIED ? exitCode(e.code().name()) : ExitCode.UNKNOWN;
+  }
+
+  /** Maps the name of an error code, which the client and the protocol share, to an exit code. */
+  private static int exitCode(String errorCode) {
+    return switch (errorCode) {
+      case "INVALID_ARGUMENT", "TOO_LARGE" -> ExitCode.USAGE;
+      case "NOT_LEADER",
+          "UNAVAILABLE",
+          "OVERLOADED",
+          "TIMEOUT",
+          "LEADERSHIP_LOST",
+          "STALENESS_NOT_MET",
+          "DISK_FULL",
+          "DATA_CORRUPT" ->
+          ExitCode.UNHEALTHY;
+      case "REFUSED" -> ExitCode.REFUSED;
+      default -> ExitCode.FAILED;
     };
+  }
+
+  /** Returns a failure for a command that a safety check refused before it changed anything. */
+  public static CommandFailure refused(String message) {
+    return of(ExitCode.REFUSED, "REFUSED", message);
+  }
+
+  /**
+   * Returns the failure of one write in a command that sends many. Exit code 3 becomes 4 if any
+   * other write may have been applied.
+   *
+   * @param anyApplied whether an earlier write succeeded
+   * @param inFlight the remaining writes; this method waits for their outcomes
+   */
+  public static CommandFailure ofBatch(
+      QuorateException e, boolean anyApplied, Stream<? extends CompletableFuture<?>> inFlight) {
+    var code = exitCode(e);
+    var partial =
+        code == ExitCode.UNHEALTHY
+            && (anyApplied || inFlight.anyMatch(CommandFailure::mayBeApplied));
+    return of(partial ? ExitCode.UNKNOWN : code, e);
+  }
+
+  private static boolean mayBeApplied(CompletableFuture<?> write) {
+    try {
+      var _ = write.join();
+      return true;
+    } catch (CompletionException e) {
+      return !(e.getCause() instanceof QuorateException failure)
+          || failure.outcome() != Outcome.NOT_APPLIED;
+    }
   }
 
   /** The same, told with where it happened before it and what follows from it after it. */

@@ -13,10 +13,10 @@ public final class ExitCode {
   /** The command line, or a file that it names, is wrong; nothing was sent. */
   public static final int USAGE = 2;
 
-  /** The answer came and says that the cluster does not serve. */
+  /** The cluster is unhealthy or unreachable, and nothing was applied. */
   public static final int UNHEALTHY = 3;
 
-  /** The deadline passed, or the outcome of a write is not known. */
+  /** The outcome is unknown, or a write was applied without the requested write concern. */
   public static final int UNKNOWN = 4;
 
   /** A safety check said no; the message says what would be lost or stop. */

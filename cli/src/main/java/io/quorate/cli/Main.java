@@ -80,6 +80,8 @@ public final class Main {
           case io.quorate.server.api.RequestException e -> CommandFailure.of(e);
           case io.quorate.server.api.StartupException e ->
               CommandFailure.of(ExitCode.REFUSED, "REFUSED", String.valueOf(e.getMessage()));
+          case io.quorate.server.backup.PlaceInUseException e ->
+              CommandFailure.refused(String.valueOf(e.getMessage()));
           case io.quorate.store.StorageException e ->
               CommandFailure.failed(String.valueOf(e.getMessage()));
           case io.quorate.server.config.ConfigException e ->

@@ -23,8 +23,9 @@ import picocli.CommandLine.ScopeType;
     versionProvider = VersionCommand.class,
     footer = {
       "",
-      "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 unhealthy, 4 outcome unknown or timed out,",
-      "5 refused by a safety check.",
+      "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 unhealthy or unreachable (nothing was"
+          + " applied),",
+      "4 outcome unknown or write concern not met, 5 refused by a safety check.",
       "",
       "Example:",
       "  quorate up && quorate kv put user:1 Ada && quorate kv get user:1"

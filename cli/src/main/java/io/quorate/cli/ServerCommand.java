@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Example:",
-      "  quorate server --config /etc/quorate/quorate.yaml --set node.name=n1"
+      "  quorate server --config /etc/quorate/node.yaml --set node.name=n1"
     })
 final class ServerCommand extends Verb {
   @Option(names = "--config", paramLabel = "FILE", description = "The configuration, YAML.")

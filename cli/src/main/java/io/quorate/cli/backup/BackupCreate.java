@@ -104,7 +104,10 @@ final class BackupCreate extends ClientVerb {
                 .thenComparing(node -> !node.id().equals(before))
                 .thenComparingLong(NodeStatus::lagEntries)
                 .thenComparing(NodeStatus::id))
-        .orElseThrow(() -> CommandFailure.failed("no node is running that could be copied"));
+        .orElseThrow(
+            () ->
+                CommandFailure.of(
+                    ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node can be backed up"));
   }
 
   private void report(BackupRun.Made made, Duration took) {

@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  quorate backup restore /mnt/backups --config /etc/quorate/quorate.yaml",
+      "  quorate backup restore /mnt/backups --config /etc/quorate/node.yaml",
       "  quorate backup restore /mnt/backups --in-place --plan   says what would be lost"
     })
 final class BackupRestore extends Verb {
@@ -157,9 +157,17 @@ final class BackupRestore extends Verb {
               plan
                   ? "It would go to %s. It is whole; to read and prove it took %s, and a restore takes about as long."
                       .formatted(folder, Durations.text(took))
-                  : "It is in %s, after %s. Start this node with `%s server`, then the others with empty folders."
-                      .formatted(folder, Durations.text(took), Tool.NAME));
+                  : "It is in %s, after %s. Start this node with `%s`, then the others with empty data directories."
+                      .formatted(folder, Durations.text(took), serverCommand()));
       return ExitCode.DONE;
     }
+  }
+
+  /** Returns the command that starts a node with the configuration that this restore used. */
+  private String serverCommand() {
+    var command = new StringBuilder(Tool.NAME + " server");
+    if (config != null) command.append(" --config ").append(config);
+    settings.forEach((key, value) -> command.append(" --set ").append(key + "=" + value));
+    return command.toString();
   }
 }

@@ -29,7 +29,7 @@ record InPlaceRestore(
     var backup =
         choice.from(backups, output, each -> each.groupId().equals(groupId) && isInHistory(each));
     if (!backup.groupId().equals(groupId)) {
-      throw CommandFailure.failed(
+      throw CommandFailure.refused(
           "backup %s is of another cluster: restore it into new folders".formatted(backup.id()));
     }
     return backup;
@@ -86,7 +86,7 @@ record InPlaceRestore(
   void run(Backups backups, Backup backup, boolean acceptLoss) {
     var lost = describe(backup);
     if (!acceptLoss) {
-      throw CommandFailure.failed("Nothing has changed. Accept the loss with --accept-loss.");
+      throw CommandFailure.refused("Nothing has changed. Accept the loss with --accept-loss.");
     }
     try {
       var restored = admin.restore(point(backup), this::show);

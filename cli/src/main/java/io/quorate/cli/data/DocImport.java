@@ -205,7 +205,7 @@ final class DocImport extends ClientVerb {
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
       failed = true;
       gone = failure instanceof NotFoundException;
-      throw CommandFailure.of(failure);
+      throw CommandFailure.ofBatch(failure, done > 0, inFlight.stream().map(Sent::written));
     }
     done += oldest.ids().size();
     progress.show(done);

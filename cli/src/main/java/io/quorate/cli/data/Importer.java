@@ -107,7 +107,7 @@ final class Importer {
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
       broken = true;
       var where = "%s:%d: ".formatted(name, oldest.pair().number());
-      throw CommandFailure.of(failure)
+      throw CommandFailure.ofBatch(failure, keys > 0, inFlight.stream().map(Sent::put))
           .within(
               where, "%,d keys are done; the same command goes on there.".formatted(done.pairs()));
     }

@@ -62,7 +62,7 @@ final class NodeReader implements AutoCloseable {
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof QuorateException failure)) throw new IllegalStateException(e);
       throw CommandFailure.of(
-          ExitCode.UNKNOWN,
+          ExitCode.UNHEALTHY,
           failure.code().name(),
           "%s did not answer for key %s, so not everything was compared: %s"
               .formatted(name, asked.pair().key(), failure.getMessage()));

@@ -219,7 +219,7 @@ final class DrillRun {
     var start = new Strike("", false, false, System.nanoTime());
     if (!load.awaitAcknowledged(WARM_UP, start, WARM_UP_LIMIT)) {
       throw CommandFailure.of(
-          ExitCode.UNKNOWN,
+          ExitCode.UNHEALTHY,
           "TIMEOUT",
           "%d writes were not acknowledged within %s; nothing was done to the cluster"
               .formatted(WARM_UP, Durations.text(WARM_UP_LIMIT)));

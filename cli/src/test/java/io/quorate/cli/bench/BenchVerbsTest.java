@@ -114,7 +114,7 @@ class BenchVerbsTest {
   @Test
   void aClusterThatIsNotThereIsSaidAtOnce() {
     var ran = bench("put", 60, "--endpoints", "127.0.0.1:1", "--timeout", "300ms");
-    assertEquals(ExitCode.UNKNOWN, ran.code(), ran::toString);
+    assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
     assertEquals("", ran.out());
   }
 

@@ -12,6 +12,7 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -190,7 +191,7 @@ class ImportExportTest {
     assertTrue(failures.get() < 0, "no read failed, so none was repeated");
     cluster.failWith(request -> request.hasRead() ? Optional.of(starting()) : Optional.empty());
     var ran = cluster.run("kv", "verify", file.toString(), "--timeout", "300ms");
-    assertEquals(ExitCode.UNKNOWN, ran.code(), ran::toString);
+    assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
     assertTrue(ran.err().contains("this node is starting"), ran::toString);
   }
 
@@ -211,6 +212,21 @@ class ImportExportTest {
       var bytes = first.value().toByteArray();
       assertEquals(0xCA, bytes[0] & 0xFF);
       assertEquals(0xFE, bytes[1] & 0xFF);
+    }
+  }
+
+  @Test
+  void anInterruptedImportIsExitCode3OnlyIfNothingWasWritten() {
+    var lines = "a\t1\nb\t2\n".getBytes(StandardCharsets.UTF_8);
+    for (var rejected : new String[] {"[ab]", "a", "b"}) {
+      cluster.failWith(
+          request ->
+              request.getWrite().getOperation().getPut().getKey().toStringUtf8().matches(rejected)
+                  ? Optional.of(starting())
+                  : Optional.empty());
+      var ran = cluster.run(lines, "kv", "import", "-", "--timeout", "500ms");
+      var expected = rejected.equals("[ab]") ? ExitCode.UNHEALTHY : ExitCode.UNKNOWN;
+      assertEquals(expected, ran.code(), ran::toString);
     }
   }
 }

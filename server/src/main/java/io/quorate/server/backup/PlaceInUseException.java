@@ -3,8 +3,8 @@ package io.quorate.server.backup;
 import java.io.IOException;
 import java.time.Instant;
 
-/** Somebody else adds to the place or deletes from it now. */
-final class PlaceInUseException extends IOException {
+/** Thrown when another backup or prune has locked the repository. */
+public final class PlaceInUseException extends IOException {
   private static final long serialVersionUID = 1;
 
   PlaceInUseException(BackupPlace place) {

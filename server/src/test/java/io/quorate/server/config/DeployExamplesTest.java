@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,5 +70,14 @@ class DeployExamplesTest {
       }
     }
     assertEquals(Set.of("n1:7400", "n2:7400", "n3:7400"), addresses);
+  }
+
+  @Test
+  void theRunbooksNameTheConfigurationFileOfTheSystemdUnit() throws IOException {
+    String unit = Files.readString(Path.of("../deploy/systemd/quorate.service"));
+    Pattern.compile("--config /etc/quorate/\\w+\\.yaml")
+        .matcher(Files.readString(Path.of("../docs/runbooks.md")))
+        .results()
+        .forEach(option -> assertTrue(unit.contains(option.group()), option.group()));
   }
 }
