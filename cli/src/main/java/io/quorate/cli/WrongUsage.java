@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.text.Suggestions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +41,7 @@ record WrongUsage(Terminal terminal) implements IParameterExceptionHandler {
     var word = e.getUnmatched().getFirst();
     if (word.startsWith("-")) {
       var names = spec.options().stream().flatMap(option -> Arrays.stream(option.names())).toList();
-      return "there is no option " + word + Nearest.hint(word, names);
+      return "there is no option " + word + Suggestions.hint(word, names);
     }
     if (spec.subcommands().isEmpty()) return "'" + word + "' is one word too many";
     return "'"
@@ -48,7 +49,7 @@ record WrongUsage(Terminal terminal) implements IParameterExceptionHandler {
         + "' has no verb '"
         + word
         + "'"
-        + below(spec, word).orElseGet(() -> Nearest.hint(word, spec.subcommands().keySet()));
+        + below(spec, word).orElseGet(() -> Suggestions.hint(word, spec.subcommands().keySet()));
   }
 
   /** {@code ; did you mean 'quorate kv put'?}: a verb that stands one level deeper. */

@@ -53,6 +53,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private String down = "";
   private String flickering = "";
   private String lagging = "";
+  private boolean unknownRisk;
   private int asked;
   private int coming;
   private final List<Election> elections = new ArrayList<>();
@@ -104,6 +105,16 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     return leader;
   }
 
+  /** Sets the raw term that the cluster reports. */
+  public synchronized void setTerm(long rawTerm) {
+    term = rawTerm;
+  }
+
+  /** Reports data at risk without a number of writes, as a leader does after a restore. */
+  public synchronized void reportUnknownRisk() {
+    unknownRisk = true;
+  }
+
   /** As if a follower were gone. */
   public synchronized void lose(String node) {
     down = node;
@@ -144,6 +155,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setFailureTolerance(writable && away.isEmpty() ? 1 : 0)
             .setWritable(writable && isVisible(leader))
             .setReason(writable ? "" : "no leader: 2 of 3 voters do not answer");
+    if (unknownRisk) status.getAtRiskBuilder().setAgeMs(-1);
     for (var i = 0; i < 3; i++) {
       var name = "n" + (i + 1);
       status.addNodes(

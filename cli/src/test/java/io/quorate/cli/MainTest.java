@@ -165,12 +165,40 @@ class MainTest {
     assertTrue(JsonDocument.of(ran.err()).text("error.message").contains("'put'"), ran::toString);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "kv put k v",
+        "kv get k",
+        "kv delete k",
+        "kv scan k",
+        "kv export",
+        "lease list",
+        "collection list",
+        "doc get c a",
+        "resolve 1-1",
+        "status",
+        "leader show",
+        "leader step-down",
+        "leader transfer n2",
+        "election list",
+        "node remove n2",
+        "node ok-to-stop n2",
+        "replication status",
+        "replication promote",
+        "replication resync n2",
+        "scrub",
+        "recover verify"
+      })
+  void anUnreachableClusterIsExitCode3(String line) {
+    var ran = Ran.of((line + " --endpoints=127.0.0.1:1 --timeout=50ms").split(" ", -1));
+    assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
+  }
+
   @Test
-  void nobodyThereIsATimeOutForDataAndUnhealthyForStatus() {
-    var nobody = "--endpoints=127.0.0.1:1";
-    assertEquals(
-        ExitCode.UNKNOWN, Ran.of("kv", "put", "k", "v", nobody, "--timeout", "300ms").code());
-    assertEquals(ExitCode.UNKNOWN, Ran.of("kv", "get", "k", nobody, "--timeout", "300ms").code());
-    assertEquals(ExitCode.UNHEALTHY, Ran.of("status", nobody, "--timeout", "300ms").code());
+  void onlyCloseNamesAreSuggested() {
+    assertFalse(Ran.of("kv", "cat", "a").err().contains("did you mean"));
+    assertFalse(Ran.of("kv", "get", "-x", "a").err().contains("did you mean"));
+    assertTrue(Ran.of("repl", "status").err().contains("did you mean 'replication'?"));
   }
 }

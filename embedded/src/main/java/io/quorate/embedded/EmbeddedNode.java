@@ -84,8 +84,8 @@ public final class EmbeddedNode implements AutoCloseable {
   public ReplicationLag replicationLag() {
     NodeStatus status = node.status();
     return status.getLeaderReady()
-        ? new ReplicationLag(0, 0, 0)
-        : new ReplicationLag(
+        ? ReplicationLag.of(0, 0, 0)
+        : ReplicationLag.of(
             status.hasLagOperations() ? status.getLagOperations() : -1,
             status.hasLagBytes() ? status.getLagBytes() : -1,
             status.hasLagMs() ? status.getLagMs() : -1);

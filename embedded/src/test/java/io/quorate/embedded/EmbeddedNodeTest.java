@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -108,7 +109,7 @@ class EmbeddedNodeTest {
       assertEquals(Optional.of(VALUE), read.value());
       assertEquals(replica.name(), read.evidence().node());
 
-      await().until(() -> replica.replicationLag().operations() == 0);
+      await().until(() -> replica.replicationLag().operations().equals(OptionalLong.of(0)));
       var replication = replica.client().replication();
       await().until(() -> replication.status().connectedReplicas() == 1);
       assertEquals(primary.address(), replication.status().address());

@@ -40,6 +40,11 @@ abstract class LeaderVerb extends ClientVerb {
                   .add("previous", Names.orNull(change.previous()))
                   .add("term", change.term())
                   .add("took_ms", change.took().toMillis()));
+    } else if (change.leader().equals(change.previous()) && change.took().isZero()) {
+      output()
+          .line(
+              "%s already leads in %s; no election was held"
+                  .formatted(change.leader(), Terms.format(change.term())));
     } else {
       output()
           .line(

@@ -128,6 +128,10 @@ final class StatusTable {
   }
 
   private static String atRisk(String leader, ClusterStatus.AtRisk risk) {
+    if (risk.operations() == 0) { // no replica has reported its progress to this leader
+      return "at risk: no other node has confirmed that it stores the latest writes of %s%n"
+          .formatted(leader);
+    }
     return "at risk: only %s has the last %,d acknowledged writes on disk (%,d bytes%s)%n"
         .formatted(
             leader,

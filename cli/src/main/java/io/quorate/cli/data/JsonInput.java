@@ -6,8 +6,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Nearest;
 import io.quorate.cli.output.Json;
+import io.quorate.text.Suggestions;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -87,7 +87,7 @@ final class JsonInput implements AutoCloseable {
             .formatted(
                 what,
                 field,
-                Nearest.to(field, names)
+                Suggestions.closest(field, names)
                     .map(near -> "; did you mean \"" + near + "\"?")
                     .orElse("."),
                 String.join(", ", names)));

@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
 /** {@code quorate kv delete}. */
 @Command(
     name = "delete",
+    aliases = "del",
     description = "Deletes a key; done, too, when there is no such key.",
     footer = {
       "",

@@ -20,6 +20,7 @@ import picocli.CommandLine.Parameters;
 /** {@code quorate kv put}. */
 @Command(
     name = "put",
+    aliases = "set",
     description = "Sets a key's value.",
     footer = {
       "",

@@ -3,10 +3,10 @@ package io.quorate.cli.drill;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Nearest;
 import io.quorate.cli.Verb;
 import io.quorate.cli.local.DataFolder;
 import io.quorate.cli.local.LocalCluster;
+import io.quorate.text.Suggestions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,7 +91,8 @@ final class DrillRunCommand extends Verb {
                   var known = Drill.names(Arrays.stream(Drill.values()));
                   return usage(
                       "there is no drill '%s'%s\nThere are: %s"
-                          .formatted(name, Nearest.hint(name, known), String.join(", ", known)));
+                          .formatted(
+                              name, Suggestions.hint(name, known), String.join(", ", known)));
                 });
     var file = reportFile();
     var record = historyFile(drill);

@@ -1,6 +1,7 @@
 package io.quorate.cli.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
@@ -125,5 +126,32 @@ class ClusterVerbsTest {
     assertEquals(ExitCode.REFUSED, refused.code(), refused::toString);
     assertTrue(refused.err().contains("leaves no quorum"), refused::toString);
     done("node", "remove", "n2", "--force");
+  }
+
+  @Test
+  void textShowsEpochAndTermWhileJsonKeepsTheRawTerm() {
+    cluster.admin().setTerm(1_995_200_000_000L);
+    for (var line :
+        new String[] {
+          "leader step-down", "leader show", "status", "election list", "election list --explain"
+        }) {
+      var out = done(line.split(" ", -1)).out();
+      assertTrue(out.contains("epoch 2, term 1"), out);
+      assertFalse(out.contains("1995200000001"), out);
+    }
+    assertTrue(done("status", "-o", "json").out().contains("\"term\":1995200000001"));
+  }
+
+  @Test
+  void electingTheLeaderSaysThatNoElectionWasHeld() {
+    assertEquals(
+        "n1 already leads in term 3; no election was held\n", done("leader", "elect", "n1").out());
+  }
+
+  @Test
+  void anUnknownNumberOfWritesAtRiskIsNotShownAsZero() {
+    cluster.admin().reportUnknownRisk();
+    var out = done("status").out();
+    assertTrue(out.contains("at risk: no other node has confirmed"), out);
   }
 }

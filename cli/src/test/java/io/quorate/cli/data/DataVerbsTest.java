@@ -386,4 +386,11 @@ class DataVerbsTest {
     var hex = done("kv", "get", "all", "--hex", "--raw").out();
     assertArrayEquals(value, java.util.HexFormat.of().parseHex(hex));
   }
+
+  @Test
+  void delAndSetAreAliases() {
+    done("kv", "set", "a", "1");
+    done("kv", "del", "a");
+    assertEquals(ExitCode.FAILED, cluster.run("kv", "get", "a").code());
+  }
 }

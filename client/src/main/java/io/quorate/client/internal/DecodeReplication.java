@@ -25,7 +25,7 @@ record DecodeReplication(ClusterStatus cluster) {
         connected(),
         primary.map(NodeStatus::getOperations).orElse(-1L),
         logSize(),
-        most(node -> lag(node).timeMs()));
+        most(node -> lag(node).timeMs().orElse(-1)));
   }
 
   ReplicationStats stats() {
@@ -34,7 +34,7 @@ record DecodeReplication(ClusterStatus cluster) {
         others().mapToLong(NodeStatus::getLogBytesSent).sum(),
         others().mapToLong(node -> node.getLogBytesReceived() + node.getBytesReceived()).sum(),
         primary.map(NodeStatus::getTimeMs).filter(ms -> ms > 0).map(Instant::ofEpochMilli),
-        most(node -> lag(node).operations()),
+        most(node -> lag(node).operations().orElse(-1)),
         most(node -> node.hasCheckpointBytes() ? node.getCheckpointBytes() : -1),
         connected(),
         primary.map(NodeStatus::getOperations).orElse(-1L),
@@ -90,7 +90,7 @@ record DecodeReplication(ClusterStatus cluster) {
   }
 
   static ReplicationLag lag(NodeStatus node) {
-    return new ReplicationLag(
+    return ReplicationLag.of(
         node.hasLagOperations() ? node.getLagOperations() : -1,
         node.hasLagBytes() ? node.getLagBytes() : -1,
         node.hasLagMs() ? node.getLagMs() : -1);

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class DecodeReplicationTest {
@@ -99,7 +100,7 @@ class DecodeReplicationTest {
                 "host2:7400",
                 ReplicaState.LAGGING,
                 77,
-                new ReplicationLag(23, 2300, 1500),
+                ReplicationLag.of(23, 2300, 1500),
                 Optional.of(Duration.ofMillis(40)),
                 Optional.of(Instant.ofEpochMilli(1_700_000_000_100L)),
                 false),
@@ -109,7 +110,7 @@ class DecodeReplicationTest {
                 "host3:7400",
                 ReplicaState.DISCONNECTED,
                 -1,
-                new ReplicationLag(-1, -1, -1),
+                ReplicationLag.of(-1, -1, -1),
                 Optional.empty(),
                 Optional.empty(),
                 true)),
@@ -122,5 +123,12 @@ class DecodeReplicationTest {
     assertEquals(
         new ReplicationStatus("consensus", "", "", 0, -1, -1, -1),
         new DecodeReplication(status).status());
+  }
+
+  @Test
+  void anUnknownLagIsEmpty() {
+    var lag = DecodeReplication.lag(NodeStatus.newBuilder().setLagBytes(94).setLagMs(-1).build());
+    assertEquals(
+        new ReplicationLag(OptionalLong.empty(), OptionalLong.of(94), OptionalLong.empty()), lag);
   }
 }

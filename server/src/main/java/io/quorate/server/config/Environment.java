@@ -47,8 +47,8 @@ final class Environment {
                 given.add(new Given(key, variable.getValue(), Source.environment(name)));
               } else if (name.startsWith(Key.ENVIRONMENT_PREFIX) && !NOT_SETTINGS.contains(name)) {
                 problems.add(
-                    "%s: unknown environment variable; did you mean %s?"
-                        .formatted(name, Nearest.to(name, keys)));
+                    "%s: unknown environment variable%s"
+                        .formatted(name, UnknownSettings.advice(name, keys)));
               }
             });
     return given;

@@ -133,6 +133,18 @@ record Meaning(NodeConfig config, long writeBytesPerSecond) {
     if (config.node().intended() == Intended.WITNESS) {
       return "This node votes and keeps no data: with it, one of two nodes with data may fail.";
     }
+    ReplicationRole role = config.replication().role();
+    if (role != ReplicationRole.NONE) {
+      return """
+      %s
+                 With automatic failover, the primary and its replicas elect a new primary by majority:
+                 of three nodes, one may fail.\
+      """
+          .formatted(
+              role == ReplicationRole.PRIMARY
+                  ? "This node starts as the primary, and replicas join it."
+                  : "This node joins the cluster at replication.primary_address as a replica.");
+    }
     int voters = voters();
     if (voters == 0) {
       return "No members are named: the node waits until it is added to a cluster, which then"

@@ -111,8 +111,8 @@ final class Resolver {
               ineffective.add(ObsoleteKeys.told(name, given.source()));
             } else if (!keys.contains(name)) {
               problems.add(
-                  "%s: unknown key; did you mean %s? (%s)"
-                      .formatted(name, Nearest.to(name, keys), given.source()));
+                  "%s: unknown key%s (%s)"
+                      .formatted(name, UnknownSettings.advice(name, keys), given.source()));
             }
           });
     }

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 /**
  * A configuration file as dotted keys with their lines: {@code node: {name: n1}} and {@code
@@ -45,18 +46,34 @@ final class YamlFile {
       file.document();
       return file.values;
     } catch (NoSuchFileException e) {
-      problems.add(path + ": no such file");
+      throw unreadable(path, "no such file");
     } catch (JacksonException e) {
-      String where = e.getLocation() == null ? "" : ":" + e.getLocation().getLineNr();
-      problems.add(
-          path
-              + where
-              + ": not valid YAML: "
-              + e.getOriginalMessage().lines().findFirst().orElse(""));
+      throw unreadable(path, syntaxError(e));
     } catch (IOException e) {
-      problems.add(path + ": cannot be read: " + e);
+      throw unreadable(path, "cannot be read: " + e);
     }
-    return Map.of();
+  }
+
+  /**
+   * Reported alone: without the file, every setting that it contains would appear to be missing.
+   */
+  private static ConfigException unreadable(Path path, String reason) {
+    return new ConfigException(List.of(path + ": " + reason));
+  }
+
+  private static String syntaxError(JacksonException e) {
+    // Jackson's location is that of the last valid token; SnakeYAML knows where the error is.
+    if (e.getCause() instanceof MarkedYAMLException yaml && yaml.getProblemMark() != null) {
+      String problem = yaml.getProblem();
+      return "line %d: %s"
+          .formatted(
+              yaml.getProblemMark().getLine() + 1,
+              problem.contains("(TAB)")
+                  ? "tabs are not allowed in YAML; indent with spaces"
+                  : "not valid YAML: " + problem);
+    }
+    String line = e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ";
+    return line + "not valid YAML: " + e.getOriginalMessage().lines().findFirst().orElse("");
   }
 
   private void document() throws IOException {

@@ -109,13 +109,19 @@ final class ReplicaWatch {
     AtRisk.Builder risk =
         AtRisk.newBuilder()
             .setAgeMs(front.sinceNextCommitAfter().apply(held).map(Duration::toMillis).orElse(-1L));
-    holders.stream()
-        .map(progress::get)
-        .filter(Objects::nonNull)
-        .mapToLong(Progress::getOperations)
-        .max() // none = nobody has told since this node leads
-        .ifPresent(
-            known -> risk.setOperations(Math.max(0, front.operations().getAsLong() - known)));
+    OptionalLong replicated =
+        holders.stream()
+            .map(progress::get)
+            .filter(Objects::nonNull)
+            .mapToLong(Progress::getOperations)
+            .max(); // empty if no replica has reported to this leader yet
+    if (replicated.isPresent()) {
+      long operations = front.operations().getAsLong() - replicated.getAsLong();
+      if (operations <= 0) {
+        return Optional.empty(); // the missing entries contain no client writes
+      }
+      risk.setOperations(operations);
+    }
     front.bytesAfter().apply(held).ifPresent(risk::setBytes);
     return Optional.of(risk.build());
   }

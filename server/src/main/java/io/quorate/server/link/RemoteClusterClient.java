@@ -13,8 +13,12 @@ import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.StatusMapper;
 import io.quorate.server.rpc.UnaryCall;
 import io.quorate.server.topology.RemoteCluster;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -90,7 +94,18 @@ public final class RemoteClusterClient implements RemoteCluster {
         () ->
             method.apply(
                 ClusterGrpc.newFutureStub(channels.apply(address))
-                    .withDeadlineAfter(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)));
+                    .withDeadlineAfter(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)),
+        failure ->
+            neverConnected(failure)
+                ? RequestException.unavailable(address + " is unreachable")
+                : StatusMapper.fromStatus(failure));
+  }
+
+  /** Returns whether the call failed while connecting, so that the other node never received it. */
+  private static boolean neverConnected(Throwable failure) {
+    // These come from connect() and name resolution only. Channels do not retry calls.
+    Throwable cause = failure.getCause();
+    return cause instanceof ConnectException || cause instanceof UnknownHostException;
   }
 
   private static NodeRequest limited(NodeRequest request, Deadline deadline) {

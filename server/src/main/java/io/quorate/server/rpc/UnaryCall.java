@@ -4,7 +4,9 @@ import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
+import io.quorate.server.api.RequestException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -15,6 +17,12 @@ public final class UnaryCall {
   private UnaryCall() {}
 
   public static <T> CompletableFuture<T> future(Supplier<ListenableFuture<T>> call) {
+    return future(call, StatusMapper::fromStatus);
+  }
+
+  /** Starts the call, and converts its failure with {@code failures}. */
+  public static <T> CompletableFuture<T> future(
+      Supplier<ListenableFuture<T>> call, Function<Throwable, RequestException> failures) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
       Futures.addCallback(
@@ -27,13 +35,13 @@ public final class UnaryCall {
 
             @Override
             public void onFailure(Throwable failure) {
-              result.completeExceptionally(StatusMapper.fromStatus(failure));
+              result.completeExceptionally(failures.apply(failure));
             }
           },
           MoreExecutors.directExecutor());
     } catch (RuntimeException unusable) {
       // An address that cannot be parsed, or a channel that is closed already.
-      result.completeExceptionally(StatusMapper.fromStatus(unusable));
+      result.completeExceptionally(failures.apply(unusable));
     }
     return result;
   }

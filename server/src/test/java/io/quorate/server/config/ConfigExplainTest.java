@@ -149,4 +149,13 @@ class ConfigExplainTest {
     assertTrue(
         text.replaceAll("\\s+", " ").contains(part), () -> "expected \"" + part + "\" in\n" + text);
   }
+
+  @Test
+  void aReplicaIsNotToldToWaitUntilItIsAdded() throws IOException {
+    Files.writeString(file, "replication: {role: replica, primary_address: '127.0.0.1:7500'}\n");
+    assertContains(explain(Map.of(), MIB), "no replica takes over");
+    String text = explain(Map.of("replication.auto_failover", "true"), MIB);
+    assertContains(text, "joins the cluster at replication.primary_address");
+    assertContains(text, "With automatic failover");
+  }
 }

@@ -338,4 +338,32 @@ class NodeConfigTest {
   private Path write(String yaml) throws IOException {
     return Files.writeString(Files.createTempFile(folder, "node", ".yaml"), yaml);
   }
+
+  @Test
+  void distantNamesAreNotSuggested() {
+    assertEquals(
+        List.of("replication.port: unknown key (--set replication.port)"),
+        problems(null, NO_ENVIRONMENT, with("replication.port", "1")));
+    assertEquals(
+        List.of("QUORATE_COLOR: unknown environment variable"),
+        problems(null, Map.of("QUORATE_COLOR", "1"), minimal()));
+  }
+
+  @Test
+  void tlsSettingsAreReportedAsUnsupported() {
+    assertProblem(
+        problems(null, NO_ENVIRONMENT, with("replication.tls.cert_path", "x")),
+        "TLS is not supported yet");
+    assertProblem(
+        problems(null, Map.of("QUORATE_TLS_CERT", "x"), minimal()), "TLS is not supported yet");
+  }
+
+  @Test
+  void aSyntaxErrorIsReportedAloneAndWithItsOwnLine() throws IOException {
+    Path file = write("cluster: c\nnode:\n  name: n1\n  data_dir: /d\n\tregion: x\n");
+    assertEquals(
+        List.of(file + ": line 5: tabs are not allowed in YAML; indent with spaces"),
+        problems(file, NO_ENVIRONMENT, Map.of()));
+    assertEquals(1, problems(folder.resolve("none.yaml"), NO_ENVIRONMENT, Map.of()).size());
+  }
 }

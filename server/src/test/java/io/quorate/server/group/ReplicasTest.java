@@ -222,4 +222,12 @@ class ReplicasTest {
     assertEquals(88_000 / 200, left.orElseThrow() / 1000.0, 1);
     assertEquals(OptionalLong.empty(), new CatchUpTime().look(1, 5, 10), "no pace is known yet");
   }
+
+  @Test
+  void entriesWithoutClientWritesAreNotAtRisk() {
+    leader.silences.put("b", Duration.ZERO);
+    applied(1000);
+    leader.matchIndexes.put("b", 99L);
+    assertEquals(Optional.empty(), atLeader.atRisk());
+  }
 }

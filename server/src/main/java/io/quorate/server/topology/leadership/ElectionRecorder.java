@@ -50,6 +50,9 @@ public final class ElectionRecorder {
   /** As far back as a former leader's word may concern. */
   private static final int AMENDABLE = 64;
 
+  /** How long a listing waits for the record of the current term. */
+  private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(1);
+
   private static final int MAX_LISTED = 1000;
   private static final int LISTED = 20;
 
@@ -65,6 +68,9 @@ public final class ElectionRecorder {
   /** Of elections that this node won, by term. */
   private final ConcurrentSkipListMap<Long, RecordElection> unrecorded =
       new ConcurrentSkipListMap<>();
+
+  /** When this node last became the leader, in epoch milliseconds; 0 if it never has. */
+  private volatile long electedAtMs;
 
   /** {@code threads} may block. */
   public ElectionRecorder(
@@ -91,6 +97,7 @@ public final class ElectionRecorder {
             replicator,
             term -> {
               long now = wall.millis();
+              electedAtMs = now;
               threads.execute(() -> record(term, now));
             })
         .start();
@@ -193,7 +200,7 @@ public final class ElectionRecorder {
     long wallMs =
         ElectionAmendment.next(recorded, led.term())
             .map(RecordElection::wallMs)
-            .orElseGet(wall::millis);
+            .orElse(electedAtMs == 0 ? wall.millis() : electedAtMs);
     Led former = signals.before(led.term());
     ElectionCause cause = cause(former, led.term(), -1, testimonies.of(former, led.term()));
     String ended =
@@ -332,8 +339,20 @@ public final class ElectionRecorder {
     return now.leads() && now.term() == term;
   }
 
-  /** The recorded elections, newest first; {@code limit} 0 means 20, at most 1000. */
+  private boolean isCurrentTermRecorded() {
+    Leadership now = replicator.leadership();
+    return now.leader().isEmpty()
+        || registry.elections(1).stream().anyMatch(newest -> newest.term() >= now.term());
+  }
+
+  /**
+   * Returns the recorded elections, newest first. A new leader records its election after it starts
+   * to serve, so this method blocks for up to a second until that record arrives.
+   *
+   * @param limit at most 1000; 0 means 20
+   */
   public ElectionList elections(int limit) {
+    Waiting.until(this::isCurrentTermRecorded, Deadline.after(RECORD_TIMEOUT));
     int count = limit <= 0 ? LISTED : Math.min(limit, MAX_LISTED);
     ElectionList.Builder list = ElectionList.newBuilder();
     for (RecordElection election : registry.elections(count)) {

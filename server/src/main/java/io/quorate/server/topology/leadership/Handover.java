@@ -69,7 +69,9 @@ public final class Handover {
     Placement.Choice choice = placement.choose();
     if (choice.able().isEmpty()) {
       throw RequestException.refused(
-          "no voter could take leadership over: " + reasons(choice.obstacles()));
+          "no voter could take leadership over: "
+              + reasons(choice.obstacles())
+              + promotionAdvice());
     }
     RequestException failure = RequestException.refused("no voter took leadership over");
     for (PeerAddress target : choice.able()) {
@@ -83,6 +85,12 @@ public final class Handover {
       }
     }
     throw failure;
+  }
+
+  private String promotionAdvice() {
+    return replicator.hasPrimary()
+        ? "; to make a replica the primary, use `quorate replication promote`"
+        : "";
   }
 
   private static String reasons(List<String> obstacles) {
@@ -100,7 +108,7 @@ public final class Handover {
         .obstacle(target)
         .ifPresent(
             obstacle -> {
-              throw RequestException.refused(obstacle);
+              throw RequestException.refused(obstacle + promotionAdvice());
             });
     long start = System.nanoTime();
     Leadership before = replicator.leadership();

@@ -1,5 +1,6 @@
 package io.quorate.server.topology.operation;
 
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Call;
 import io.quorate.server.api.Deadline;
@@ -39,7 +40,21 @@ final class Forwarding {
     if (call.caller().isNode()) {
       Reconfiguration.requireLeader(replicator);
     }
-    return to(leaderAddress(), call.deadline(), there);
+    String address = leaderAddress();
+    try {
+      return to(address, call.deadline(), there);
+    } catch (RequestException e) {
+      var error = e.error();
+      boolean unsent =
+          error.getNode().isEmpty() // errors from another node carry its name
+              && error.getCode() == ErrorCode.UNAVAILABLE
+              && error.getOutcome() == Outcome.NOT_APPLIED;
+      throw unsent
+          ? RequestException.unavailable(
+              "the %s at %s is unreachable; nothing was changed"
+                  .formatted(replicator.hasPrimary() ? "primary" : "leader", address))
+          : e;
+    }
   }
 
   <R> R to(String address, Deadline deadline, Function<String, CompletableFuture<R>> there) {
@@ -55,7 +70,7 @@ final class Forwarding {
           replicator
               .unconfirmedBecause()
               .orElse(
-                  "no leader is known at this moment: more than half of the voters must run and"
+                  replicator.hasPrimary() ? "there is no primary; nothing was changed" : "no leader is known at this moment: more than half of the voters must run and"
                       + " reach each other"));
     }
     return address;

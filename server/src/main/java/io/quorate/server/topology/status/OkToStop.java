@@ -69,6 +69,9 @@ final class OkToStop {
   }
 
   private static String lost(NodeStatus leader) {
+    if (leader.getAtRisk().getOperations() == 0) {
+      return "no other node has confirmed that it stores the latest writes of " + leader.getId();
+    }
     return "only %s has the last %d acknowledged writes (%d bytes of log): they are away with it, and lost if its disk is"
         .formatted(
             leader.getId(), leader.getAtRisk().getOperations(), leader.getAtRisk().getBytes());

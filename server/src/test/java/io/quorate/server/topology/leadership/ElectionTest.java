@@ -23,12 +23,14 @@ import io.quorate.server.topology.FakeRegistry;
 import io.quorate.server.topology.FakeReplicator;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** What the new leader b of {a, b, c} records; a led term 5. */
@@ -514,5 +516,39 @@ class ElectionTest {
     recordOf(8);
     recorder().amend(former("c", 5, "pause")).join();
     assertEquals(2, registry.elections(10).size());
+  }
+
+  @Test
+  void theListWaitsForTheRecordOfTheCurrentTerm() {
+    ElectionRecorder recorder = recorder();
+    recorder.start();
+    raft.lead(6);
+    assertEquals(6, recorder.elections(1).getElections(0).getTerm());
+  }
+
+  @Test
+  void aMissedElectionIsNotDatedAfterTheCurrentOne() {
+    var clock = new AtomicLong(1000);
+    var tasks = new ArrayDeque<Runnable>();
+    var recorder =
+        new ElectionRecorder(
+            raft,
+            registry,
+            registry,
+            signals,
+            intents,
+            (former, term) -> testimony,
+            () -> Instant.ofEpochMilli(clock.get()),
+            tasks::add);
+    recorder.start();
+    signals.led(6, "c");
+    raft.lead(7);
+    clock.set(2000);
+    // The former leader's report arrives before the election of term 7 is recorded.
+    var _ = recorder.amend(FormerLeader.newBuilder().setNodeId("a").setTerm(5).build());
+    tasks.removeLast().run();
+    RecordElection missed = registry.elections(1).getFirst();
+    assertEquals(6, missed.term());
+    assertEquals(1000, missed.wallMs());
   }
 }

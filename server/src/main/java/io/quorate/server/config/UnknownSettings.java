@@ -1,0 +1,20 @@
+package io.quorate.server.config;
+
+import io.quorate.text.Suggestions;
+import java.util.Collection;
+import java.util.regex.Pattern;
+
+/** Advice for a key or environment variable that is not a setting. */
+final class UnknownSettings {
+  private static final Pattern TLS = Pattern.compile("(?i)(^|[._])(m?tls|ssl)([._]|$)");
+
+  private UnknownSettings() {}
+
+  /** Returns text to append to the error message, or an empty string if there is no advice. */
+  static String advice(String name, Collection<String> known) {
+    if (TLS.matcher(name).find()) {
+      return "; TLS is not supported yet";
+    }
+    return Suggestions.closest(name, known).map(near -> "; did you mean " + near + "?").orElse("");
+  }
+}
