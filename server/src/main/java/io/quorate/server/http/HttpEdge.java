@@ -65,7 +65,7 @@ public final class HttpEdge implements AutoCloseable {
                 Probe.Writable.class,
                 () -> Probe.Writable.of(health.notWritableReason())),
             Route.page("/status", "this node's own status", NodeStatus.class, status)));
-    KvRequests requests = new KvRequests(group::keys);
+    KvRequests requests = new KvRequests(group::keys, () -> status.get().getVoter());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
     routes.addAll(

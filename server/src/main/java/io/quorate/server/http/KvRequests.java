@@ -11,11 +11,17 @@ import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Call;
+import io.quorate.server.api.Cause;
 import io.quorate.server.api.KvPorts;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.Futures;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +29,19 @@ import org.jspecify.annotations.Nullable;
  * What routes write and read. It goes the same ways as that of other clients, but without a
  * session: a write that is sent twice may be applied twice.
  *
+ * <p>HTTP clients rarely retry, so a write that was certainly not applied, for example during a
+ * leader change, is retried here until the request's deadline.
+ *
  * @param ports throws RequestException while there are none
+ * @param isVoter whether this node is a voter; may block briefly
  */
-record KvRequests(Supplier<KvPorts> ports) {
+record KvRequests(Supplier<KvPorts> ports, BooleanSupplier isVoter) {
+  /** An attempt with less time than this could turn a known outcome into an unknown one. */
+  private static final Duration MIN_ATTEMPT_TIME = Duration.ofSeconds(1);
+
+  private static final Executor RETRIES =
+      CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS, Futures.VIRTUAL_THREADS);
+
   static final String CONSISTENCY =
       "how fresh the answer must be: linearizable (default), lease, or eventual, which any node"
           + " answers by itself, also without a primary";
@@ -54,12 +70,36 @@ record KvRequests(Supplier<KvPorts> ports) {
     if (concern != null) {
       write.setConcern(concern(concern));
     }
+    return send(write.build(), call).thenApply(KvRequests::accepted);
+  }
+
+  /** Fails without retrying if the node does not serve, because it is starting or stopping. */
+  private CompletableFuture<WriteReply> send(WriteRequest write, Call call) {
     return ports
         .get()
         .writes()
-        .writeAll(List.of(write.build()), call, Runnable::run)
+        .writeAll(List.of(write), call, Runnable::run)
         .getFirst()
-        .thenApply(KvRequests::accepted);
+        .exceptionallyComposeAsync(
+            failure ->
+                shouldRetry(failure, call)
+                    ? send(write, call)
+                    : CompletableFuture.failedFuture(failure),
+            RETRIES);
+  }
+
+  private boolean shouldRetry(Throwable failure, Call call) {
+    if (!(Cause.of(failure) instanceof RequestException rejected)
+        || rejected.error().getOutcome() != Outcome.NOT_APPLIED
+        || call.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) < 0) {
+      return false;
+    }
+    return switch (rejected.error().getCode()) {
+      case UNAVAILABLE -> true;
+      // A read-only replica rejects every write with NOT_LEADER and names its primary.
+      case NOT_LEADER -> isVoter.getAsBoolean();
+      default -> false;
+    };
   }
 
   private static WriteReply accepted(WriteReply reply) {

@@ -4,9 +4,12 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.ratis.Submission;
 import io.quorate.server.api.RequestException;
+import io.quorate.text.Terms;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
+import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
@@ -16,6 +19,11 @@ import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
 
 /** What Ratis' exceptions mean to a caller. */
 final class RaftFailures {
+  /** How Ratis names the local member and its components, such as {@code ID@group-6C28-RaftLog}. */
+  private static final Pattern MEMBER_ID = Pattern.compile("[\\w-]+@group-[\\w-]+");
+
+  private static final Pattern LOG_POSITION = Pattern.compile("\\(t:(\\d{1,18}), i:(-?\\d+)\\)");
+
   private final Supplier<String> leaderAddress;
 
   /**
@@ -37,29 +45,28 @@ final class RaftFailures {
     Throwable cause = unwrap(failure);
     if (submission.mayBeInLog()) {
       return RequestException.leadershipLost(
-          "submitted, and its fate is not known here: " + firstLine(cause));
+          "submitted, and its fate is not known here: " + describe(cause));
     }
     return switch (cause) {
       case NotLeaderException e -> notLeader();
       case ResourceUnavailableException e ->
           RequestException.overloaded(20, "the log's queue is full");
-      default -> RequestException.unavailable("not accepted: " + firstLine(cause));
+      default -> RequestException.unavailable("not accepted: " + describe(cause));
     };
   }
 
   /** Of a change of membership or leadership. */
   RequestException ofAdmin(Throwable failure) {
     Throwable cause = unwrap(failure);
-    String message = firstLine(cause);
+    String message = describe(cause);
     return switch (cause) {
       case RequestException known -> known;
       case NotLeaderException e -> notLeader();
-      case LeaderNotReadyException e -> RequestException.unavailable("the leader is not ready yet");
+      case LeaderNotReadyException e -> RequestException.unavailable(message);
       case ReconfigurationInProgressException e ->
           RequestException.unavailable("another membership change is in progress");
       case ReconfigurationTimeoutException e ->
-          RequestException.timeout(
-              Outcome.UNKNOWN, "the new peers did not catch up in time: " + message);
+          RequestException.timeout(Outcome.UNKNOWN, "the new peers did not catch up in time");
       case TransferLeadershipException e ->
           RequestException.timeout(
               Outcome.UNKNOWN,
@@ -75,12 +82,26 @@ final class RaftFailures {
         : failure;
   }
 
-  /** Ratis' messages go on for lines. */
+  private static String describe(Throwable cause) {
+    return switch (cause) {
+      case NotLeaderException e -> "this node lost its leadership";
+      case LeaderNotReadyException e -> "the leader is not ready yet";
+      case LeaderSteppingDownException e -> "the leader is stepping down";
+      case TransferLeadershipException e -> "leadership is being transferred";
+      default -> firstLine(cause);
+    };
+  }
+
+  /** Returns the first line of the message, without Ratis' member IDs and raw terms. */
   static String firstLine(Throwable cause) {
     String text =
         String.valueOf(
             cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage());
     int end = text.indexOf('\n');
-    return end < 0 ? text : text.substring(0, end);
+    String line =
+        MEMBER_ID.matcher(end < 0 ? text : text.substring(0, end)).replaceAll("this node");
+    return LOG_POSITION
+        .matcher(line)
+        .replaceAll(at -> Terms.format(Long.parseLong(at.group(1))) + ", index " + at.group(2));
   }
 }

@@ -22,8 +22,10 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.Writes;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ final class FakeKeys implements Writes, Reads {
   final Map<ByteString, ByteString> values = new ConcurrentHashMap<>();
   final List<WriteRequest> writes = new CopyOnWriteArrayList<>();
   final List<ReadRequest> reads = new CopyOnWriteArrayList<>();
+  final Queue<RequestException> nextFailures = new ConcurrentLinkedQueue<>();
   volatile @Nullable RequestException failure;
   volatile CompletableFuture<Void> pending = CompletableFuture.completedFuture(null);
 
@@ -42,7 +45,7 @@ final class FakeKeys implements Writes, Reads {
   public List<CompletableFuture<WriteReply>> writeAll(
       List<WriteRequest> all, Call call, Executor answering) {
     writes.addAll(all);
-    RequestException refusal = failure;
+    RequestException refusal = nextFailures.isEmpty() ? failure : nextFailures.remove();
     return refusal == null
         ? all.stream().map(each -> pending.thenApply(go -> write(each.getOperation()))).toList()
         : List.of(CompletableFuture.failedFuture(refusal));

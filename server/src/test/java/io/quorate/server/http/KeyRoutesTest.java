@@ -3,6 +3,7 @@ package io.quorate.server.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,8 +14,10 @@ import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Call;
 import io.quorate.server.api.ClusterCalls;
 import io.quorate.server.api.KvPorts;
 import io.quorate.server.api.RequestException;
@@ -30,6 +33,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -182,8 +186,8 @@ class KeyRoutesTest {
     assertFailure(504, "UNAVAILABLE", "UNKNOWN");
     keys.failure = RequestException.of(ErrorCode.CONCERN_NOT_MET, Outcome.APPLIED, "one of two");
     assertFailure(504, "CONCERN_NOT_MET", "APPLIED");
-    keys.failure = RequestException.unavailable("no leader");
-    assertFailure(503, "UNAVAILABLE", "NOT_APPLIED");
+    keys.failure = RequestException.overloaded(20, "the queue is full");
+    assertFailure(503, "OVERLOADED", "NOT_APPLIED");
     edge.withdraw();
     assertEquals("n1 waits for others", assertFailure(503, "UNAVAILABLE", "NOT_APPLIED"));
   }
@@ -337,5 +341,39 @@ class KeyRoutesTest {
 
   private static JsonNode json(String text) throws Exception {
     return new ObjectMapper().readTree(text.replace('\'', '"'));
+  }
+
+  @Test
+  void aWriteThatWasNotAppliedIsRetried() throws Exception {
+    edge.close();
+    edge = FakeNode.edge(FakeNode.EVERYBODY, NodeStatus.newBuilder().setVoter(true).build());
+    edge.serve(new KvPorts(keys, keys), NO_CLUSTER);
+    keys.nextFailures.add(RequestException.unavailable("the leader is stepping down"));
+    keys.nextFailures.add(RequestException.notLeader("", "this node has just become the leader"));
+    post("{\"key\":\"k\",\"value\":\"v\"}", 200);
+    assertEquals(3, keys.writes.size());
+  }
+
+  @Test
+  void aWriteWithUnknownOutcomeIsNotRetried() throws Exception {
+    keys.nextFailures.add(RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, "lost"));
+    assertFailure(504, "UNAVAILABLE", "UNKNOWN");
+    assertEquals(1, keys.writes.size());
+  }
+
+  @Test
+  void aReadOnlyReplicaRejectsAWriteWithoutRetrying() throws Exception {
+    keys.nextFailures.add(RequestException.notLeader("n2:7400", "this node is a replica"));
+    assertFailure(503, "NOT_LEADER", "NOT_APPLIED");
+    assertEquals(1, keys.writes.size());
+  }
+
+  @Test
+  void retriesEndBeforeTheDeadlineWithTheKnownOutcome() {
+    keys.failure = RequestException.unavailable("no leader");
+    var requests = new KvRequests(() -> new KvPorts(keys, keys), () -> true);
+    var call = Call.own(Duration.ofMillis(1200));
+    var write = requests.write(Operation.newBuilder(), null, call);
+    assertEquals(keys.failure, assertThrows(CompletionException.class, write::join).getCause());
   }
 }
