@@ -6,7 +6,8 @@ import java.util.Optional;
 /**
  * What replication has moved.
  *
- * @param bytesSent log bytes that the primary has sent to all replicas since it leads or started
+ * @param bytesSent log bytes that the primary has sent to all replicas since it started, after
+ *     compression
  * @param bytesReceived by all replicas that can be reached, since each started: of the log and of
  *     checkpoints
  * @param lastSync when the last write that the primary has applied was made; empty = not known

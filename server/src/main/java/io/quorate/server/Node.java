@@ -70,6 +70,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -285,6 +286,7 @@ public final class Node implements AutoCloseable {
                 rollbacks,
                 checkpoints::bytesSent,
                 backups::status,
+                new LongAdder(),
                 this::retire),
             groups,
             grpc,

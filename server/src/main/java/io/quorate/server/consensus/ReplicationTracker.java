@@ -10,9 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 
 /**
@@ -27,7 +25,6 @@ public final class ReplicationTracker {
   private final Executor executor;
   private final Map<String, Member> members = new HashMap<>();
   private final List<Waiter> waiters = new ArrayList<>();
-  private final Map<String, LongAdder> sentBytes = new ConcurrentHashMap<>();
   private long term = -1;
   private volatile Runnable advanced = () -> {};
 
@@ -45,7 +42,6 @@ public final class ReplicationTracker {
   /** What one appender hears of its follower. */
   public static final class Member {
     private final String peer;
-    private final LongAdder sentBytes;
     private long fsynced = -1;
     private long applied = -1;
     private long lastReplyNanos;
@@ -57,14 +53,8 @@ public final class ReplicationTracker {
       wake = appender;
     }
 
-    private Member(String peer, LongAdder sentBytes) {
+    private Member(String peer) {
       this.peer = peer;
-      this.sentBytes = sentBytes;
-    }
-
-    /** Entries of this size go out to it. Any thread. */
-    public void sent(long bytes) {
-      sentBytes.add(bytes);
     }
   }
 
@@ -79,7 +69,7 @@ public final class ReplicationTracker {
       term = newTerm;
       members.clear();
     }
-    Member member = new Member(peer, sentBytes.computeIfAbsent(peer, _ -> new LongAdder()));
+    Member member = new Member(peer);
     members.put(peer, member);
     return member;
   }
@@ -191,17 +181,6 @@ public final class ReplicationTracker {
   public synchronized long appliedIndex(String peer) {
     Member member = members.get(peer);
     return member == null ? -1 : member.applied;
-  }
-
-  /** Bytes of log entries that this node has sent to the peer since it started. */
-  public long sentBytes(String peer) {
-    LongAdder sent = sentBytes.get(peer);
-    return sent == null ? 0 : sent.sum();
-  }
-
-  /** To all. */
-  public long sentBytes() {
-    return sentBytes.values().stream().mapToLong(LongAdder::sum).sum();
   }
 
   public synchronized Optional<Duration> sinceLastReply(String peer) {

@@ -219,7 +219,8 @@ final class FormerEpoch {
                     node.members(),
                     () -> CheckpointServer.readerId(node.directory().nodeId(), witness),
                     PATIENCE),
-                node.transfer()));
+                node.transfer(),
+                node.checkpointBytesReceived()));
     List<String> others =
         next.peers().stream()
             .filter(peer -> !peer.id().equals(node.directory().nodeId()))

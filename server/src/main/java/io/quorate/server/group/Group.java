@@ -203,7 +203,8 @@ public final class Group implements AutoCloseable {
                     node.members(),
                     () -> CheckpointServer.readerId(directory.nodeId(), witness),
                     CHECKPOINT_PATIENCE),
-                node.transfer()));
+                node.transfer(),
+                node.checkpointBytesReceived()));
     this.tracker = new ReplicationTracker(thread("quorate-concerns"));
     this.registry =
         new NodeRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());
@@ -263,7 +264,7 @@ public final class Group implements AutoCloseable {
                 this::operations,
                 replicator.log()::sinceNextCommitAfter,
                 replicator.log()::bytesAfter,
-                tracker::sentBytes),
+                node.ratis()::bytesSent),
             roster::isWitness,
             System::nanoTime);
     this.failover =
@@ -492,8 +493,8 @@ public final class Group implements AutoCloseable {
             offered.by(Engine::checkpoint),
             offered.by(Engine::settledCheckpoint),
             () -> replicator.log().startIndex() - 1);
-    bindMetrics(node.checkpointBytesSent());
     metrics.backups(node.backups());
+    bindMetrics(node);
   }
 
   /** Returns the replication mode in force; empty in consensus mode. */
@@ -529,12 +530,15 @@ public final class Group implements AutoCloseable {
         : Optional.empty();
   }
 
-  private void bindMetrics(LongSupplier checkpointBytesSent) {
+  private void bindMetrics(NodeParts node) {
     metrics.raft(replicator, state);
     metrics.witness(witness);
     metrics.links(replicator, links::roundTrip);
     metrics.replication(
-        replicas::measured, this::operations, tracker::sentBytes, replicator.log()::bytesReceived);
+        replicas::measured,
+        this::operations,
+        node.ratis()::bytesSent,
+        replicator.log()::bytesReceived);
     metrics.heartbeats(progress::heartbeats);
     metrics.atRisk(replicas::atRisk);
     metrics.differs(() -> digests.dispute().isPresent() || state.haltedBecause() != null);
@@ -543,9 +547,7 @@ public final class Group implements AutoCloseable {
     metrics.pinnedPages(reader::pinnedScans);
     metrics.openViews(() -> state.ask(Engine::openViews).orElse(0));
     metrics.transfers(
-        checkpointBytesSent,
-        () -> fetcher.stats().bytesReceived(),
-        () -> fetcher.stats().fullSyncs());
+        node.checkpointBytesSent(), fetcher::downloadedBytes, () -> fetcher.stats().fullSyncs());
   }
 
   /** Of clients' writes. */

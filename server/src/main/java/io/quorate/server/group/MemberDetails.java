@@ -95,7 +95,7 @@ final class MemberDetails {
         .setLogStartIndex(Math.max(0, replicator.log().startIndex()))
         .setLogBytes(log.bytes())
         .setLogBytesReceived(replicator.log().bytesReceived())
-        .setBytesReceived(transfers.bytesReceived())
+        .setBytesReceived(fetcher.downloadedBytes())
         .setFullSyncs(transfers.fullSyncs());
     Optional<String> appendObstacle = replicator.appendObstacle();
     status.setCannotAppend(appendObstacle.isPresent());

@@ -11,6 +11,7 @@ import io.quorate.server.topology.bootstrap.HelloService;
 import io.quorate.server.topology.identity.DataDirectory;
 import io.quorate.server.transfer.TransferConfig;
 import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
  * @param members channels to the members of the node's cluster, by address
  * @param checkpointBytesSent since the start
  * @param backups the state of the backup schedule; empty if there is none
+ * @param checkpointBytesReceived since the node started; a resync reopens the group
  * @param removed told why, once, when the cluster says that it removed this node
  */
 public record NodeParts(
@@ -36,4 +38,5 @@ public record NodeParts(
     Rollbacks rollbacks,
     LongSupplier checkpointBytesSent,
     Supplier<Optional<BackupStatus>> backups,
+    LongAdder checkpointBytesReceived,
     Consumer<String> removed) {}

@@ -61,7 +61,7 @@ final class ReplicationRoutes {
 
   record Stats(
       String role,
-      @JsonPropertyDescription("of the log, to all replicas, since this node leads or started")
+      @JsonPropertyDescription("log bytes sent to all replicas since the start, after compression")
           long bytesSent,
       @JsonPropertyDescription("of the log and of checkpoints, since this node started")
           long bytesReceived,

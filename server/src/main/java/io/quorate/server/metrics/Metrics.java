@@ -210,7 +210,10 @@ public final class Metrics implements AutoCloseable {
               _ -> true,
               it -> ReplicaStates.isConnected(it.getReplicaState()) ? 1 : 0);
         };
-    counter("quorate.replication.sent.bytes", "Log bytes sent to replicas", bytesSent);
+    counter(
+        "quorate.replication.sent.bytes",
+        "Log bytes sent to replicas, after compression",
+        bytesSent);
     counter("quorate.replication.received.bytes", "Log bytes received", bytesReceived);
     counter("quorate.replication.operations", "Operations applied to the state", operations);
   }

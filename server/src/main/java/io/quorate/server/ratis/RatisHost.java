@@ -104,6 +104,16 @@ public final class RatisHost implements AutoCloseable {
     this.connections = new PeerConnections(server, settings.compress());
   }
 
+  /** Returns the bytes of log entries sent to the peer since the start, after compression. */
+  public long bytesSent(String peer) {
+    return connections.bytesSent(peer);
+  }
+
+  /** Returns the bytes of log entries sent to all peers since the start, after compression. */
+  public long bytesSent() {
+    return connections.bytesSent();
+  }
+
   /** Opens the port, unless it is open. */
   public void start() throws IOException {
     if (server.getLifeCycleState() == LifeCycle.State.NEW) {

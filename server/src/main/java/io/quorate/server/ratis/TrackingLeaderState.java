@@ -65,9 +65,6 @@ final class TrackingLeaderState implements LeaderState {
       FollowerInfo follower, List<LogEntryProto> entries, TermIndex previous, long callId) {
     AppendEntriesRequestProto request =
         delegate.newAppendEntriesRequestProto(follower, entries, previous, callId);
-    if (!entries.isEmpty()) {
-      member.sent(request.getSerializedSize()); // Protobuf keeps it for the sending
-    }
     long told = held.applyAsLong(request.getLeaderCommit());
     // "Initializing" keeps a node that is not a voter yet from an election timer.
     boolean initializing =

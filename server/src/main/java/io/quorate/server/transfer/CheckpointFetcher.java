@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -43,6 +44,7 @@ public final class CheckpointFetcher implements AutoCloseable {
   private final UsableSpace usableSpace;
   private final Backoff backoff;
 
+  private final LongAdder downloadedBytes;
   private final AtomicLong bytesReceived = new AtomicLong();
   private final AtomicLong bytesTotal = new AtomicLong();
   private final AtomicLong fullSyncs = new AtomicLong();
@@ -80,12 +82,31 @@ public final class CheckpointFetcher implements AutoCloseable {
   /** Creates {@code folder/transfer} when it is absent. */
   public CheckpointFetcher(Path folder, CheckpointSource source, TransferConfig config)
       throws IOException {
-    this(folder, source, config, (file, target) -> {});
+    this(folder, source, config, new LongAdder());
+  }
+
+  /** Creates a fetcher that adds every byte it downloads to {@code downloadedBytes}. */
+  public CheckpointFetcher(
+      Path folder, CheckpointSource source, TransferConfig config, LongAdder downloadedBytes)
+      throws IOException {
+    this(
+        folder,
+        source,
+        config,
+        (file, target) -> {},
+        UsableSpace.of(Files.createDirectories(folder)),
+        downloadedBytes);
   }
 
   public CheckpointFetcher(Path folder, CheckpointSource source, TransferConfig config, Stock stock)
       throws IOException {
-    this(folder, source, config, stock, UsableSpace.of(Files.createDirectories(folder)));
+    this(
+        folder,
+        source,
+        config,
+        stock,
+        UsableSpace.of(Files.createDirectories(folder)),
+        new LongAdder());
   }
 
   CheckpointFetcher(
@@ -93,8 +114,10 @@ public final class CheckpointFetcher implements AutoCloseable {
       CheckpointSource source,
       TransferConfig config,
       Stock stock,
-      UsableSpace usableSpace)
+      UsableSpace usableSpace,
+      LongAdder downloadedBytes)
       throws IOException {
+    this.downloadedBytes = downloadedBytes;
     this.root = folder.resolve("transfer");
     this.source = source;
     this.config = config;
@@ -286,6 +309,7 @@ public final class CheckpointFetcher implements AutoCloseable {
 
   private void received(int bytes) {
     bytesFromNetwork += bytes;
+    downloadedBytes.add(bytes);
     bytesReceived.addAndGet(bytes);
   }
 
@@ -374,6 +398,13 @@ public final class CheckpointFetcher implements AutoCloseable {
   /** Whether it will fetch nothing any more. */
   public boolean isClosed() {
     return closed;
+  }
+
+  /**
+   * Returns the bytes downloaded by all fetchers that share this one's counter; never decreases.
+   */
+  public long downloadedBytes() {
+    return downloadedBytes.sum();
   }
 
   public TransferStats stats() {

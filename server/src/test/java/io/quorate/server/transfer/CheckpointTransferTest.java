@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -324,7 +325,12 @@ class CheckpointTransferTest {
   void withoutSpaceNothingIsFetched() throws Exception {
     CheckpointFetcher fetcher =
         new CheckpointFetcher(
-            temp.resolve("receiver"), source, CONFIG, (file, target) -> {}, () -> 3_100_000);
+            temp.resolve("receiver"),
+            source,
+            CONFIG,
+            (file, target) -> {},
+            () -> 3_100_000,
+            new LongAdder());
     fetchers.add(fetcher);
     RequestException e = failure(fetch(fetcher));
     assertEquals(ErrorCode.DISK_FULL, e.error().getCode());
@@ -347,7 +353,8 @@ class CheckpointTransferTest {
             source,
             CONFIG,
             (file, target) -> {},
-            () -> 3_200_000 - source.bytes());
+            () -> 3_200_000 - source.bytes(),
+            new LongAdder());
     fetchers.add(fetcher);
     Staged staged = fetched(fetcher);
     assertWhole(staged);

@@ -6,12 +6,20 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
 
@@ -24,6 +32,8 @@ public final class PeerConnections {
   private final PeerProxyMap<GrpcServerProtocolClient> connections;
 
   private final Queue<GrpcServerProtocolClient> dialled = new ConcurrentLinkedQueue<>();
+
+  private final Map<String, LongAdder> bytesSent = new ConcurrentHashMap<>();
 
   /** Where each peer is dialled. */
   private final Map<RaftPeerId, String> addresses = new ConcurrentHashMap<>();
@@ -42,21 +52,64 @@ public final class PeerConnections {
             peer -> {
               GrpcServerProtocolClient client = dial.apply(whereItIs(peer));
               dialled.add(client);
-              return compressed(client, compress);
+              return configure(
+                  client,
+                  compress,
+                  bytesSent.computeIfAbsent(peer.getId().toString(), _ -> new LongAdder()));
             });
   }
 
-  /** Ratis has no setting for it; whoever receives it understands gzip unasked. */
-  private static GrpcServerProtocolClient compressed(
-      GrpcServerProtocolClient client, boolean compress) {
-    if (compress) {
-      PrivateField.<RaftServerProtocolServiceStub>replace(
-          client,
-          GrpcServerProtocolClient.class,
-          "asyncStub",
-          stub -> stub.withCompression("gzip"));
-    }
+  /**
+   * Adds byte counting and compression to the stub that sends log entries. Ratis has a setting for
+   * neither; the receiver accepts gzip without configuration.
+   */
+  private static GrpcServerProtocolClient configure(
+      GrpcServerProtocolClient client, boolean compress, LongAdder sent) {
+    PrivateField.<RaftServerProtocolServiceStub>replace(
+        client,
+        GrpcServerProtocolClient.class,
+        "asyncStub",
+        stub ->
+            (compress ? stub.withCompression("gzip") : stub)
+                .withInterceptors(new WireCounter(sent)));
     return client;
+  }
+
+  private static final class WireCounter extends ClientStreamTracer.Factory
+      implements ClientInterceptor {
+    private final LongAdder sent;
+
+    WireCounter(LongAdder sent) {
+      this.sent = sent;
+    }
+
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+      return next.newCall(method, options.withStreamTracerFactory(this));
+    }
+
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new ClientStreamTracer() {
+        @Override
+        public void outboundWireSize(long bytes) {
+          sent.add(bytes);
+        }
+      };
+    }
+  }
+
+  /** Returns the bytes of log entries sent to the peer, after compression. */
+  public long bytesSent(String peer) {
+    LongAdder sent = bytesSent.get(peer);
+    return sent == null ? 0 : sent.sum();
+  }
+
+  /** Returns the bytes of log entries sent to all peers, after compression. */
+  public long bytesSent() {
+    return bytesSent.values().stream().mapToLong(LongAdder::sum).sum();
   }
 
   private RaftPeer whereItIs(RaftPeer heard) {

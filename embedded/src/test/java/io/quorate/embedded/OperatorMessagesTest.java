@@ -1,0 +1,71 @@
+package io.quorate.embedded;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.Outcome;
+import io.quorate.client.QuorateException;
+import io.quorate.client.RefusedException;
+import io.quorate.client.Resync;
+import io.quorate.client.WriteConcern;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Counters and error messages of a primary with one replica. */
+@Timeout(60)
+class OperatorMessagesTest {
+  @Test
+  void bytesSentCountsCompressedBytes() {
+    try (var primary = Quorate.embedded().primary().set("replication.compression", "true").start();
+        var _ = Quorate.embedded().replicaOf(primary.address()).start()) {
+      var client = primary.client();
+      client.kv().withConcern(WriteConcern.parse("all")).put("k", "x".repeat(500_000));
+      await()
+          .during(Duration.ofMillis(500)) // the primary refreshes the statistic periodically
+          .until(() -> client.replication().stats().bytesSent(), sent -> sent > 0 && sent < 50_000);
+    }
+  }
+
+  @Test
+  void bytesReceivedGrowsWithEveryResync() {
+    try (var primary = Quorate.embedded().primary().start();
+        var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
+      var admin = primary.client().admin();
+      primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put("k", "v");
+      long before = 0;
+      for (int round = 0; round < 2; round++) {
+        admin.beginResync(replica.name());
+        await().until(() -> admin.resync(replica.name()).state() == Resync.State.DONE);
+        long received = admin.localStatus(replica.address()).bytesReceived();
+        assertTrue(received > before, received + " after " + before);
+        before = received;
+      }
+    }
+  }
+
+  @Test
+  void errorsNameThePrimaryAndTheNextStep() {
+    var primary = Quorate.embedded().name("p").primary().start();
+    try (primary;
+        var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
+      var stepDown = assertThrows(RefusedException.class, primary::stepDown);
+      primary.close();
+      var admin = replica.client().admin().withTimeout(Duration.ofSeconds(3));
+      await().ignoreExceptions().until(() -> !admin.status().writable());
+      var remove = assertThrows(QuorateException.class, () -> admin.removeNode("p", true));
+      assertAll(
+          () -> assertContains(stepDown, "quorate replication promote"),
+          () -> assertEquals(Outcome.NOT_APPLIED, remove.outcome(), remove::getMessage),
+          () -> assertContains(remove, "primary"),
+          () -> assertContains(remove, "nothing was changed"));
+    }
+  }
+
+  private static void assertContains(Exception failure, String text) {
+    assertTrue(String.valueOf(failure.getMessage()).contains(text), failure::getMessage);
+  }
+}
