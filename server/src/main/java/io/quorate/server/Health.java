@@ -15,7 +15,7 @@ final class Health implements NodeHealth {
   /** What is wrong with its data, or its disk, does not get better by a restart. */
   @Override
   public Optional<String> notLiveReason() {
-    return node.member().flatMap(Group::notLiveReason);
+    return node.fatalError().or(() -> node.member().flatMap(Group::notLiveReason));
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -15,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one node in the foreground. Status: 0 stopped by a signal, 1 could not start, 2 wrong
- * configuration.
+ * Runs one node in the foreground. Status: 0 stopped by a signal, 1 could not start or halted after
+ * a fatal error, 2 wrong configuration.
  */
 public final class Main {
   static {
@@ -24,6 +25,9 @@ public final class Main {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
+
+  /** How long a halted node may take to hand over leadership and close its files. */
+  private static final Duration FATAL_EXIT_TIMEOUT = Duration.ofSeconds(10);
 
   private Main() {}
 
@@ -78,10 +82,7 @@ public final class Main {
               + " network is up",
           config.advertiseHost());
     }
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) ->
-            LOG.error(
-                "thread {} ended by an exception that nobody foresaw", thread.getName(), failure));
+
     // gRPC logs there, with a stack trace for every peer that is away; ours say it in a line.
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.SEVERE);
     CountDownLatch stopped = new CountDownLatch(1);
@@ -91,6 +92,7 @@ public final class Main {
     } catch (StartupException | IOException e) {
       return refuse(e);
     }
+    node.ownProcess(Main::exitAfterFatalError);
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(
@@ -129,6 +131,25 @@ public final class Main {
         throw e;
       }
     }
+  }
+
+  /** Exits with status 1, so that a supervisor restarts the node. */
+  private static void exitAfterFatalError() {
+    try {
+      Thread.ofPlatform().name("quorate-exit-timeout").start(Main::haltAfterTimeout);
+      Thread.ofPlatform().name("quorate-exit").start(() -> System.exit(1));
+    } catch (OutOfMemoryError noMoreThreads) {
+      Runtime.getRuntime().halt(1);
+    }
+  }
+
+  private static void haltAfterTimeout() {
+    try {
+      Thread.sleep(FATAL_EXIT_TIMEOUT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    Runtime.getRuntime().halt(1);
   }
 
   private static int refuse(Exception reason) {

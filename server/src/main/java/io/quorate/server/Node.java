@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.internal.v1.TakeOverReply;
 import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.ClusterStatus;
@@ -49,6 +50,8 @@ import io.quorate.server.rpc.StatusMapper;
 import io.quorate.server.takeover.Lookout;
 import io.quorate.server.takeover.Seat;
 import io.quorate.server.takeover.TakeOver;
+import io.quorate.server.threads.FatalErrorHandler;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Periodic;
 import io.quorate.server.threads.Resources;
 import io.quorate.server.threads.Waiting;
@@ -69,6 +72,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
@@ -91,6 +95,8 @@ public final class Node implements AutoCloseable {
   private final NodeConfig config;
   private final UnaryOperator<KvPorts> kv;
   private final Resources resources = new Resources();
+  private final CompletableFuture<String> fatalError = new CompletableFuture<>();
+  private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final Standing standing;
@@ -119,6 +125,9 @@ public final class Node implements AutoCloseable {
 
   private volatile boolean stopping;
 
+  @GuardedBy("this")
+  private boolean stopped;
+
   /** Why this node serves nothing any more; null = it does, or will. */
   private volatile @Nullable String retired;
 
@@ -132,61 +141,63 @@ public final class Node implements AutoCloseable {
 
   /** The same with something between clients' calls on keys and what answers them. */
   public Node(NodeConfig config, UnaryOperator<KvPorts> kv) throws IOException {
-    this.config = config;
-    this.kv = kv;
-    this.directory =
-        resources.add(
-            DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
-    this.profile = NodeProfile.of(config, intended(config, directory), Version.TEXT);
-    this.retired = directory.halted().orElse(null);
-    this.rollbacks = new Rollbacks(directory.directory().resolve("rollback"), profile.name());
-    this.standing = new Standing(profile, directory);
-    this.hello = new HelloService(profile, directory, standing);
-    this.channels = resources.add(new NodeChannels());
-    this.members = new GroupChannels(channels, () -> directory.formed().map(this::identity));
-    this.helloClient = new HelloClientGrpc(channels::to);
-    this.disk = resources.add(new DiskGuard(dataDir(), diskConfig(config), Node::logSpace));
-    this.checkpoints =
-        resources.add(new CheckpointServer(dataDir(), groups::checkpoints, transferConfig(config)));
-    CheckpointCalls checkpointCalls = resources.add(new CheckpointCalls(checkpoints));
-    this.nodes =
-        new NodeService(
-            hello,
-            checkpointCalls,
-            group -> groups.find(group).map(Group::links),
-            this::takeOver,
-            standing::dialledBy);
-    this.errors = new StatusMapper(profile.name());
-    this.grpc =
-        new GrpcEdge(
-            config.listen().host(),
-            config.listen().grpcPort(),
-            config.limits().messageBytes(),
-            errors,
-            this::notServing);
-    grpc.add(nodes);
-    this.configurator = new ReplicationConfigurator(config, this::role);
-    this.http =
-        new HttpEdge(
-            httpConfig(config),
-            errors,
-            this::notServing,
-            new Health(this),
-            this::metrics,
-            this::status,
-            configurator::configure,
-            this::promote);
-    this.bootstrap = new Bootstrap(profile, directory, standing, helloClient);
-    this.resync = resources.add(new Resync(this::member, directory, config));
-    this.backups = new BackupSchedule(config.backup(), this::backupTurn);
-    this.hooks =
-        resources.add(
-            new LeadershipHooks(
-                config.replication().onPromotion(),
-                config.replication().onDemotion(),
-                profile,
-                directory.promotedMarker(),
-                this::observeRole));
+    try (var _ = fatalErrors.enter()) {
+      this.config = config;
+      this.kv = kv;
+      this.directory =
+          resources.add(
+              DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
+      this.profile = NodeProfile.of(config, intended(config, directory), Version.TEXT);
+      this.retired = directory.halted().orElse(null);
+      this.rollbacks = new Rollbacks(directory.directory().resolve("rollback"), profile.name());
+      this.standing = new Standing(profile, directory);
+      this.hello = new HelloService(profile, directory, standing);
+      this.channels = resources.add(new NodeChannels());
+      this.members = new GroupChannels(channels, () -> directory.formed().map(this::identity));
+      this.helloClient = new HelloClientGrpc(channels::to);
+      this.disk = resources.add(new DiskGuard(dataDir(), diskConfig(config), Node::logSpace));
+      this.checkpoints =
+          resources.add(new CheckpointServer(dataDir(), groups::checkpoints, transferConfig(config)));
+      CheckpointCalls checkpointCalls = resources.add(new CheckpointCalls(checkpoints));
+      this.nodes =
+          new NodeService(
+              hello,
+              checkpointCalls,
+              group -> groups.find(group).map(Group::links),
+              this::takeOver,
+              standing::dialledBy);
+      this.errors = new StatusMapper(profile.name());
+      this.grpc =
+          new GrpcEdge(
+              config.listen().host(),
+              config.listen().grpcPort(),
+              config.limits().messageBytes(),
+              errors,
+              this::notServing);
+      grpc.add(nodes);
+      this.configurator = new ReplicationConfigurator(config, this::role);
+      this.http =
+          new HttpEdge(
+              httpConfig(config),
+              errors,
+              this::notServing,
+              new Health(this),
+              this::metrics,
+              this::status,
+              configurator::configure,
+              this::promote);
+      this.bootstrap = new Bootstrap(profile, directory, standing, helloClient);
+      this.resync = resources.add(new Resync(this::member, directory, config));
+      this.backups = new BackupSchedule(config.backup(), this::backupTurn);
+      this.hooks =
+          resources.add(
+              new LeadershipHooks(
+                  config.replication().onPromotion(),
+                  config.replication().onDemotion(),
+                  profile,
+                  directory.promotedMarker(),
+                  this::observeRole));
+    }
   }
 
   private Observation observeRole() {
@@ -255,9 +266,20 @@ public final class Node implements AutoCloseable {
 
   /** The second half of {@link #start}. */
   public void serve() throws IOException, InterruptedException {
+    try (var _ = fatalErrors.enter()) {
+      joinAndServe();
+    }
+  }
+
+  private void joinAndServe() throws IOException, InterruptedException {
     bootstrap.listening(config.membership().foundAfter());
     http.start();
-    resources.add(http);
+    resources.add(
+        () -> {
+          if (!fatalError.isDone()) { // a halted node still answers /livez
+            http.close();
+          }
+        });
     hooks.start();
     String halted = retired;
     if (halted != null) {
@@ -467,6 +489,26 @@ public final class Node implements AutoCloseable {
     open().ifPresent(running -> running.retire(why));
   }
 
+  /** Stops everything except the HTTP port, which reports the reason until the node is closed. */
+  private void halt(String reason) {
+    if (fatalError.complete(reason)) {
+      retire(reason);
+      // The failing thread may hold locks, or be one that closing waits for.
+      NodeThreads.platform().name("quorate-halt").start(this::stop);
+    }
+  }
+
+  /** Returns the error that halted this node, if any. */
+  Optional<String> fatalError() {
+    return fatalError.isDone() ? Optional.of(fatalError.join()) : Optional.empty();
+  }
+
+  /** Makes this node responsible for errors on all threads of the JVM, for a standalone server. */
+  void ownProcess(Runnable onFatalError) {
+    Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
+    var _ = fatalError.thenRun(onFatalError);
+  }
+
   private boolean mayRehearse() {
     return disk.space() == DiskSpace.OK
         && notReadyReason().isEmpty()
@@ -543,7 +585,7 @@ public final class Node implements AutoCloseable {
 
   private Optional<Group> open() {
     Stage mine = stage;
-    return mine == null ? Optional.empty() : mine.current();
+    return mine == null || fatalError.isDone() ? Optional.empty() : mine.current();
   }
 
   /** Why it does not serve clients; empty = it does. Any thread. */
@@ -581,17 +623,34 @@ public final class Node implements AutoCloseable {
   @Override
   public void close() {
     stopping = true;
+    stop();
+    if (fatalError.isDone()) {
+      http.close();
+    }
+  }
+
+  /** Runs once, for a halt or for close, and makes the other caller wait. */
+  private synchronized void stop() {
+    if (stopped) {
+      return;
+    }
+    stopped = true;
+    fatalErrors.close();
     FailoverRehearsal rehearsal = warmUp;
     if (rehearsal != null) {
       rehearsal.cancel();
     }
-    open()
-        .ifPresent(
-            running -> {
-              running.handOver(config.election().handoverTimeout());
-              grpc.serving(false);
-            });
-    resources.close();
+    try {
+      Optional.ofNullable(stage)
+          .flatMap(Stage::current)
+          .ifPresent(
+              running -> {
+                running.handOver(config.election().handoverTimeout());
+                grpc.serving(false);
+              });
+    } finally {
+      resources.close();
+    }
     LOG.info("{} has stopped", profile.name());
   }
 }

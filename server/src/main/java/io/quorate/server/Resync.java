@@ -12,6 +12,7 @@ import io.quorate.server.backup.Restore;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.group.Group;
 import io.quorate.server.takeover.Seat;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.topology.identity.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -102,7 +103,7 @@ final class Resync implements AutoCloseable {
   @GuardedBy("this")
   private void begin(String message, Runnable work) {
     state = state("running", message);
-    thread = Thread.ofPlatform().daemon().name("quorate-resync").start(work);
+    thread = NodeThreads.platform().name("quorate-resync").start(work);
   }
 
   private String copy(Group open, NodeStatus source, Seat seat)

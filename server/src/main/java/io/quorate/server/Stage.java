@@ -16,6 +16,7 @@ import io.quorate.server.http.HttpEdge;
 import io.quorate.server.link.NodeService;
 import io.quorate.server.rpc.StatusMapper;
 import io.quorate.server.takeover.Place;
+import io.quorate.server.threads.FatalErrorHandler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,6 +40,7 @@ final class Stage implements Place, AutoCloseable {
   private final StatusMapper errors;
   private final UnaryOperator<KvPorts> kv;
   private final BiFunction<Group, StatusMapper, ClusterService> cluster;
+  private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
   private volatile @Nullable Group current;
   private volatile @Nullable KvService keys;
 
@@ -153,6 +155,13 @@ final class Stage implements Place, AutoCloseable {
 
   @Override
   public void enter(GroupSpec spec) throws IOException {
+    // A promotion can call this on a shared thread, but the group's threads belong to this node.
+    try (var _ = fatalErrors.enter()) {
+      open(spec);
+    }
+  }
+
+  private void open(GroupSpec spec) throws IOException {
     Group open = current;
     if (open != null && open.isIn(spec)) {
       return; // asked twice

@@ -1,6 +1,7 @@
 package io.quorate.server.ailment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.threads.NodeThreads;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -39,7 +40,7 @@ public final class PauseMonitor implements AutoCloseable {
    */
   public PauseMonitor(Duration atLeast) {
     this(atLeast, System.nanoTime(), PauseMonitor::collected);
-    Thread.ofPlatform().daemon().name("quorate-pauses").start(this::run);
+    NodeThreads.platform().name("quorate-pauses").start(this::run);
   }
 
   /** Without a thread. */

@@ -7,6 +7,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.Lineage;
 import io.quorate.server.link.BackupSource;
+import io.quorate.server.threads.NodeThreads;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -48,7 +49,7 @@ public final class BackupSchedule implements AutoCloseable {
   private final Environment environment;
   private final InstantSource clock;
   private final Thread thread =
-      Thread.ofPlatform().daemon().name("quorate-backup").unstarted(this::run);
+      NodeThreads.platform().name("quorate-backup").unstarted(this::run);
 
   private final AtomicLong failures = new AtomicLong();
   private volatile String error = "";

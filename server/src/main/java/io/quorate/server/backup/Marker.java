@@ -1,6 +1,7 @@
 package io.quorate.server.backup;
 
 import io.quorate.server.backup.BackupPlace.Work;
+import io.quorate.server.threads.NodeThreads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,7 +35,7 @@ final class Marker implements Closeable {
   private final String name;
   private final LongSupplier nanoTime;
   private final Thread renewer =
-      Thread.ofPlatform().daemon().name("quorate-backup-marker").unstarted(this::renew);
+      NodeThreads.platform().name("quorate-backup-marker").unstarted(this::renew);
 
   /** When the last write of it began that ended in time. */
   private volatile long writtenNanos;

@@ -15,6 +15,7 @@ import io.quorate.proto.v1.ScrubReport;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.state.LocalState;
 import io.quorate.server.threads.Niceness;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Periodic;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Space;
@@ -50,8 +51,7 @@ public final class HeldCopy implements Periodic.Task, AutoCloseable {
   private final LocalState state;
   private final Predicate<String> giveUp;
   private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(
-          Thread.ofPlatform().daemon().name("quorate-compare").factory());
+      Executors.newSingleThreadExecutor(NodeThreads.platform().name("quorate-compare").factory());
 
   /** By the index that each is of. */
   @GuardedBy("this")

@@ -1,11 +1,11 @@
 package io.quorate.server.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.threads.NodeThreads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -39,9 +39,7 @@ public final class DiskGuard implements AutoCloseable {
   private final UsableSpace usableSpace;
   private final Listener listener;
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("disk-guard").factory());
+  private final ScheduledExecutorService thread = NodeThreads.scheduler("disk-guard");
 
   private volatile DiskSpace space = DiskSpace.OK;
   private volatile long usableBytes;

@@ -1,5 +1,6 @@
 package io.quorate.server.disk;
 
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -97,8 +98,8 @@ public final class DiskWatchdog implements AutoCloseable {
     this.interval = interval;
     this.threshold = threshold;
     this.listener = listener;
-    this.prober = Thread.ofPlatform().daemon().name("disk-probe").start(this::probe);
-    this.watcher = Thread.ofPlatform().daemon().name("disk-watch").start(this::watch);
+    this.prober = NodeThreads.platform().name("disk-probe").start(this::probe);
+    this.watcher = NodeThreads.platform().name("disk-watch").start(this::watch);
   }
 
   public DiskHealth health() {

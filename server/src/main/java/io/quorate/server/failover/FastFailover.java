@@ -13,6 +13,7 @@ import io.quorate.server.consensus.Role;
 import io.quorate.server.consensus.Succession;
 import io.quorate.server.link.LinkListener;
 import io.quorate.server.link.PeerLinks;
+import io.quorate.server.threads.NodeThreads;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +21,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -48,11 +48,7 @@ public final class FastFailover implements LinkListener, AutoCloseable {
   private final Consensus replicator;
   private final Campaign campaign;
   private final PeerLinks links;
-  private final ScheduledExecutorService events =
-      new ScheduledThreadPoolExecutor(
-          1,
-          Thread.ofPlatform().daemon().name("quorate-failover").factory(),
-          new ThreadPoolExecutor.DiscardPolicy()); // what comes when it is closed
+  private final ScheduledThreadPoolExecutor events = NodeThreads.scheduler("quorate-failover");
 
   // No virtual threads: when a leader dies their carriers are busy with its callers.
   private final ExecutorService probes =
@@ -62,7 +58,7 @@ public final class FastFailover implements LinkListener, AutoCloseable {
           10,
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
-          Thread.ofPlatform().daemon().name("quorate-peer-probe").factory(),
+          NodeThreads.platform().name("quorate-peer-probe").factory(),
           new ThreadPoolExecutor.DiscardPolicy());
 
   private final boolean enabled;
@@ -94,6 +90,7 @@ public final class FastFailover implements LinkListener, AutoCloseable {
       int succession,
       Logger log) {
     this.log = log;
+    events.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy()); // after close
     this.replicator = replicator;
     this.campaign = campaign;
     this.links = links;

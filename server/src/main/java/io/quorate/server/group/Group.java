@@ -73,6 +73,7 @@ import io.quorate.server.state.LocalState;
 import io.quorate.server.state.StateFlusher;
 import io.quorate.server.takeover.Place;
 import io.quorate.server.threads.BlockingTasks;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Periodic;
 import io.quorate.server.threads.Resources;
 import io.quorate.server.threads.Ticker;
@@ -504,7 +505,7 @@ public final class Group implements AutoCloseable {
 
   private ExecutorService thread(String name) {
     ExecutorService thread =
-        Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name(name).factory());
+        Executors.newSingleThreadExecutor(NodeThreads.platform().name(name).factory());
     resources.add(thread::shutdown);
     return thread;
   }

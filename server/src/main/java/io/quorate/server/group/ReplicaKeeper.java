@@ -14,6 +14,7 @@ import io.quorate.server.consensus.Lineage;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.Replicator;
 import io.quorate.server.state.LocalState;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Periodic;
 import io.quorate.server.write.Proposer;
 import java.time.Duration;
@@ -102,10 +103,9 @@ final class ReplicaKeeper implements AutoCloseable {
         next.get().mode());
     asked = next.get();
     askedTerm = replicator.leadership().term();
-    var _ =
-        proposer
-            .propose(new Command.SetReplicas(next.get()), Deadline.after(PATIENCE))
-            .whenComplete((placed, failure) -> settled(failure));
+    NodeThreads.whenDone(
+        proposer.propose(new Command.SetReplicas(next.get()), Deadline.after(PATIENCE)),
+        (placed, failure) -> settled(failure));
   }
 
   /**

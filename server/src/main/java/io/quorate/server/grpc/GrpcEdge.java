@@ -14,6 +14,7 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.disk.OpenFiles;
 import io.quorate.server.rpc.GroupHeader;
 import io.quorate.server.rpc.StatusMapper;
+import io.quorate.server.threads.NodeThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -50,8 +51,7 @@ public final class GrpcEdge {
    * those, and other nodes, probes and operators must be answered meanwhile.
    */
   private final ExecutorService blocking =
-      Executors.newCachedThreadPool(
-          Thread.ofPlatform().daemon().name("quorate-call-", 0).factory());
+      Executors.newCachedThreadPool(NodeThreads.platform().name("quorate-call-", 0).factory());
 
   private final HealthStatusManager health = new HealthStatusManager();
 

@@ -8,6 +8,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemory;
 import io.quorate.server.rpc.Futures;
 import io.quorate.server.rpc.StatusMapper;
+import io.quorate.server.threads.NodeThreads;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -74,7 +75,7 @@ final class SingleRequest<R extends Message> implements StreamObserver<ByteStrin
 
   /** Declares that the work is over. The memory is released when the call is closed too. */
   void finish() {
-    var _ = callClosed.thenRun(memory::close);
+    NodeThreads.watch(callClosed.thenRun(memory::close));
   }
 
   private void refuse(RequestException reason) {

@@ -5,6 +5,7 @@ import io.quorate.server.api.Call;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestMemory;
+import io.quorate.server.threads.NodeThreads;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -67,7 +68,8 @@ final class Exchange {
     }
     // Who completes it has other things to do than to answer.
     Executor answering = answer.isDone() ? Runnable::run : request.getComponents().getExecutor();
-    var _ = answer.exceptionally(failures::answer).thenAcceptAsync(this::finish, answering);
+    NodeThreads.watch(
+        answer.exceptionally(failures::answer).thenAcceptAsync(this::finish, answering));
   }
 
   void fail(RuntimeException failure) {

@@ -11,6 +11,7 @@ import io.quorate.server.api.ClusterCalls;
 import io.quorate.server.api.ReplicaStates;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.threads.NodeThreads;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -215,7 +216,7 @@ final class ReplicationRoutes {
   private CompletableFuture<Promoted> run(PromotionRequest request) {
     return CompletableFuture.supplyAsync(
             () -> promotions.apply(request),
-            task -> Thread.ofPlatform().daemon().name("quorate-promotion").start(task))
+            task -> NodeThreads.platform().name("quorate-promotion").start(task))
         .thenApply(
             reply ->
                 new Promoted(

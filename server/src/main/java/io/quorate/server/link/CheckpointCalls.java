@@ -9,6 +9,7 @@ import io.quorate.proto.internal.v1.CheckpointManifest;
 import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.CheckpointReadRequest;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.transfer.CheckpointServer;
 import io.quorate.server.transfer.Chunk;
 import io.quorate.server.transfer.ChunkStream;
@@ -51,7 +52,7 @@ public final class CheckpointCalls implements Closeable {
             10,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            Thread.ofPlatform().daemon().name("checkpoint-send-", 0).factory());
+            NodeThreads.platform().name("checkpoint-send-", 0).factory());
   }
 
   public void open(CheckpointOpenRequest request, StreamObserver<CheckpointManifest> reply) {

@@ -29,6 +29,7 @@ import io.quorate.server.consensus.Role;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.Futures;
 import io.quorate.server.rpc.StatusMapper;
+import io.quorate.server.threads.NodeThreads;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -212,14 +213,14 @@ public final class LinkHandler implements AutoCloseable {
     }
 
     private void reply(LinkFrame question, CompletableFuture<LinkFrame.Builder> answer) {
-      var _ =
-          answer.whenComplete(
-              (frame, failure) ->
-                  reply(
-                      (frame == null
-                              ? LinkFrame.newBuilder().setError(StatusMapper.errorOf(failure))
-                              : frame)
-                          .setId(question.getId())));
+      NodeThreads.whenDone(
+          answer,
+          (frame, failure) ->
+              reply(
+                  (frame == null
+                          ? LinkFrame.newBuilder().setError(StatusMapper.errorOf(failure))
+                          : frame)
+                      .setId(question.getId())));
     }
 
     private void reply(LinkFrame.Builder frame) {

@@ -20,6 +20,7 @@ import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.topology.bootstrap.HelloService;
 import io.quorate.server.topology.membership.JoinService;
 import java.util.Optional;
@@ -84,19 +85,16 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
       reply.onCompleted();
       return;
     }
-    var _ =
-        service
-            .join(request)
-            .whenComplete(
-                (answer, failure) -> {
-                  if (failure != null) {
-                    reply.onError(
-                        Status.INTERNAL.withDescription(failure.toString()).asRuntimeException());
-                  } else {
-                    reply.onNext(answer);
-                    reply.onCompleted();
-                  }
-                });
+    NodeThreads.whenDone(
+        service.join(request),
+        (answer, failure) -> {
+          if (failure != null) {
+            reply.onError(Status.INTERNAL.withDescription(failure.toString()).asRuntimeException());
+          } else {
+            reply.onNext(answer);
+            reply.onCompleted();
+          }
+        });
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.rpc.Dialer;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Ticker;
 import java.time.Duration;
 import java.util.List;
@@ -48,7 +49,7 @@ public final class PeerLinks implements Links, LinkListener, AutoCloseable {
           0,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          Thread.ofPlatform().daemon().name("quorate-links").factory(),
+          NodeThreads.platform().name("quorate-links").factory(),
           (refusal, ended) -> refusal.run());
 
   private final Ticker.Look sweeping;

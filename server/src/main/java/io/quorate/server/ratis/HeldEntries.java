@@ -6,6 +6,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.Holding;
 import io.quorate.server.consensus.Lineage;
 import io.quorate.server.consensus.SyncQuorum;
+import io.quorate.server.threads.NodeThreads;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -219,7 +220,7 @@ final class HeldEntries implements AutoCloseable {
         waiting.add(entry);
         anyWaits = true;
         if (thread == null) {
-          thread = Thread.ofPlatform().daemon().name("quorate-held").start(this::run);
+          thread = NodeThreads.platform().name("quorate-held").start(this::run);
         }
         notifyAll();
         return;

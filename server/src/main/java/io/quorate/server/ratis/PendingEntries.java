@@ -5,6 +5,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.ratis.Submission;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Committed;
+import io.quorate.server.threads.NodeThreads;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -36,15 +37,14 @@ final class PendingEntries {
     CompletableFuture<Committed> entry = new CompletableFuture<>();
     long number = numbers.incrementAndGet();
     open.put(number, entry);
-    var _ =
-        entry.whenComplete(
-            (done, failure) -> {
-              open.remove(number);
-              if (failure instanceof RequestException e
-                  && e.error().getOutcome() == Outcome.UNKNOWN) {
-                unknown.incrementAndGet();
-              }
-            });
+    NodeThreads.whenDone(
+        entry,
+        (done, failure) -> {
+          open.remove(number);
+          if (failure instanceof RequestException e && e.error().getOutcome() == Outcome.UNKNOWN) {
+            unknown.incrementAndGet();
+          }
+        });
     return entry;
   }
 
@@ -68,16 +68,14 @@ final class PendingEntries {
             .setType(RaftClientRequest.writeRequestType())
             .build();
     try {
-      var _ =
-          ((RaftClientAsynchronousProtocol) division)
-              .submitClientRequestAsync(request)
-              .whenComplete(
-                  (reply, failure) -> {
-                    Throwable cause = failure != null ? failure : reply.getException();
-                    if (cause != null) {
-                      result.completeExceptionally(failures.of(cause, submission));
-                    }
-                  });
+      NodeThreads.whenDone(
+          ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(request),
+          (reply, failure) -> {
+            Throwable cause = failure != null ? failure : reply.getException();
+            if (cause != null) {
+              result.completeExceptionally(failures.of(cause, submission));
+            }
+          });
     } catch (IOException | RuntimeException e) {
       result.completeExceptionally(failures.of(e, submission));
     }

@@ -3,6 +3,7 @@ package io.quorate.server.ratis;
 import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.Campaign;
 import io.quorate.server.ratis.mend.DurableAppends;
+import io.quorate.server.threads.NodeThreads;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -37,7 +38,7 @@ final class RaftCampaign implements Campaign, AutoCloseable {
   private final BooleanSupplier fit;
   private final Logger log;
   private final ExecutorService calls =
-      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("quorate-greeting").factory());
+      Executors.newThreadPerTaskExecutor(NodeThreads.virtual().name("quorate-greeting").factory());
 
   RaftCampaign(
       RaftServer server,

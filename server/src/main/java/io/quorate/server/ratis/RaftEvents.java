@@ -1,6 +1,7 @@
 package io.quorate.server.ratis;
 
 import io.quorate.server.api.RequestException;
+import io.quorate.server.threads.NodeThreads;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -17,7 +18,7 @@ final class RaftEvents implements AutoCloseable {
 
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(
-          Thread.ofPlatform().daemon().name("quorate-raft-events").factory());
+          NodeThreads.platform().name("quorate-raft-events").factory());
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile boolean stopped;
 

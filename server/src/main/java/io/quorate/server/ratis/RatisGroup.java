@@ -29,6 +29,8 @@ import io.quorate.server.ratis.mend.PeerChannels;
 import io.quorate.server.ratis.mend.PendingCheckpoint;
 import io.quorate.server.state.ApplyTurns;
 import io.quorate.server.state.LocalCopy;
+import io.quorate.server.threads.FatalErrorHandler;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Ticker;
 import io.quorate.text.Terms;
 import java.io.IOException;
@@ -69,6 +71,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   private static final Duration SEAL_LIMIT = Duration.ofSeconds(2);
 
   private final RaftSettings settings;
+  private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
   private final String self;
   private final RaftGroupId group;
   private final LocalCopy local;
@@ -774,6 +777,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public void applyFailed(TermIndex position, Throwable cause) {
+    if (cause instanceof java.lang.Error) { // applying the entry again would only repeat it
+      fatalErrors.uncaughtException(Thread.currentThread(), cause);
+    }
     division.applyFailed(cause);
     String why = RaftFailures.firstLine(cause);
     LOG.error("entry {} could not be applied: {}", position, why);
@@ -842,13 +848,13 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     Proposed first = Proposed.of(new Command.SetReplicas(founding));
     Entry entry = new Entry(Entry.REPLICA_SETS, 0, 0, List.of(first));
     CompletableFuture<Committed> logged = pending.add();
-    var _ =
-        logged.whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                events.run(() -> foundedTerm = -1);
-              }
-            });
+    NodeThreads.whenDone(
+        logged,
+        (done, failure) -> {
+          if (failure != null) {
+            events.run(() -> foundedTerm = -1);
+          }
+        });
     if (gate.pass(() -> pending.submit(current, entry, logged))) {
       foundedTerm = term;
     } else {

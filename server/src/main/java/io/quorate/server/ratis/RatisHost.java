@@ -10,6 +10,8 @@ import io.quorate.server.ratis.mend.AddressedOnly;
 import io.quorate.server.ratis.mend.BoundedSilence;
 import io.quorate.server.ratis.mend.PromptEnd;
 import io.quorate.server.ratis.mend.PromptLogEnd;
+import io.quorate.server.threads.FatalErrorHandler;
+import io.quorate.server.threads.NodeThreads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,6 +46,15 @@ import org.apache.ratis.util.LifeCycle;
  * cannot be opened does not keep the others from it. Any thread.
  */
 public final class RatisHost implements AutoCloseable {
+  static {
+    // Ratis would exit the JVM when its port is taken and on any uncaught exception. Turning that
+    // off also replaces the JVM's default handler with one that discards every uncaught exception.
+    Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
+    ExitUtils.disableSystemExit();
+    ExitUtils.setTerminateOnUncaughtException(false);
+    Thread.setDefaultUncaughtExceptionHandler(handler);
+  }
+
   private final RaftServer server;
   private final PeerConnections connections;
   private final Map<RaftGroupId, Hosted> groups = new ConcurrentHashMap<>();
@@ -75,9 +86,6 @@ public final class RatisHost implements AutoCloseable {
    * @param settings of the port; what is of a group comes with each
    */
   public RatisHost(String self, RaftSettings settings) throws IOException {
-    // Ratis would end the process when its port is taken, and on any uncaught exception.
-    ExitUtils.disableSystemExit();
-    ExitUtils.setTerminateOnUncaughtException(false);
     AcknowledgementThreads.install();
     BoundedSilence.install(settings.requestTimeout());
     Parameters parameters = new Parameters();
@@ -98,10 +106,20 @@ public final class RatisHost implements AutoCloseable {
             .setStateMachineRegistry(id -> new QuorateStateMachine(hosted(id).host()))
             .setProperties(RatisProperties.ofServer(settings))
             .setParameters(parameters)
+            .setThreadGroup(threadGroup(FatalErrorHandler.current()))
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     PromptEnd.install(server);
     this.connections = new PeerConnections(server, settings.compress());
+  }
+
+  private static ThreadGroup threadGroup(FatalErrorHandler handler) {
+    return new ThreadGroup("quorate-ratis") {
+      @Override
+      public void uncaughtException(Thread thread, Throwable failure) {
+        handler.uncaughtException(thread, failure);
+      }
+    };
   }
 
   /** Returns the bytes of log entries sent to the peer since the start, after compression. */
@@ -223,7 +241,7 @@ public final class RatisHost implements AutoCloseable {
     return CompletableFuture.completedFuture(remove)
         .thenComposeAsync(
             server::groupManagementAsync,
-            task -> Thread.ofPlatform().daemon().name("quorate-close-group").start(task));
+            task -> NodeThreads.platform().name("quorate-close-group").start(task));
   }
 
   /** Empty for a group that is not open here. */

@@ -1,5 +1,6 @@
 package io.quorate.server.read;
 
+import io.quorate.server.threads.NodeThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -41,17 +42,15 @@ final class LeaseRenewal implements AutoCloseable {
       running.set(false);
       return;
     }
-    var _ =
-        confirm
-            .get()
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure == null) {
-                    later.execute(this::renew);
-                  } else {
-                    running.set(false);
-                  }
-                });
+    NodeThreads.whenDone(
+        confirm.get(),
+        (done, failure) -> {
+          if (failure == null) {
+            later.execute(this::renew);
+          } else {
+            running.set(false);
+          }
+        });
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.state.Replica;
+import io.quorate.server.threads.NodeThreads;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -49,9 +49,7 @@ final class PageTable implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final SecureRandom random = new SecureRandom();
   private final Map<Long, Pin> pins = new HashMap<>(); // guarded by this
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("quorate-pages").factory());
+  private final ScheduledExecutorService timer = NodeThreads.scheduler("quorate-pages");
 
   PageTable(Replica replica, String self, PinBounds bounds, LongSupplier nanoTime) {
     this.replica = replica;

@@ -12,6 +12,7 @@ import io.quorate.server.consensus.Holding;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.link.Links;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.text.Terms;
 import java.time.Duration;
 import java.util.HashSet;
@@ -194,17 +195,15 @@ public final class ReadIndex implements AutoCloseable {
         if (outcome.isDone()) {
           return;
         }
-        var _ =
-            links
-                .ask(voter, question, Deadline.after(patience))
-                .whenComplete(
-                    (answer, failure) -> {
-                      if (answer != null && answer.hasTerm()) {
-                        answered(voter, answer.getTerm().getTerm());
-                      } else {
-                        failed(voter, failure);
-                      }
-                    });
+        NodeThreads.whenDone(
+            links.ask(voter, question, Deadline.after(patience)),
+            (answer, failure) -> {
+              if (answer != null && answer.hasTerm()) {
+                answered(voter, answer.getTerm().getTerm());
+              } else {
+                failed(voter, failure);
+              }
+            });
       }
     }
 

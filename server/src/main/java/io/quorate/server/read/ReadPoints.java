@@ -8,6 +8,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.consensus.LeaderWatch;
 import io.quorate.server.consensus.PeerAddress;
+import io.quorate.server.threads.NodeThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -61,23 +62,23 @@ final class ReadPoints {
       Consistency level,
       Deadline deadline,
       CompletableFuture<ReadPoint> result) {
-    var _ =
-        answer.whenComplete(
-            (point, failure) -> {
-              if (failure == null) {
-                result.complete(point);
-                return;
-              }
-              Throwable cause = Cause.of(failure);
-              if (!isPassing(cause)) {
-                result.completeExceptionally(cause);
-              } else if (deadline.remaining().compareTo(PAUSE) <= 0) {
-                result.completeExceptionally(noLeader(cause.getMessage()));
-              } else if (!result.isDone()) {
-                var _ =
-                    watch.next(PAUSE).thenRun(() -> follow(ask(level), level, deadline, result));
-              }
-            });
+    NodeThreads.whenDone(
+        answer,
+        (point, failure) -> {
+          if (failure == null) {
+            result.complete(point);
+            return;
+          }
+          Throwable cause = Cause.of(failure);
+          if (!isPassing(cause)) {
+            result.completeExceptionally(cause);
+          } else if (deadline.remaining().compareTo(PAUSE) <= 0) {
+            result.completeExceptionally(noLeader(cause.getMessage()));
+          } else if (!result.isDone()) {
+            NodeThreads.watch(
+                watch.next(PAUSE).thenRun(() -> follow(ask(level), level, deadline, result)));
+          }
+        });
   }
 
   private static boolean isPassing(Throwable cause) {

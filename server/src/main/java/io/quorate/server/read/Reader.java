@@ -19,6 +19,7 @@ import io.quorate.server.consensus.LeaderWatch;
 import io.quorate.server.link.Links;
 import io.quorate.server.rpc.Futures;
 import io.quorate.server.state.Replica;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.store.CorruptStateException;
 import java.time.Duration;
 import java.util.List;
@@ -58,7 +59,8 @@ public final class Reader implements Reads, AutoCloseable {
   private final Executor threads;
 
   /** Single keys, which are mostly in memory. */
-  private final ExecutorService shortReads = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService shortReads =
+      Executors.newThreadPerTaskExecutor(NodeThreads.virtual().factory());
 
   /**
    * Ranges. Not virtual threads: inside of RocksDB, where a cold disk is waited for, each would
@@ -67,7 +69,7 @@ public final class Reader implements Reads, AutoCloseable {
   private final ExecutorService longReads =
       Executors.newFixedThreadPool(
           Math.max(8, 2 * Runtime.getRuntime().availableProcessors()),
-          Thread.ofPlatform().daemon().name("quorate-read-", 0).factory());
+          NodeThreads.platform().name("quorate-read-", 0).factory());
 
   /**
    * @param nodeName in evidence

@@ -11,6 +11,7 @@ import io.quorate.server.consensus.Leadership;
 import io.quorate.server.consensus.UnreachablePrimary;
 import io.quorate.server.link.LinkException;
 import io.quorate.server.link.Links;
+import io.quorate.server.threads.NodeThreads;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -65,24 +66,19 @@ final class RemoteReadIndex {
     // The leader may have to wait for a round in flight, and then for its own.
     Deadline deadline = Deadline.after(replicator.minElectionTimeout().multipliedBy(3));
     long sent = nanoTime.getAsLong();
-    var _ =
-        links
-            .ask(
-                question.leader,
-                LinkFrame.newBuilder().setReadIndexRequest(request).build(),
-                deadline)
-            .whenComplete(
-                (frame, failure) -> {
-                  if (frame != null && frame.hasReadIndex()) {
-                    var reply = frame.getReadIndex();
-                    long age = reply.getConfirmedAgeMs() * 1_000_000;
-                    question.answer.complete(
-                        new ReadPoint(reply.getTerm(), reply.getIndex(), sent - age, false));
-                  } else {
-                    question.answer.completeExceptionally(
-                        toRequestException(question.leader, failure));
-                  }
-                });
+    NodeThreads.whenDone(
+        links.ask(
+            question.leader, LinkFrame.newBuilder().setReadIndexRequest(request).build(), deadline),
+        (frame, failure) -> {
+          if (frame != null && frame.hasReadIndex()) {
+            var reply = frame.getReadIndex();
+            long age = reply.getConfirmedAgeMs() * 1_000_000;
+            question.answer.complete(
+                new ReadPoint(reply.getTerm(), reply.getIndex(), sent - age, false));
+          } else {
+            question.answer.completeExceptionally(toRequestException(question.leader, failure));
+          }
+        });
     return question.answer.whenComplete((_, _) -> inFlight.remove(question));
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.server.read;
 
+import io.quorate.server.threads.NodeThreads;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,15 +45,15 @@ final class SharedRounds<T> {
       CompletableFuture<T> shared = next;
       CompletableFuture<T> outcome = begin();
       if (!outcome.isDone()) {
-        var _ =
-            outcome.whenComplete(
-                (result, failure) -> {
-                  finish(shared, result, failure);
-                  run();
-                });
+        NodeThreads.whenDone(
+            outcome,
+            (result, failure) -> {
+              finish(shared, result, failure);
+              run();
+            });
         return;
       }
-      var _ = outcome.whenComplete((result, failure) -> finish(shared, result, failure));
+      NodeThreads.whenDone(outcome, (result, failure) -> finish(shared, result, failure));
     }
   }
 

@@ -12,6 +12,7 @@ import io.quorate.server.api.TopologySource;
 import io.quorate.server.consensus.ReplicationTracker;
 import io.quorate.server.ratis.RehearsalGroup;
 import io.quorate.server.ratis.RehearsalMember;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Ticker;
 import io.quorate.server.write.Concerns;
 import io.quorate.server.write.Proposer;
@@ -82,7 +83,7 @@ public final class FailoverRehearsal implements AutoCloseable {
     this.after = after;
     this.pace = new Pace(busy, stopping);
     this.useful = useful;
-    this.thread = Thread.ofPlatform().name("quorate-rehearsal").daemon().unstarted(this::run);
+    this.thread = NodeThreads.platform().name("quorate-rehearsal").unstarted(this::run);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.server.rpc;
 
 import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
+import io.quorate.server.threads.NodeThreads;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class Futures {
   /** A thread per task: these wait for disks and barriers, not for cores. */
   public static final Executor VIRTUAL_THREADS =
-      task -> Thread.ofVirtual().name("kv-request").start(task);
+      task -> NodeThreads.virtual().name("kv-request").start(task);
 
   /**
    * For the pages of scans: inside of RocksDB a virtual thread keeps its processor from all others.
@@ -82,7 +83,7 @@ public final class Futures {
   /** Also {@code done} must not throw: nobody would learn of it. */
   public static <R> void whenDone(
       CompletableFuture<R> future, BiConsumer<? super R, ? super @Nullable Throwable> done) {
-    var _ = future.whenComplete(done);
+    NodeThreads.whenDone(future, done);
   }
 
   public static <R> CompletableFuture<R> callOn(

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.threads.FatalErrorHandler;
 import io.quorate.store.StorageException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -32,6 +33,7 @@ public final class StatusMapper {
   private static final int MOST_OF_A_REPLY = 4 << 10;
 
   private final String nodeName;
+  private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
 
   /** Errors that do not say which node answered get this node's name. */
   public StatusMapper(String nodeName) {
@@ -40,7 +42,7 @@ public final class StatusMapper {
 
   /** Never throws. */
   public Error toError(Throwable failure) {
-    Error error = errorOf(failure);
+    Error error = errorOf(failure, fatalErrors);
     return error.getNode().isEmpty() ? error.toBuilder().setNode(nodeName).build() : error;
   }
 
@@ -49,6 +51,11 @@ public final class StatusMapper {
    * here and nowhere else.
    */
   public static Error errorOf(Throwable failure) {
+    return errorOf(failure, FatalErrorHandler.current());
+  }
+
+  private static Error errorOf(Throwable failure, FatalErrorHandler fatalErrors) {
+    fatalErrors.check(failure);
     RequestException error =
         switch (unwrap(failure)) {
           case RequestException expected -> expected;

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.IndexProgress;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.state.Replica;
 import io.quorate.server.threads.Niceness;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Periodic;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
@@ -130,7 +131,7 @@ final class IndexKeeper<T extends Indexed, I extends CollectionIndex<?>> impleme
   }
 
   private static ExecutorService executor(String name) {
-    return Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name(name).factory());
+    return Executors.newSingleThreadExecutor(NodeThreads.platform().name(name).factory());
   }
 
   /** Of a collection, by its number. Any thread. */

@@ -12,6 +12,7 @@ import io.quorate.server.consensus.Ballot;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.Holding;
 import io.quorate.server.consensus.PeerAddress;
+import io.quorate.server.threads.NodeThreads;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -284,7 +285,7 @@ final class Steps {
     if (member.id().equals(self.id())) {
       return CompletableFuture.supplyAsync(
           () -> seat.answer(request),
-          task -> Thread.ofPlatform().daemon().name("quorate-take-over").start(task));
+          task -> NodeThreads.platform().name("quorate-take-over").start(task));
     }
     CompletableFuture<TakeOverReply> reply = members.ask(member.grpc(), request, patience);
     if (patience.compareTo(PROBE_TIMEOUT) > 0) {
@@ -303,9 +304,7 @@ final class Steps {
           if (reply.isDone()) {
             return;
           }
-          var _ =
-              probe(member)
-                  .whenComplete(
+          NodeThreads.whenDone(probe(member), 
                       (_, failure) -> {
                         if (failure == null) {
                           failIfSilent(member, reply);

@@ -15,7 +15,7 @@ public final class BlockingTasks implements Executor, AutoCloseable {
 
   /** {@code name} begins the names of the threads. */
   public BlockingTasks(String name) {
-    threads = Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name(name, 0).factory());
+    threads = Executors.newThreadPerTaskExecutor(NodeThreads.virtual().name(name, 0).factory());
   }
 
   @Override

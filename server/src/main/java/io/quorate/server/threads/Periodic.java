@@ -5,13 +5,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A named daemon thread that does one thing every so often, or at once when woken. A failure is
- * logged and the next turn comes.
+ * A named daemon thread that does one thing every so often, or at once when woken. An exception is
+ * logged and the task runs again; an error halts the node.
  */
 public final class Periodic implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Periodic.class);
 
-  /** May throw anything; it is logged. */
+  /** Exceptions are logged. */
   public interface Task {
     void run() throws Exception;
   }
@@ -26,7 +26,7 @@ public final class Periodic implements AutoCloseable {
   public Periodic(String name, Duration interval, Task task) {
     this.task = task;
     this.interval = interval;
-    this.thread = Thread.ofPlatform().daemon().name(name).start(this::loop);
+    this.thread = NodeThreads.platform().name(name).start(this::loop);
   }
 
   public void wake() {
@@ -52,6 +52,7 @@ public final class Periodic implements AutoCloseable {
         Thread.currentThread().interrupt();
         return;
       } catch (Exception e) {
+        FatalErrorHandler.current().check(e);
         LOG.warn("{}: {}", thread.getName(), e.toString(), e);
       }
     }

@@ -41,6 +41,7 @@ public final class Ticker implements AutoCloseable {
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } catch (Exception e) {
+        FatalErrorHandler.current().check(e);
         LOG.warn("a regular look failed: {}", e.toString(), e);
       }
     }

@@ -25,6 +25,7 @@ public final class Waiting {
     } catch (InterruptedException e) {
       throw interrupted(what);
     } catch (ExecutionException e) {
+      FatalErrorHandler.current().check(e);
       throw e.getCause() instanceof RequestException failure
           ? failure
           : RequestException.unavailable(what + " failed: " + e.getCause());

@@ -7,6 +7,8 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.disk.UsableSpace;
 import io.quorate.server.search.SearchIndexes;
+import io.quorate.server.threads.FatalErrorHandler;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -87,14 +89,14 @@ public final class CheckpointFetcher implements AutoCloseable {
 
   /** Creates a fetcher that adds every byte it downloads to {@code downloadedBytes}. */
   public CheckpointFetcher(
-      Path folder, CheckpointSource source, TransferConfig config, LongAdder downloadedBytes)
+      Path directory, CheckpointSource source, TransferConfig config, LongAdder downloadedBytes)
       throws IOException {
     this(
-        folder,
+        directory,
         source,
         config,
         (file, target) -> {},
-        UsableSpace.of(Files.createDirectories(folder)),
+        UsableSpace.of(Files.createDirectories(directory)),
         downloadedBytes);
   }
 
@@ -185,8 +187,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     CompletableFuture<Staged> result = new CompletableFuture<>();
     current = result;
     thread =
-        Thread.ofPlatform()
-            .daemon()
+        NodeThreads.platform()
             .name("checkpoint-fetch")
             .start(() -> complete(result, nodes, groupId, wanted));
     return result.copy();
@@ -199,6 +200,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     } catch (InterruptedException e) {
       result.completeExceptionally(RequestException.unavailable("shutting down"));
     } catch (Throwable e) {
+      FatalErrorHandler.current().check(e);
       // The top of our own thread: whoever waits must hear of everything.
       result.completeExceptionally(e);
     }

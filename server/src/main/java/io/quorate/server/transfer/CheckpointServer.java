@@ -1,6 +1,7 @@
 package io.quorate.server.transfer;
 
 import io.quorate.server.api.RequestException;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -63,9 +63,7 @@ public final class CheckpointServer implements AutoCloseable {
   /** By id. Only {@link #open} adds, under one of the locks; anybody removes. */
   private final Map<String, KeptCheckpoint> kept = new ConcurrentHashMap<>();
 
-  private final ScheduledExecutorService expiry =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("checkpoint-expiry").factory());
+  private final ScheduledExecutorService expiry = NodeThreads.scheduler("checkpoint-expiry");
 
   /** Set under both locks. */
   private volatile boolean closed;

@@ -20,6 +20,7 @@ import io.quorate.server.consensus.Membership;
 import io.quorate.server.link.LinkException;
 import io.quorate.server.link.Links;
 import io.quorate.server.rpc.Futures;
+import io.quorate.server.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -204,12 +205,10 @@ public final class Forwarder implements Writes {
     }
     if (!sent.isEmpty()) {
       Executor answering = sent.getFirst().answering;
-      var _ =
-          links
-              .ask(leader, LinkFrame.newBuilder().setForward(forward).build(), last)
-              .whenComplete(
-                  (answer, failure) ->
-                      Futures.answer(answering, () -> settle(leader, sent, answer, failure)));
+      NodeThreads.whenDone(
+          links.ask(leader, LinkFrame.newBuilder().setForward(forward).build(), last),
+          (answer, failure) ->
+              Futures.answer(answering, () -> settle(leader, sent, answer, failure)));
     }
   }
 
@@ -284,7 +283,7 @@ public final class Forwarder implements Writes {
       }
     }
     if (!waiting.isEmpty()) {
-      var _ = watch.next(PAUSE).thenRun(() -> attempt(waiting));
+      NodeThreads.watch(watch.next(PAUSE).thenRun(() -> attempt(waiting)));
     }
   }
 

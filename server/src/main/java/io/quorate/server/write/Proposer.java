@@ -13,6 +13,7 @@ import io.quorate.server.consensus.Committed;
 import io.quorate.server.consensus.Consensus;
 import io.quorate.server.consensus.Leadership;
 import io.quorate.server.rpc.Futures;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -271,7 +272,7 @@ public final class Proposer implements AutoCloseable {
     this.clock = new ClusterClock(System::nanoTime, wallMs);
     this.queue = new LinkedBlockingQueue<>(bounds.queueCommands());
     replicator.onLeadershipChange(leadershipChanges::release);
-    this.drainer = Thread.ofPlatform().daemon().name("quorate-proposer").start(this::drain);
+    this.drainer = NodeThreads.platform().name("quorate-proposer").start(this::drain);
     this.sweeping = ticker.each(this::sweep);
   }
 
@@ -436,8 +437,7 @@ public final class Proposer implements AutoCloseable {
     } catch (RuntimeException e) {
       committed = CompletableFuture.failedFuture(e);
     }
-    var _ =
-        committed.whenComplete(
+    NodeThreads.whenDone(committed, 
             (result, failure) -> {
               submitted.remove(batch);
               if (result != null) {

@@ -15,6 +15,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.Writes;
 import io.quorate.server.consensus.Consensus;
+import io.quorate.server.threads.NodeThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -93,7 +94,7 @@ public final class WriteService implements Writes {
         var item = new Proposer.Item(proposed, write.getSerializedSize() + 16, deadline, answering);
         item.acceptsTentative = write.getAcceptTentative() && Concerns.leavesItToTheLeader(write);
         if (dependsOnVersion(proposed.command()) && !membersAsked.get().isDone()) {
-          var _ = membersAsked.get().thenRun(() -> proposer.propose(List.of(item)));
+          NodeThreads.watch(membersAsked.get().thenRun(() -> proposer.propose(List.of(item))));
         } else {
           together.add(item);
         }

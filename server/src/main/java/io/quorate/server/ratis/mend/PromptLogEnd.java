@@ -1,5 +1,6 @@
 package io.quorate.server.ratis.mend;
 
+import io.quorate.server.threads.NodeThreads;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
@@ -18,7 +19,7 @@ public final class PromptLogEnd {
 
   /** Before the group is closed; does not block. */
   public static void expect(RaftServer.Division division) {
-    Thread.ofPlatform().daemon().name("quorate-end-log").start(() -> end(division));
+    NodeThreads.platform().name("quorate-end-log").start(() -> end(division));
   }
 
   private static boolean isRunning(RaftLog log) {

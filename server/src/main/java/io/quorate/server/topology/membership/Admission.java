@@ -7,6 +7,7 @@ import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.consensus.Replicator;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.topology.NodeProfile;
 import io.quorate.server.topology.bootstrap.HelloClient;
 import java.time.Duration;
@@ -38,7 +39,7 @@ public final class Admission implements AutoCloseable {
   private final PeerHealth health;
   private final HelloClient client;
   private final Supplier<Identity> self;
-  private final Thread thread = Thread.ofVirtual().name("admission").unstarted(this::run);
+  private final Thread thread = NodeThreads.virtual().name("admission").unstarted(this::run);
   private final Said said = new Said();
   private final Consumer<String> removed;
   private boolean over; // only touched by the thread

@@ -8,6 +8,7 @@ import io.quorate.server.consensus.Lineage;
 import io.quorate.server.consensus.Membership;
 import io.quorate.server.consensus.PeerAddress;
 import io.quorate.server.consensus.Replicator;
+import io.quorate.server.threads.NodeThreads;
 import io.quorate.server.threads.Waiting;
 import io.quorate.server.threads.Wakeup;
 import io.quorate.server.topology.EntryVersions;
@@ -59,7 +60,7 @@ public final class Steward implements AutoCloseable {
   private long votesRecorded;
 
   private final Wakeup wakeup = new Wakeup();
-  private final Thread thread = Thread.ofVirtual().name("steward").unstarted(this::run);
+  private final Thread thread = NodeThreads.virtual().name("steward").unstarted(this::run);
 
   public Steward(
       Replicator replicator,

@@ -1,0 +1,157 @@
+package io.quorate.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.server.api.KvPorts;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.threads.Periodic;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FatalErrorTest {
+  @TempDir Path directory;
+
+  @Test
+  void anErrorHaltsOnlyTheNodeThatOwnsTheThread() throws Exception {
+    var hostHandler = Thread.getDefaultUncaughtExceptionHandler();
+    var fail = new AtomicBoolean();
+    var config = NodeConfig.load(null, Map.of(), settings("a"));
+    var otherConfig = NodeConfig.load(null, Map.of(), settings("b"));
+    try (var node = new Node(config, failingTask(fail::get));
+        var other = new Node(otherConfig)) {
+      node.start();
+      other.start();
+      await().until(() -> node.notReadyReason().isEmpty() && other.notReadyReason().isEmpty());
+      assertEquals(200, get(config, "/livez").statusCode());
+
+      fail.set(true);
+
+      await().until(() -> get(config, "/livez").statusCode() == 503);
+      await().untilAsserted(() -> assertPortClosed(config.listen().raftPort()));
+      assertTrue(get(config, "/livez").body().contains("injected"));
+      assertEquals(503, get(config, "/readyz").statusCode());
+      assertEquals("halted", node.status().getState());
+      assertEquals(200, get(otherConfig, "/livez").statusCode());
+      assertEquals(Optional.empty(), other.notReadyReason());
+      assertSame(hostHandler, Thread.getDefaultUncaughtExceptionHandler());
+    }
+    assertPortClosed(config.listen().httpPort());
+  }
+
+  @Test
+  void aStandaloneServerExitsWithStatus1() throws Exception {
+    var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    var command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp"));
+    command.addAll(List.of(System.getProperty("java.class.path"), FailingServer.class.getName()));
+    settings("a").forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));
+    var log = directory.resolve("log");
+    var process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    try {
+      assertTrue(process.waitFor(20, TimeUnit.SECONDS), "the process is still running");
+      assertEquals(1, process.exitValue());
+      assertTrue(Files.readString(log).contains("fatal error in thread"), Files.readString(log));
+    } finally {
+      process.destroyForcibly().waitFor();
+    }
+  }
+
+  /** A server in which a thread that it did not start, such as a library's, throws an error. */
+  static final class FailingServer {
+    private FailingServer() {}
+
+    public static void main(String[] arguments) {
+      System.exit(
+          Main.run(
+              arguments,
+              ports -> {
+                Thread.startVirtualThread(
+                    () -> {
+                      throw new AssertionError("injected");
+                    });
+                return ports;
+              }));
+    }
+  }
+
+  /** Starts a periodic task while the node opens its group, as the node's own components do. */
+  private static UnaryOperator<KvPorts> failingTask(BooleanSupplier fail) {
+    return ports -> {
+      var _ =
+          new Periodic(
+              "failing-task",
+              Duration.ofMillis(10),
+              () -> {
+                if (fail.getAsBoolean()) {
+                  throw new AssertionError("injected");
+                }
+              });
+      return ports;
+    };
+  }
+
+  private Map<String, String> settings(String name) throws IOException {
+    try (var grpc = new ServerSocket(0);
+        var raft = new ServerSocket(0);
+        var http = new ServerSocket(0)) {
+      return Map.of(
+          "node.name",
+          name,
+          "node.data_dir",
+          directory.resolve(name).toString(),
+          "listen.grpc_port",
+          Integer.toString(grpc.getLocalPort()),
+          "listen.raft_port",
+          Integer.toString(raft.getLocalPort()),
+          "listen.http_port",
+          Integer.toString(http.getLocalPort()),
+          "members",
+          name + "=127.0.0.1:" + grpc.getLocalPort(),
+          "membership.found_after",
+          "0s",
+          "election.warm_up",
+          "false");
+    }
+  }
+
+  private static void assertPortClosed(int port) {
+    assertThrows(
+        IOException.class, () -> new Socket(InetAddress.getLoopbackAddress(), port).close());
+  }
+
+  private static HttpResponse<String> get(NodeConfig node, String path) throws Exception {
+    try (var client = HttpClient.newHttpClient()) {
+      var request = HttpRequest.newBuilder(URI.create("http://" + node.httpAddress() + path));
+      return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+  }
+
+  /** By default, Awaitility replaces the JVM's uncaught exception handler. */
+  private static ConditionFactory await() {
+    return Awaitility.await().dontCatchUncaughtExceptions();
+  }
+}
