@@ -157,7 +157,8 @@ public final class Node implements AutoCloseable {
       this.helloClient = new HelloClientGrpc(channels::to);
       this.disk = resources.add(new DiskGuard(dataDir(), diskConfig(config), Node::logSpace));
       this.checkpoints =
-          resources.add(new CheckpointServer(dataDir(), groups::checkpoints, transferConfig(config)));
+          resources.add(
+              new CheckpointServer(dataDir(), groups::checkpoints, transferConfig(config)));
       CheckpointCalls checkpointCalls = resources.add(new CheckpointCalls(checkpoints));
       this.nodes =
           new NodeService(

@@ -48,8 +48,7 @@ public final class BackupSchedule implements AutoCloseable {
   private final Supplier<Optional<Turn>> turns;
   private final Environment environment;
   private final InstantSource clock;
-  private final Thread thread =
-      NodeThreads.platform().name("quorate-backup").unstarted(this::run);
+  private final Thread thread = NodeThreads.platform().name("quorate-backup").unstarted(this::run);
 
   private final AtomicLong failures = new AtomicLong();
   private volatile String error = "";

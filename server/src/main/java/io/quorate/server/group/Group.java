@@ -1,11 +1,9 @@
 package io.quorate.server.group;
 
 import io.quorate.cluster.TermHistory;
-import io.quorate.command.Applied;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
-import io.quorate.command.Result;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.CompareReply;
@@ -109,6 +107,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -670,20 +669,20 @@ public final class Group implements AutoCloseable {
   }
 
   private Proposals proposals() {
-    return command -> {
-      if (command instanceof Command.RegisterNode node) {
-        roster.proposed(node);
-      }
-      var applied =
-          proposer
+    return new MembershipProposals(
+        command -> {
+          if (command instanceof Command.RegisterNode node) {
+            roster.proposed(node);
+          }
+          return proposer
               .propose(command, Deadline.after(PROPOSAL_PATIENCE))
               .thenApply(Proposer.Placed::applied);
-      // Where a primary lacks replicas nothing is applied before the members have changed.
-      return membersToHold.obstacle().isEmpty()
-              && !(replicator.isBlocked() && autoFailover.obstacle().isPresent())
-          ? applied
-          : CompletableFuture.completedFuture(new Applied(new Result.Done(), 0, false));
-    };
+        },
+        () ->
+            membersToHold.obstacle().isPresent()
+                || (replicator.isBlocked() && autoFailover.obstacle().isPresent()),
+        () -> replicator.leadership().term(),
+        CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS));
   }
 
   /** Counter of the state's last operation; 0 while none is open. */

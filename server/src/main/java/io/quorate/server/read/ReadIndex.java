@@ -152,7 +152,9 @@ public final class ReadIndex implements AutoCloseable {
             replicator
                 .unconfirmedBecause()
                 .orElse(
-                    "this node was elected in " + Terms.format(leadership.term()) + " and is not ready yet"))
+                    "this node was elected in "
+                        + Terms.format(leadership.term())
+                        + " and is not ready yet"))
         : notLeader("this node does not lead");
   }
 

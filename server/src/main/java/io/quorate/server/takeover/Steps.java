@@ -304,14 +304,15 @@ final class Steps {
           if (reply.isDone()) {
             return;
           }
-          NodeThreads.whenDone(probe(member), 
-                      (_, failure) -> {
-                        if (failure == null) {
-                          failIfSilent(member, reply);
-                        } else {
-                          reply.completeExceptionally(failure);
-                        }
-                      });
+          NodeThreads.whenDone(
+              probe(member),
+              (_, failure) -> {
+                if (failure == null) {
+                  failIfSilent(member, reply);
+                } else {
+                  reply.completeExceptionally(failure);
+                }
+              });
         });
   }
 

@@ -437,18 +437,19 @@ public final class Proposer implements AutoCloseable {
     } catch (RuntimeException e) {
       committed = CompletableFuture.failedFuture(e);
     }
-    NodeThreads.whenDone(committed, 
-            (result, failure) -> {
-              submitted.remove(batch);
-              if (result != null) {
-                requeueDeferred(batch, result.results());
-              }
-              entered.release();
-              batch.byCaller.forEach(
-                  (answering, items) ->
-                      Futures.answer(
-                          answering, () -> items.forEach(item -> item.complete(result, failure))));
-            });
+    NodeThreads.whenDone(
+        committed,
+        (result, failure) -> {
+          submitted.remove(batch);
+          if (result != null) {
+            requeueDeferred(batch, result.results());
+          }
+          entered.release();
+          batch.byCaller.forEach(
+              (answering, items) ->
+                  Futures.answer(
+                      answering, () -> items.forEach(item -> item.complete(result, failure))));
+        });
   }
 
   /** Moves the commands that the entry deferred from the batch back into the queue. */

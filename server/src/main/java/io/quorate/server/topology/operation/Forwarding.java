@@ -70,8 +70,10 @@ final class Forwarding {
           replicator
               .unconfirmedBecause()
               .orElse(
-                  replicator.hasPrimary() ? "there is no primary; nothing was changed" : "no leader is known at this moment: more than half of the voters must run and"
-                      + " reach each other"));
+                  replicator.hasPrimary()
+                      ? "there is no primary; nothing was changed"
+                      : "no leader is known at this moment: more than half of the voters must run"
+                            + " and reach each other"));
     }
     return address;
   }
