@@ -3,6 +3,7 @@ package io.quorate.server.ratis.log;
 import io.quorate.command.TermIndex;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.store.DurableFiles;
+import io.quorate.text.Terms;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -92,7 +93,10 @@ public final class LogRecovery {
       term = Math.max(term, floor.get().position().term() + 1);
     }
     if (term > log.term()) {
-      LOG.warn("raising the stored term from {} to {}", log.term(), term);
+      LOG.warn(
+          "raising the stored term from {} to {}",
+          Terms.formatCell(log.term()),
+          Terms.formatCell(term));
       RaftMeta.setTerm(current, term);
     }
   }
