@@ -3,11 +3,9 @@ package io.quorate.chaos;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.Load;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** All nodes die at the same instant under load. */
-@Tag(Tier.SMOKE)
 class AllKilledIT {
   private static final int ROUNDS = Scale.of(2, 10);
   private static final int WRITERS = 8;

@@ -8,11 +8,9 @@ import io.quorate.chaos.load.Load;
 import io.quorate.client.Election;
 import java.time.Duration;
 import java.util.ArrayList;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader dies under load, again and again. */
-@Tag(Tier.SMOKE)
 class LeaderKilledIT {
   private static final int KILLS = Scale.of(4, 20);
   private static final int WRITERS = 8;
