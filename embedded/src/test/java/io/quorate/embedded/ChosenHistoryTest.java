@@ -15,12 +15,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two histories meet at the start of a node, and one is chosen as docs/runbooks.md says. */
 @Timeout(180)
+@Tag("integration")
 class ChosenHistoryTest {
   @TempDir private Path folder;
 

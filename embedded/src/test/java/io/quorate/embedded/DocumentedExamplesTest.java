@@ -10,12 +10,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The examples of docs/embedded.md, word for word. */
 @Timeout(120)
+@Tag("integration")
 class DocumentedExamplesTest {
   private static final Path PAGE = Path.of("../docs/embedded.md");
   private static final Path THIS =

@@ -37,6 +37,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>A replica is cut off from the log by a seal, as a promoter that dies leaves it.
  */
 @Timeout(3600)
+@Tag("integration")
 class ForcedPromotionTest {
   /** Promotions by force; half of them in each mode. */
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", 2);

@@ -35,12 +35,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Another member becomes the primary. */
 @Timeout(60)
+@Tag("integration")
 class PromotionTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
   @TempDir private Path folder;

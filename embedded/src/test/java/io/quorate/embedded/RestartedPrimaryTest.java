@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A restarted primary waits for its replicas to confirm its epoch. */
 @Timeout(60)
+@Tag("integration")
 class RestartedPrimaryTest {
   private static final String OVERRIDE = "quorate replication promote --node n1 --accept-loss";
 

@@ -46,12 +46,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A running cluster goes back to one of its backups. */
 @Timeout(300)
+@Tag("integration")
 class RestoreInPlaceTest {
   private static final WriteConcern ALL = WriteConcern.parse("all:applied");
 

@@ -27,6 +27,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A collection with so many vectors that its node keeps an index of them. */
 @Timeout(120)
+@Tag("integration")
 class VectorIndexTest {
   private static final int DIMENSION = 16;
   private static final int DOCUMENTS = 2_500;

@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two nodes with data, and a witness. */
 @Timeout(180)
+@Tag("integration")
 class WitnessTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
   @TempDir private Path folder;

@@ -28,12 +28,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The verb against real nodes in this JVM: the primary n1, n2, and n3 whose disk is full. */
 @Timeout(120)
+@Tag("integration")
 class ReplicationPromoteTest {
   private static final String APPEND = "RaftServerImpl.appendEntries";
   private static final Duration SOON = Duration.ofSeconds(30);

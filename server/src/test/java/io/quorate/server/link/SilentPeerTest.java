@@ -27,12 +27,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /** A peer whose connection stays while nothing comes from it, as after a network cut. */
 @Timeout(60)
+@Tag("integration")
 class SilentPeerTest {
   private static final LinkFrame TERM =
       LinkFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();

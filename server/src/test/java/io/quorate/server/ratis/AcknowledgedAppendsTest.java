@@ -29,6 +29,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ import org.slf4j.helpers.NOPLogger;
  * over another connection: as after an error, when it does not know what has arrived.
  */
 @SuppressWarnings("NullAway.Init") // each test starts
+@Tag("integration")
 class AcknowledgedAppendsTest {
   private static final int ROUNDS = 10;
   private static final Duration NEVER = Duration.ofMinutes(5);

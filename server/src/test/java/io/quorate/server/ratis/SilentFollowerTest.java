@@ -6,10 +6,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the leader does while a follower is down, on Ratis as we set it up. */
+@Tag("integration")
 class SilentFollowerTest {
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
 

@@ -43,10 +43,12 @@ import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.SegmentInfos;
 import org.apache.lucene.store.FSDirectory;
 import org.apache.lucene.util.StringHelper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An index of vectors, step by step, beside the state that it is of. */
+@Tag("integration")
 class IndexedVectorsTest {
   private static final String NAME = "documents";
   private static final int DIMENSION = 16;

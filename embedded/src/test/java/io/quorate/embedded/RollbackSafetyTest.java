@@ -46,13 +46,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replay neither overwrites newer writes nor applies operations that the cluster has settled. */
 @Timeout(120)
-class RollbackSafetyIT {
+@Tag("integration")
+class RollbackSafetyTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final List<AutoCloseable> resources = new ArrayList<>();
