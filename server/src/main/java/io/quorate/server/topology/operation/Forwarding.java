@@ -73,7 +73,7 @@ final class Forwarding {
                   replicator.hasPrimary()
                       ? "there is no primary; nothing was changed"
                       : "no leader is known at this moment: more than half of the voters must run"
-                            + " and reach each other"));
+                          + " and reach each other"));
     }
     return address;
   }
