@@ -71,7 +71,11 @@ class LayersTest {
         .notDependOnEachOther()
         .ignoreDependency(
             alwaysTrue(),
-            resideInAnyPackage("io.quorate.command..", "io.quorate.store..", "io.quorate.proto.."))
+            resideInAnyPackage(
+                "io.quorate.command..",
+                "io.quorate.store..",
+                "io.quorate.proto..",
+                "io.quorate.text.."))
         .ignoreDependency(
             resideInAnyPackage("io.quorate.engine..", "io.quorate.ratis.."), alwaysTrue())
         .check(CLASSES);

@@ -79,9 +79,10 @@ class NodeConfigTest {
           Resolver.resolve(new Sources(null, NO_ENVIRONMENT, with("preset", preset)));
       Map<String, String> printed =
           Keys.ALL.stream().collect(Collectors.toMap(Key::name, settings::print));
-      assertEquals(
-          NodeConfig.of(settings, new Sources(null, NO_ENVIRONMENT, Map.of())),
-          NodeConfig.load(null, NO_ENVIRONMENT, printed));
+      Settings reread = Resolver.resolve(new Sources(null, NO_ENVIRONMENT, printed));
+      for (Key<?> key : Keys.ALL) {
+        assertEquals(settings.get(key), reread.get(key), key.name());
+      }
     }
   }
 

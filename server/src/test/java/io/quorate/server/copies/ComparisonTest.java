@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -77,10 +78,10 @@ class ComparisonTest {
     for (String name : names) {
       members.put(name, new Member(name));
     }
-    applyToAll(
-        IntStream.range(0, KEYS)
-            .mapToObj(key -> put("key-%05d".formatted(key), "x".repeat(200)))
-            .toArray(Command[]::new));
+    IntStream.range(0, KEYS)
+        .mapToObj(key -> put("key-%05d".formatted(key), "x".repeat(200)))
+        .gather(Gatherers.windowFixed(500)) // within the work budget of one entry
+        .forEach(puts -> applyToAll(puts.toArray(Command[]::new)));
   }
 
   private Member member(String name) {
