@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** However a drill ends, it makes good what it did. */
+@Tag("integration")
 class DrillRunTest {
   /** The one that the fake cluster lets stop. */
   private static final String SAFE = "n3";

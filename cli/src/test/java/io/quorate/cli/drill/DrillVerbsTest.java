@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The verbs against a cluster that speaks the protocol and holds no processes. */
+@Tag("integration")
 class DrillVerbsTest {
   private final FakeCluster cluster = new FakeCluster();
   @TempDir private Path folder;
