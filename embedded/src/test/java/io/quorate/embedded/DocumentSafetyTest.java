@@ -199,6 +199,24 @@ class DocumentSafetyTest {
   }
 
   @Test
+  void httpRejectsUnpairedSurrogatesInEveryString() {
+    assertContains(
+        "documents/0/metadata/s",
+        post(400, "put", "'documents':[{'id':'b','metadata':{'s':'\\ud800'}}]"));
+    assertContains("documents/0/id", post(400, "put", "'documents':[{'id':'b\\udc00'}]"));
+    assertContains("metadata", post(400, "update", "'id':'a','metadata':{'\\ud800':1}"));
+    assertContains(
+        "metadata/l/1", post(400, "update", "'id':'a','metadata':{'l':['x','\\udc00\\ud800']}"));
+    assertContains("ids/1", post(400, "delete", "'ids':['a','\\ud800']"));
+    assertContains("filter/lang", post(400, "query", "'filter':{'lang':'\\ud800x'}"));
+    assertEquals(1, count());
+    assertEquals(1, stored().version());
+
+    post(200, "update", "'id':'a','metadata':{'s':'\\ud83d\\ude00'}");
+    assertEquals(Character.toString(0x1F600), stored().metadata().get("s"));
+  }
+
+  @Test
   void httpGetReturnsTheVector() {
     var uri = URI.create(base + "/documents/get/a?collection=" + documents.name());
     assertContains("'vector':[1.0,2.0]", send(200, HttpRequest.newBuilder(uri)));

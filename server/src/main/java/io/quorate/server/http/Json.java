@@ -156,6 +156,7 @@ final class Json {
 
   /** Throws HttpException. */
   static <T> T body(byte[] json, Class<T> type) {
+    requireUnicode(json);
     try {
       return complete(BODIES.readValue(json, type), type);
     } catch (JsonMappingException e) {
@@ -163,6 +164,31 @@ final class Json {
     } catch (IOException e) {
       throw HttpException.invalid("the body must be a JSON object: " + reason(e));
     }
+  }
+
+  /** Rejects unpaired surrogates, which JSON can express but UTF-8 would store as "?". */
+  private static void requireUnicode(byte[] json) {
+    try (JsonParser parser = BODIES.createParser(json)) {
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        boolean isName = token == JsonToken.FIELD_NAME;
+        if ((isName || token == JsonToken.VALUE_STRING) && hasUnpairedSurrogate(parser.getText())) {
+          JsonStreamContext context = parser.getParsingContext();
+          String path = (isName ? context.getParent() : context).pathAsPointer().toString();
+          throw HttpException.invalid(
+              "%s%s is not valid Unicode: it contains an unpaired surrogate"
+                  .formatted(
+                      isName ? "a field name in " : "",
+                      path.isEmpty() ? "the body" : "\"" + path.substring(1) + "\""));
+        }
+      }
+    } catch (IOException e) {
+      // Decoding stops at the same token and reports the error.
+    }
+  }
+
+  private static boolean hasUnpairedSurrogate(String text) {
+    return text.codePoints()
+        .anyMatch(point -> point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE);
   }
 
   /** Throws HttpException. */

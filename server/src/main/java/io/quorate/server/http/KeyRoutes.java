@@ -15,10 +15,6 @@ import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.Call;
 import io.quorate.server.api.Cause;
 import io.quorate.server.api.RequestException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -99,7 +95,7 @@ final class KeyRoutes {
   }
 
   private CompletableFuture<SetReply> set(SetRequest request, Call call) {
-    Put.Builder put = Put.newBuilder().setKey(utf8("key", request.key)).setValue(value(request));
+    Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
     KvRequests.checkConcern(request.concern); // before there is a lease
     return lease(request.ttl, call)
         .thenCompose(
@@ -162,7 +158,7 @@ final class KeyRoutes {
 
   private CompletableFuture<GetReply> get(GetRequest request, Call call) {
     ReadRequest.Builder read =
-        ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(utf8("key", request.key)));
+        ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(request.key)));
     return requests
         .read(read, request.consistency, call)
         .thenApply(
@@ -185,7 +181,7 @@ final class KeyRoutes {
   }
 
   private CompletableFuture<DeleteReply> delete(DeleteRequest request, Call call) {
-    Delete delete = Delete.newBuilder().setKey(utf8("key", request.key)).build();
+    Delete delete = Delete.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).build();
     return requests
         .write(Operation.newBuilder().setDelete(delete), request.concern, call)
         .thenApply(
@@ -194,24 +190,13 @@ final class KeyRoutes {
 
   private static ByteString value(SetRequest request) {
     if (request.encoding == null) {
-      return utf8("value", request.value);
+      return ByteString.copyFromUtf8(request.value);
     }
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(request.value));
     } catch (IllegalArgumentException e) {
       throw HttpException.invalid(
           "\"value\" must be base64, as \"encoding\" says: " + e.getMessage());
-    }
-  }
-
-  /** Half a surrogate pair is no text; it must not become another value. */
-  private static ByteString utf8(String field, String text) {
-    try {
-      ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-      return ByteString.copyFrom(bytes);
-    } catch (CharacterCodingException e) {
-      throw HttpException.invalid(
-          "\"" + field + "\" must be Unicode text; send other values in base64");
     }
   }
 }
