@@ -223,6 +223,24 @@ class DocumentSafetyTest {
   }
 
   @Test
+  void httpGetResultCanBePutBackUnlessTheDocumentChanged() {
+    var uri = URI.create(base + "/documents/get/a?collection=" + documents.name());
+    var read = send(200, HttpRequest.newBuilder(uri));
+    var edited = "'documents':[" + read.replace("'en'", "'de'") + "]";
+    assertContains("'versions':[2]", post(200, "put", edited));
+    assertContains("PRECONDITION_FAILED", post(412, "put", "'documents':[" + read + "]"));
+
+    assertContains("would erase", post(400, "put", "'documents':[{'id':'a','version':2}]"));
+    assertContains("one document", post(400, "put", "'documents':[{'id':'b'}," + read + "]"));
+    assertContains("mutually exclusive", post(400, "put", "'only_new':true," + edited));
+    assertContains(
+        "at least 1", post(400, "put", "'documents':[{'id':'a','vector':[],'version':0}]"));
+    assertEquals(1, count());
+    assertEquals(Map.of("lang", "de", "tags", List.of("x")), stored().metadata());
+    assertArrayEquals(VECTOR, stored().vector());
+  }
+
+  @Test
   void httpPutRemovesAVectorOnlyWhenAskedTo() {
     assertContains(
         "/documents/update", post(400, "put", "'documents':[{'id':'a','metadata':{'n':1}}]"));

@@ -106,7 +106,10 @@ final class DocumentRoutes {
       @Nullable ObjectNode metadata,
       @JsonPropertyDescription("required if the stored document has a vector; [] removes it")
           @Nullable List<Double> vector,
-      @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted) {}
+      @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted,
+      @JsonPropertyDescription(
+              "writes only if the stored document has this version; requires a put of one document")
+          @Nullable Long version) {}
 
   record UpdateRequest(
       String collection,
@@ -337,12 +340,18 @@ final class DocumentRoutes {
   private CompletableFuture<PutReply> put(PutRequest request, Call call) {
     var put = PutDocuments.newBuilder().setCollection(request.collection);
     request.documents.forEach(each -> put.addDocuments(document(each)));
-    if (Boolean.TRUE.equals(request.onlyNew)) {
+    boolean onlyNew = Boolean.TRUE.equals(request.onlyNew);
+    if (onlyNew) {
       put.setPrecondition(Precondition.newBuilder().setAbsent(true));
+    }
+    for (DocumentFields each : request.documents) {
+      if (each.version != null) {
+        put.setPrecondition(hasVersion(each.version, request));
+      }
     }
     List<String> vectorUnspecified =
         request.documents.stream()
-            .filter(each -> each.vector == null && !put.hasPrecondition())
+            .filter(each -> each.vector == null && !onlyNew)
             .map(DocumentFields::id)
             .toList();
     return writes
@@ -353,6 +362,22 @@ final class DocumentRoutes {
                     true,
                     reply.getResult().getPutDocuments().getVersionsList(),
                     List.copyOf(reply.getAcknowledgedByList())));
+  }
+
+  /** A put has one precondition for all of its documents, so it can check only one version. */
+  private static Precondition hasVersion(long version, PutRequest request) {
+    if (request.documents.size() > 1) {
+      throw HttpException.invalid(
+          "\"version\" requires a put of one document; send one request per document, or remove"
+              + " \"version\" to overwrite the documents unconditionally");
+    }
+    if (Boolean.TRUE.equals(request.onlyNew)) {
+      throw HttpException.invalid("\"version\" and \"only_new\" are mutually exclusive");
+    }
+    if (version < 1) {
+      throw HttpException.invalid("\"version\" must be at least 1; found " + version);
+    }
+    return Precondition.newBuilder().setVersion(version).build();
   }
 
   private CompletableFuture<UpdateReply> update(UpdateRequest request, Call call) {
