@@ -42,6 +42,40 @@ class RestoreMessagesTest {
         () -> assertTrue(restored.out().contains(command), restored::toString));
   }
 
+  @Test
+  void formerKeysAreNoFaultAndKeyErrorsSayWhatToChange() throws Exception {
+    var repository = directory.resolve("backups").toString();
+    var former = "--key-file=" + Files.writeString(directory.resolve("former"), "a".repeat(64));
+    var current = "--key-file=" + Files.writeString(directory.resolve("current"), "b".repeat(64));
+    var config = NodeConfig.load(writeConfig(), Map.of(), Map.of());
+    var endpoints = "--endpoints=" + config.grpcAddress();
+    Ran created;
+    Ran forgotten;
+    Ran restored;
+    try (var node = new Node(config)) {
+      node.start();
+      await().until(() -> node.notReadyReason().isEmpty());
+      Ran.of("kv", "put", "k", "1", endpoints);
+      created = Ran.of("backup", "create", repository, former, endpoints);
+      forgotten = Ran.of("backup", "create", repository, endpoints);
+      Ran.of("kv", "put", "k", "2", endpoints);
+      Ran.of("backup", "create", repository, current, "--change-key", endpoints);
+      restored =
+          Ran.of(
+              "backup", "restore", repository, "--in-place", "--accept-loss", current, endpoints);
+    }
+    var listed = Ran.of("backup", "list", repository, current);
+    assertAll(
+        () -> assertTrue(created.out().contains("1 key and 0 documents"), created::toString),
+        () -> assertTrue(forgotten.err().contains("turns encryption off"), forgotten::toString),
+        () -> assertTrue(restored.err().contains("n1 has no backup.key_file"), restored::toString),
+        () -> assertEquals(ExitCode.DONE, listed.code(), listed::toString),
+        () -> assertTrue(listed.out().strip().endsWith("  other key"), listed::toString),
+        () -> assertEquals(ExitCode.UNHEALTHY, Ran.of("backup", "list", repository).code()),
+        () ->
+            assertEquals(ExitCode.UNHEALTHY, Ran.of("backup", "list", repository, former).code()));
+  }
+
   private Path writeConfig() throws IOException {
     try (var grpc = new ServerSocket(0);
         var raft = new ServerSocket(0);

@@ -122,7 +122,8 @@ final class Resync implements AutoCloseable {
             keyFile.isEmpty() ? null : Path.of(keyFile),
             (doing, done, total) ->
                 state = state.toBuilder().setBytesReceived(done).setBytesTotal(total).build());
-    Backup backup = backups.newest("--id " + id, each -> each.id().equals(id));
+    Backup backup =
+        backups.onNode(config.node().name()).newest("--id " + id, each -> each.id().equals(id));
     if (!backup.groupId().equals(groupId)) {
       throw RequestException.refused(
           "backup %s is of another cluster: restore it into new folders".formatted(id));

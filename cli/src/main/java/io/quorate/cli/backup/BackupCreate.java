@@ -4,6 +4,7 @@ import io.quorate.cli.ClientVerb;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
@@ -122,13 +123,13 @@ final class BackupCreate extends ClientVerb {
     }
     output()
         .line(
-            "Backup %s of %s, proved in %s: %,d keys and %,d documents at index %d, digest %s."
+            "Backup %s of %s, proved in %s: %s and %s at index %d, digest %s."
                 .formatted(
                     backup.id(),
                     backup.node(),
                     Durations.text(took),
-                    backup.keys(),
-                    backup.documents(),
+                    Plural.of(backup.keys(), "key"),
+                    Plural.of(backup.documents(), "document"),
                     backup.index(),
                     backup.digest()));
     output()

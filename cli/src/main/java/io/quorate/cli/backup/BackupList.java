@@ -19,7 +19,8 @@ import picocli.CommandLine.Mixin;
     description = {
       "Lists the backups in a repository, newest first, and checks that their files exist.",
       "A backup is abandoned if a restore or a forced promotion left it off the current timeline.",
-      "Exit code 3 when one of them cannot be restored."
+      "Backups from before a key change have the state 'other key' and are not checked.",
+      "Exit code 3 when any other backup cannot be restored."
     },
     footer = {"", "Example:", "  quorate backup list /mnt/backups"})
 final class BackupList extends Verb {
@@ -38,7 +39,8 @@ final class BackupList extends Verb {
       all.forEach(each -> addRow(table, each));
       output().text(table.toString());
     }
-    return all.stream().allMatch(Backups.Listed::isWhole) ? ExitCode.DONE : ExitCode.UNHEALTHY;
+    var healthy = all.stream().allMatch(each -> each.isWhole() || each.formerKey());
+    return healthy ? ExitCode.DONE : ExitCode.UNHEALTHY;
   }
 
   private static void addRow(Table table, Backups.Listed listed) {
@@ -46,7 +48,8 @@ final class BackupList extends Verb {
     var entry = listed.entry();
     var created = entry == null ? "" : entry.time().truncatedTo(ChronoUnit.SECONDS).toString();
     var state = listed.abandoned() ? "abandoned" : "complete";
-    if (!listed.isWhole()) state = (listed.abandoned() ? "abandoned; " : "") + listed.problem();
+    var problem = listed.formerKey() ? "other key" : listed.problem();
+    if (!listed.isWhole()) state = (listed.abandoned() ? "abandoned; " : "") + problem;
     if (backup == null) {
       table.row(listed.id(), created, kind(listed), "", "", "", "", "", state);
       return;
@@ -77,6 +80,7 @@ final class BackupList extends Verb {
         .add("user", backup == null ? null : backup.user())
         .add("abandoned", listed.abandoned())
         .add("complete", listed.isWhole())
+        .add("other_key", listed.formerKey())
         .add("problem", listed.isWhole() ? null : listed.problem());
   }
 }

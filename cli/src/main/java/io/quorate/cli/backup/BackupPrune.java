@@ -3,6 +3,7 @@ package io.quorate.cli.backup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Verb;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Plural;
 import io.quorate.server.backup.Progress;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -50,10 +51,10 @@ final class BackupPrune extends Verb {
     } else {
       output()
           .line(
-              "Deleted %d backups and %d files, %s."
+              "Deleted %s and %s, %s."
                   .formatted(
-                      pruned.backups().size(),
-                      pruned.files(),
+                      Plural.of(pruned.backups().size(), "backup"),
+                      Plural.of(pruned.files(), "file"),
                       BackupProgress.size(pruned.bytes())));
       if (!pruned.unreadable().isEmpty()) {
         output()

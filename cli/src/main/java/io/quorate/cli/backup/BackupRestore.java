@@ -5,6 +5,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.Tool;
 import io.quorate.cli.Verb;
+import io.quorate.cli.output.Plural;
 import io.quorate.server.backup.Restore;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
@@ -142,14 +143,14 @@ final class BackupRestore extends Verb {
       }
       output()
           .line(
-              "%s %s of %s at index %d: %,d keys and %,d documents, %s, digest %s."
+              "%s %s of %s at index %d: %s and %s, %s, digest %s."
                   .formatted(
                       plan ? "Would restore" : "Restored",
                       backup.id(),
                       backup.cluster(),
                       backup.index(),
-                      backup.keys(),
-                      backup.documents(),
+                      Plural.of(backup.keys(), "key"),
+                      Plural.of(backup.documents(), "document"),
                       BackupProgress.size(backup.sizeBytes()),
                       backup.digest()));
       output()

@@ -4,6 +4,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Durations;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Output;
+import io.quorate.cli.output.Plural;
 import io.quorate.client.Admin;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
@@ -66,14 +67,14 @@ record InPlaceRestore(
     var kept = admin.planRestore(point(backup));
     var lost = Math.max(0, status.commitIndex() - kept);
     output.note(
-        "%s goes back to backup %s of %s, at index %d: %,d keys and %,d documents, %s. %,d later entries of the log are lost; the nodes write down what they changed (quorate rollback list)."
+        "%s goes back to backup %s of %s, at index %d: %s and %s, %s. %,d later entries of the log are lost; the nodes write down what they changed (quorate rollback list)."
             .formatted(
                 status.cluster(),
                 backup.id(),
                 backup.time().truncatedTo(ChronoUnit.SECONDS),
                 backup.index(),
-                backup.keys(),
-                backup.documents(),
+                Plural.of(backup.keys(), "key"),
+                Plural.of(backup.documents(), "document"),
                 BackupProgress.size(backup.sizeBytes()),
                 lost));
     if (kept < backup.index()) {

@@ -6,6 +6,7 @@ import io.quorate.cli.Verb;
 import io.quorate.cli.backup.BackupProgress;
 import io.quorate.cli.backup.Choice;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Plural;
 import io.quorate.server.backup.Backups;
 import io.quorate.server.backup.Restore;
 import io.quorate.server.config.Intended;
@@ -146,8 +147,8 @@ public final class UpCommand extends Verb {
           .into(NodeConfig.ofVoters(cluster.file(), terminal().environment()));
       output()
           .note(
-              "Restored backup %s: %,d keys and %,d documents at index %d."
-                  .formatted(backup.id(), backup.keys(), backup.documents(), backup.index()));
+              "Restored backup %s: %s and %s at index %d."
+                  .formatted(backup.id(), Plural.of(backup.keys(), "key"), Plural.of(backup.documents(), "document"), backup.index()));
     }
   }
 

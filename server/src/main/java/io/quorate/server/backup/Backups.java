@@ -40,6 +40,9 @@ public final class Backups {
   private final String keyId;
   private final CatalogStore catalogStore;
 
+  /** The node whose configuration supplies the key, for error messages; may be empty. */
+  private final String node;
+
   /**
    * A backup in the repository.
    *
@@ -47,6 +50,8 @@ public final class Backups {
    * @param backup null if the manifest cannot be read
    * @param entry null if the backup predates the catalog and its manifest cannot be read
    * @param abandoned whether a restore or a forced promotion left it off the current timeline
+   * @param formerKey whether it is unreadable only because the repository's key has since changed;
+   *     always false unless the repository was opened with its current key
    * @param problem why it cannot be restored; empty if no problem is known
    */
   public record Listed(
@@ -55,6 +60,7 @@ public final class Backups {
       @Nullable Backup backup,
       @Nullable CatalogEntry entry,
       boolean abandoned,
+      boolean formerKey,
       String problem) {
     private boolean isKnownToFollow(Catalog.Unknown other) {
       return entry != null && !other.mayBeNewerThan(entry);
@@ -76,6 +82,11 @@ public final class Backups {
   public record Pruned(List<String> backups, int files, long bytes, List<String> unreadable) {}
 
   Backups(BackupPlace place, Progress progress) {
+    this(place, progress, "");
+  }
+
+  private Backups(BackupPlace place, Progress progress, String node) {
+    this.node = node;
     this.place = place;
     this.progress = progress;
     this.keyId = place instanceof SealedPlace sealed ? sealed.keyId() : "";
@@ -98,6 +109,11 @@ public final class Backups {
         where.startsWith("s3://") ? S3Place.of(where) : new FolderPlace(Path.of(where));
     return new Backups(
         keyFile == null ? place : new SealedPlace(place, Seal.read(keyFile)), progress);
+  }
+
+  /** Returns this repository with key errors that refer to the named node's configuration. */
+  public Backups onNode(String name) {
+    return new Backups(place, progress, name);
   }
 
   BackupPlace place() {
@@ -131,8 +147,10 @@ public final class Backups {
   List<Listed> list(Catalog catalog) throws IOException {
     SortedMap<String, Long> objects = place.list(Backup.OBJECTS);
     List<Listed> found = new ArrayList<>();
+    boolean hasCurrentKey = currentKey(catalog).equals(keyId);
     for (CatalogEntry entry : catalog.backups()) {
-      listed(entry, catalog.isAbandoned(entry), objects).ifPresent(found::add);
+      boolean formerKey = hasCurrentKey && !entry.keyId().equals(keyId);
+      listed(entry, catalog.isAbandoned(entry), formerKey, objects).ifPresent(found::add);
     }
     for (Catalog.Unknown unknown :
         catalog.unknown().stream().sorted(Comparator.comparing(Catalog.Unknown::id)).toList()) {
@@ -141,21 +159,25 @@ public final class Backups {
         at--;
       }
       String problem = problem(unknown).error().getMessage();
-      found.add(at, new Listed(unknown.id(), unknown.manifest(), null, null, false, problem));
+      found.add(
+          at, new Listed(unknown.id(), unknown.manifest(), null, null, false, false, problem));
     }
     return found;
   }
 
   /** Reads one manifest. Returns empty if it was pruned after it was listed. */
-  private Optional<Listed> listed(CatalogEntry entry, boolean abandoned, Map<String, Long> objects)
+  private Optional<Listed> listed(
+      CatalogEntry entry, boolean abandoned, boolean formerKey, Map<String, Long> objects)
       throws IOException {
     String id = entry.id();
     String name = entry.manifest();
     try {
       Backup backup = readManifest(entry);
-      return Optional.of(new Listed(id, name, backup, entry, abandoned, missing(backup, objects)));
+      return Optional.of(
+          new Listed(id, name, backup, entry, abandoned, false, missing(backup, objects)));
     } catch (RequestException e) {
-      return Optional.of(new Listed(id, name, null, entry, abandoned, e.error().getMessage()));
+      return Optional.of(
+          new Listed(id, name, null, entry, abandoned, formerKey, e.error().getMessage()));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }
@@ -196,7 +218,7 @@ public final class Backups {
   /** Returns whether the backup's manifest can be read and all of its objects exist. */
   boolean isWhole(CatalogEntry entry) throws IOException {
     return entry.keyId().equals(keyId)
-        && listed(entry, false, place.list(Backup.OBJECTS)).filter(Listed::isWhole).isPresent();
+        && listed(entry, false, false, place.list(Backup.OBJECTS)).filter(Listed::isWhole).isPresent();
   }
 
   private static String missing(Backup backup, Map<String, Long> objects) {
@@ -222,7 +244,7 @@ public final class Backups {
     String current = currentKey(catalog);
     if (!current.equals(keyId)) {
       throw RequestException.refused(
-          "backup repository %s %s. To change the repository's key, run `quorate backup create --change-key`"
+          "backup repository %s %s. To change the repository's key, run `quorate backup create --change-key --key-file NEW_KEY`; without --key-file, --change-key turns encryption off"
               .formatted(place, mismatch(current)));
     }
   }
@@ -244,10 +266,20 @@ public final class Backups {
 
   private String mismatch(String required) {
     if (required.isEmpty()) {
-      return "is not encrypted, but a key was given; omit --key-file (backup.key_file on a node)";
+      return node.isEmpty()
+          ? "is not encrypted, but a key was given; omit --key-file (backup.key_file on a node)"
+          : "is not encrypted, but node %s has a backup.key_file; unset it and restart the node"
+              .formatted(node);
     }
     String other =
         required.equals(UNKNOWN_KEY) ? " with another key, or damaged" : " with another key";
+    if (!node.isEmpty()) {
+      return keyId.isEmpty()
+          ? "is encrypted, but node %s has no backup.key_file; set it and restart the node"
+              .formatted(node)
+          : "is encrypted%s; set backup.key_file on node %s to the backup's key and restart the node"
+              .formatted(other, node);
+    }
     return "is encrypted%s; pass its key with --key-file (backup.key_file on a node)"
         .formatted(keyId.isEmpty() ? ", but no key was given" : other);
   }

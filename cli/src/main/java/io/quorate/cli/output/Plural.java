@@ -1,0 +1,11 @@
+package io.quorate.cli.output;
+
+/** Formats counts for messages. */
+public final class Plural {
+  private Plural() {}
+
+  /** Returns a count with a noun that has a regular plural, such as "1 key" or "1,000 keys". */
+  public static String of(long count, String noun) {
+    return "%,d %s%s".formatted(count, noun, count == 1 ? "" : "s");
+  }
+}
