@@ -34,16 +34,22 @@ final class RollbackList extends ClientVerb {
         table.row(
             each.name(),
             each.node(),
-            (each.incomplete() ? "over " : "") + each.operations(),
+            writes(each),
             each.keys(),
             each.documents(),
             each.replayed() ? "yes" : "no",
             each.written().truncatedTo(ChronoUnit.SECONDS),
-            each.file());
+            each.operations() == 0 ? "-" : each.file());
       }
       output().text(table.toString());
+      RollbackVerb.incompleteWarnings(all).forEach(output()::note);
     }
     return ExitCode.DONE;
+  }
+
+  private static String writes(Rollback rollback) {
+    if (!rollback.incomplete()) return Long.toString(rollback.operations());
+    return rollback.operations() == 0 ? "unknown" : "at least " + rollback.operations();
   }
 
   private static Json.Fields json(Rollback rollback) {

@@ -2,6 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Plural;
 import io.quorate.client.LostDocument;
 import io.quorate.client.LostKey;
 import io.quorate.client.LostRecord;
@@ -111,7 +112,9 @@ final class RollbackReplay extends RollbackVerb {
               });
     }
     if (!wanted.isEmpty()) {
-      throw new IllegalArgumentException("not in it: " + String.join(", ", wanted));
+      throw new IllegalArgumentException(
+          "no lost write was found for %s; `quorate rollback show NAME` lists the keys and documents of a rollback"
+              .formatted(String.join(", ", wanted)));
     }
     for (var record : found) { // all are known before the first is written
       try {
@@ -128,7 +131,8 @@ final class RollbackReplay extends RollbackVerb {
         .line(
             written == 0 && skipped.isEmpty() && errors.isEmpty()
                 ? "Nothing is left to replay."
-                : "Restored %d keys and documents.".formatted(written));
+                : "Restored %d %s."
+                    .formatted(written, written == 1 ? "key or document" : "keys and documents"));
     for (var record : skipped) {
       output()
           .line(
@@ -145,8 +149,8 @@ final class RollbackReplay extends RollbackVerb {
     if (collections > 0) {
       output()
           .line(
-              "%d collections were created or dropped. Replay does not repeat that; see FILE in `quorate rollback list`."
-                  .formatted(collections));
+              "Replay does not repeat the creation or removal of %s. If `quorate rollback list` shows a FILE, it contains the logged operations."
+                  .formatted(Plural.of(collections, "collection")));
     }
   }
 

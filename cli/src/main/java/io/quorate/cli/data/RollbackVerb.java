@@ -9,9 +9,11 @@ import io.quorate.client.LostKey;
 import io.quorate.client.LostRecord;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.TreeMap;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -40,13 +42,8 @@ abstract class RollbackVerb extends ClientVerb {
           "no node that answers has a rollback %s; `quorate rollback list` shows them"
               .formatted(name));
     }
+    incompleteWarnings(chosen).forEach(output()::note);
     for (var each : chosen) {
-      if (each.incomplete()) {
-        output()
-            .note(
-                "%s had dropped the oldest writes of %s already: more may be lost than it says"
-                    .formatted(each.node(), each.name()));
-      }
       if (namesNothing(each)) {
         output()
             .note(
@@ -55,6 +52,22 @@ abstract class RollbackVerb extends ClientVerb {
       }
     }
     return chosen;
+  }
+
+  /** Returns one warning for each incomplete rollback, however many nodes have it. */
+  static List<String> incompleteWarnings(List<Rollback> rollbacks) {
+    var nodes = new TreeMap<String, List<String>>();
+    for (var each : rollbacks) {
+      if (each.incomplete()) {
+        nodes.computeIfAbsent(each.name(), _ -> new ArrayList<>()).add(each.node());
+      }
+    }
+    return nodes.entrySet().stream()
+        .map(
+            each ->
+                "Rollback %s may not list every lost write: the log on %s did not reach back to the point where the histories diverged."
+                    .formatted(each.getKey(), String.join(", ", each.getValue())))
+        .toList();
   }
 
   /** Of a witness, or what it lists has changed nothing. */
