@@ -238,10 +238,12 @@ final class ReplicaKeeper implements AutoCloseable {
         silent.isEmpty()
             ? "too few are left since a replica was removed: start another one"
             : names(silent.stream())
-                + " cannot be reached: start it again; if it is gone for good, start another"
-                + " replica and then quorate node remove --force";
+                + " cannot be reached: restart it, or lower the requirement with `quorate"
+                + " replication mode`; if it is permanently lost, start another replica and then"
+                + " run `quorate node remove --force`";
     return Optional.of(
-        "mode %s wants every write on %d members, and %s".formatted(now.mode(), now.rule(), why));
+        "mode %s requires every write on %d members, and %s"
+            .formatted(now.mode(), now.rule(), why));
   }
 
   /** Empty where there is no primary. Any node. */

@@ -59,7 +59,7 @@ final class SettingWarnings {
     List<String> warnings = new ArrayList<>();
     if (witness != (config.node().intended() == Intended.WITNESS)) {
       warnings.add(
-          "replication.role and node.intended are not in force: this node %s; run `quorate node remove %s` and add it again with a new data directory, or change the configuration"
+          "replication.role and node.intended are not in force: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
               .formatted(witness ? "stays a witness" : "has data and is not a witness", name()));
     }
     Optional<ReplicationRule> inForce = rule.get();
@@ -178,7 +178,7 @@ final class SettingWarnings {
   }
 
   private static String warning(String key, Object configured, Object inForce, String command) {
-    return "%s is %s in the configuration, but %s is in force; run `%s`, or change the configuration"
+    return "%s is %s in the configuration, but %s is in force; change the configuration, or run `%s`"
         .formatted(key, configured, inForce, command);
   }
 

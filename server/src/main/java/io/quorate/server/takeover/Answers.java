@@ -313,8 +313,11 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
     }
     String leader = name(last().primary());
     if (!last().elected() && byId.containsKey(last().primary())) {
-      return ". Nothing on %s is lost, but %s cannot be asked: one of them may have taken over"
-          .formatted(leader, silent);
+      return ". No write on %s is lost, but %s %s may have been promoted. If so, writes accepted since that promotion may be lost"
+          .formatted(
+              leader,
+              silent,
+              silent().size() == 1 ? "is unreachable and" : "are unreachable, and one of them");
     }
     String lost =
         loss.known() == 0
@@ -339,6 +342,9 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
     }
     if (elected) {
       return "%s elect their leader from now on".formatted(names(last().members()));
+    }
+    if (!electedNow && target.equals(last().primary())) {
+      return name(target) + " remains the primary";
     }
     return electedNow
         ? name(target) + " is the primary from now on, and the others are its replicas"
