@@ -13,7 +13,8 @@ final class DeletedRange {
       output.document(
           WriteOptions.add(Json.fields().add("deleted", result.deleted()), result.write()));
     } else {
-      output.line("deleted " + result.deleted() + " keys, " + WriteOptions.text(result.write()));
+      var keys = result.deleted() == 1 ? " key, " : " keys, ";
+      output.line("deleted " + result.deleted() + keys + WriteOptions.text(result.write()));
     }
   }
 }

@@ -92,7 +92,8 @@ public final class LeaseCommand extends Noun {
       if (output().json()) {
         output().document(Json.fields().add("lease", id).add("keys_deleted", deleted));
       } else {
-        output().line("lease " + id + " revoked, " + deleted + " keys deleted");
+        var keys = deleted == 1 ? " key" : " keys";
+        output().line("lease " + id + " revoked, " + deleted + keys + " deleted");
       }
       return ExitCode.DONE;
     }

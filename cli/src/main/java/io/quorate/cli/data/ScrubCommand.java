@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientVerb;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.cli.output.Table;
 import io.quorate.client.QuorateClient;
@@ -107,11 +108,11 @@ public final class ScrubCommand extends ClientVerb {
     }
     output()
         .line(
-            "%s: %,d keys, %,d records in all, at log index %d, in %.1f s"
+            "%s: %s, %s in all, at log index %d, in %.1f s"
                 .formatted(
                     word(scrub.result()).replace('_', ' '),
-                    scrub.keys(),
-                    scrub.records(),
+                    Plural.of(scrub.keys(), "key"),
+                    Plural.of(scrub.records(), "record"),
                     scrub.index(),
                     scrub.took().toMillis() / 1e3));
     for (var each : scrub.nodes()) {
