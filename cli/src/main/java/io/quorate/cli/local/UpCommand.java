@@ -148,7 +148,11 @@ public final class UpCommand extends Verb {
       output()
           .note(
               "Restored backup %s: %s and %s at index %d."
-                  .formatted(backup.id(), Plural.of(backup.keys(), "key"), Plural.of(backup.documents(), "document"), backup.index()));
+                  .formatted(
+                      backup.id(),
+                      Plural.of(backup.keys(), "key"),
+                      Plural.of(backup.documents(), "document"),
+                      backup.index()));
     }
   }
 

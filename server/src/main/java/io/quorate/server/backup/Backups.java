@@ -218,7 +218,9 @@ public final class Backups {
   /** Returns whether the backup's manifest can be read and all of its objects exist. */
   boolean isWhole(CatalogEntry entry) throws IOException {
     return entry.keyId().equals(keyId)
-        && listed(entry, false, false, place.list(Backup.OBJECTS)).filter(Listed::isWhole).isPresent();
+        && listed(entry, false, false, place.list(Backup.OBJECTS))
+            .filter(Listed::isWhole)
+            .isPresent();
   }
 
   private static String missing(Backup backup, Map<String, Long> objects) {

@@ -95,7 +95,8 @@ final class KeyRoutes {
   }
 
   private CompletableFuture<SetReply> set(SetRequest request, Call call) {
-    Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
+    Put.Builder put =
+        Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
     KvRequests.checkConcern(request.concern); // before there is a lease
     return lease(request.ttl, call)
         .thenCompose(
@@ -158,7 +159,8 @@ final class KeyRoutes {
 
   private CompletableFuture<GetReply> get(GetRequest request, Call call) {
     ReadRequest.Builder read =
-        ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(request.key)));
+        ReadRequest.newBuilder()
+            .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(request.key)));
     return requests
         .read(read, request.consistency, call)
         .thenApply(
