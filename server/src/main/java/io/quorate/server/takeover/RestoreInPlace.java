@@ -103,7 +103,8 @@ final class RestoreInPlace {
           next.peers().stream()
               .filter(peer -> copied.contains(peer.id()))
               .map(member -> steps.enter(member, next))
-              .toList());
+              .toList(),
+          /* needsFounder= */ false);
       after = steps.look(Steps.ENTER);
     } catch (RequestException trouble) {
       throw undecided();

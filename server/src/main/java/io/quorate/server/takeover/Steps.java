@@ -214,15 +214,18 @@ final class Steps {
   /**
    * Waits until a member takes writes in the epoch, or in a later one. As a rule that is the
    * founder. The others are asked once that takes long, or where the founder cannot lead: if it has
-   * died another one is elected. Returns early if the founder is the primary and stops responding.
+   * died another one is elected.
    *
    * @param entering the answers of those that were told to enter
+   * @param needsFounder whether to return early if the founder stops responding, so that the caller
+   *     can start another attempt
    */
   void awaitServing(
       GroupSpec next,
       Answers sealed,
       Deadline deadline,
-      List<CompletableFuture<TakeOverReply>> entering) {
+      List<CompletableFuture<TakeOverReply>> entering,
+      boolean needsFounder) {
     String founder = Objects.requireNonNull(next.lineage()).founding().primary();
     Deadline patience = Deadline.after(sealed.witnesses().contains(founder) ? Duration.ZERO : LOOK);
     while (!deadline.isPast()) {
@@ -235,7 +238,7 @@ final class Steps {
           .anyMatch(TakeOverReply::getServes)) { // not while it is busy
         return;
       }
-      if (all && !next.isElected() && !responds(next.peer(founder).orElseThrow())) {
+      if (all && needsFounder && !responds(next.peer(founder).orElseThrow())) {
         return;
       }
       pause((all ? POLL_ALL : POLL).toMillis());

@@ -568,6 +568,6 @@ public final class TakeOver {
         following.add(steps.enter(other, next));
       }
     }
-    steps.awaitServing(next, sealed, Deadline.after(Steps.ENTER), following);
+    steps.awaitServing(next, sealed, Deadline.after(Steps.ENTER), following, !next.isElected());
   }
 }
