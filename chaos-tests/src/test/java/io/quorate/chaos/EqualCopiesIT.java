@@ -49,13 +49,13 @@ class EqualCopiesIT {
   }
 
   private static void keyOnAReplica(Cluster cluster) throws IOException {
-    assertEquals(Scrub.Result.MATCH, scrub(cluster).result());
+    assertEquals(Scrub.Result.MATCH, completeScrub(cluster).result());
     var wrong = cluster.followers().getFirst();
     stopOnceStored(cluster, wrong);
     Tampering.changeValue(wrong.group(), KEY);
     wrong.start();
     cluster.awaitAllServing();
-    var found = scrub(cluster);
+    var found = completeScrub(cluster);
     assertEquals(1, found.differences().size(), found::toString);
     assertEquals(Bytes.utf8(KEY), found.differences().getFirst().key());
     assertEquals(List.of(wrong.name()), found.differences().getFirst().wrong());
@@ -94,7 +94,7 @@ class EqualCopiesIT {
                 .leader()
                 .equals(wrong.name()),
         cluster::describe);
-    assertEquals(List.of(wrong.name()), scrub(cluster).differences().getFirst().wrong());
+    assertEquals(List.of(wrong.name()), completeScrub(cluster).differences().getFirst().wrong());
     awaitHalted(cluster, wrong, "key " + KEY);
     assertNotEquals(wrong, cluster.leader());
     heal(cluster, wrong, "key " + KEY);
@@ -122,6 +122,20 @@ class EqualCopiesIT {
         () -> cluster.status(node).durableIndex() >= written,
         cluster::describe);
     node.terminate();
+  }
+
+  /** Repeats the scrub while the leader has not yet reconnected to a restarted node. */
+  private static Scrub completeScrub(Cluster cluster) {
+    return Await.value(
+        "a scrub checks every node",
+        Cluster.SOON,
+        () ->
+            Optional.of(scrub(cluster))
+                .filter(
+                    report ->
+                        report.nodes().stream()
+                            .noneMatch(node -> node.result() == Scrub.Result.NOT_CHECKED)),
+        cluster::describe);
   }
 
   private static Scrub scrub(Cluster cluster) {
