@@ -167,6 +167,7 @@ final class Applier {
       }
       Result result = executeWithinBudget(proposed, ordinal);
       if (result.equals(Result.Rejected.DEFERRED)) {
+        sessions.defer(proposed, batch);
         return new Applied(result, batch.index(), false);
       }
       OperationResult recorded = ResultCodec.encode(result);

@@ -65,7 +65,7 @@ public final class SessionTable {
 
   /**
    * What a session's operation is answered without being applied: a duplicate its result, others a
-   * refusal. Empty = apply it, then {@link #record} the result.
+   * refusal. Empty = apply it, then call {@link #record} or {@link #defer}.
    */
   public Optional<Applied> answer(Proposed proposed, Batch batch, SessionLimits limits) {
     Session session = find(proposed.sessionId(), batch);
@@ -75,10 +75,24 @@ public final class SessionTable {
     touch(session, batch, limits);
     acknowledge(session, proposed.acknowledged(), batch);
     Optional<Applied> answer = answer(session, proposed.sequence(), batch, limits);
-    if (answer.isPresent() && session.acknowledged > session.storedAcknowledged) {
-      writeHeader(session, batch);
+    if (answer.isPresent()) {
+      storeAcknowledged(session, batch);
     }
     return answer;
+  }
+
+  /**
+   * Ends an operation that {@link #answer} let pass without recording a result. The results that it
+   * acknowledged are already deleted, so the mark that rejects their duplicates must be stored.
+   */
+  public void defer(Proposed proposed, Batch batch) {
+    storeAcknowledged(Objects.requireNonNull(find(proposed.sessionId(), batch)), batch);
+  }
+
+  private static void storeAcknowledged(Session session, Batch batch) {
+    if (session.acknowledged > session.storedAcknowledged) {
+      writeHeader(session, batch);
+    }
   }
 
   private Optional<Applied> answer(

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.Seeds;
 import io.quorate.command.Applied;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -28,6 +29,7 @@ import io.quorate.proto.v1.Values;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -188,12 +190,69 @@ class WorkBudgetTest {
   }
 
   @Test
-  void theBudgetDoesNotDependOnWhatANodeHasCached() {
-    putLargeValues(0);
-    long warm = overwritten(0, 20);
+  void theAcknowledgmentOfADeferredOperationSurvivesARestart() {
+    long session = driver.openSession();
+    var first = new Proposed(session, 1, 0, Driver.put("k", 0));
+    driver.entry(first);
+    var tooLarge = new Proposed(session, 2, 1, put(0, 100, tags(0)));
+    assertEquals(
+        Result.Rejected.DEFERRED,
+        driver.entry(Proposed.of(new Command.Noop()), tooLarge).getLast().result());
+
+    reopen();
+
+    Result duplicate = driver.entry(first).getFirst().result();
+    assertTrue(Driver.reasonIs(duplicate, Result.Reason.STALE_SEQUENCE), duplicate::toString);
+  }
+
+  @Test
+  void randomDeferralsHaveTheSameOutcomeOnANodeThatRestarts(@TempDir Path otherDirectory) {
+    try (var other = new Driver(otherDirectory)) {
+      other.run(
+          new DocumentOperation.CreateCollection(
+              Collection.newBuilder().setName("c").addIndexes("f0").build()));
+      Seeds.check(2, random -> compareWithRestarts(other, random));
+    }
+  }
+
+  private void compareWithRestarts(Driver other, Random random) {
+    long session = driver.openSession();
+    assertEquals(session, other.openSession());
+    var sent = new ArrayList<Proposed>();
+    for (int round = 0; round < 12; round++) {
+      var commands = new Proposed[2 + random.nextInt(2)];
+      for (int i = 0; i < commands.length; i++) {
+        if (!sent.isEmpty() && random.nextInt(3) == 0) {
+          commands[i] = sent.get(Math.max(0, sent.size() - 1 - random.nextInt(4)));
+        } else {
+          Command command =
+              i > 0 && random.nextBoolean()
+                  ? put(0, 100, tags(0))
+                  : Driver.put("k" + random.nextInt(3), 0);
+          long acknowledged = Math.max(0, sent.size() - random.nextInt(2));
+          commands[i] = new Proposed(session, sent.size() + 1, acknowledged, command);
+          sent.add(commands[i]);
+        }
+      }
+      assertEquals(other.entry(commands), driver.entry(commands));
+      assertEquals(other.engine.digest(), driver.engine.digest());
+      reopen();
+    }
+  }
+
+  private void reopen() {
+    long timeMs = driver.timeMs;
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
+    driver.timeMs = timeMs;
+  }
+
+  @Test
+  void theBudgetDoesNotDependOnWhatANodeHasCached() {
+    putLargeValues(0);
+    long warm = overwritten(0, 20);
+    reopen();
     assertEquals(warm, overwritten(20, 40));
     assertTrue(warm < 20);
   }
