@@ -69,13 +69,7 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
   static StateOpening prepare(
       NodeConfig config, DataDirectory directory, GroupSpec group, CheckpointFetcher fetcher)
       throws IOException {
-    RocksLibrary.loadFrom(directory.nativeLibrary())
-        .ifPresent(
-            why ->
-                LOG.warn(
-                    "the store's library is in the temporary folder, and stays there when this"
-                        + " process is killed: {}",
-                    why));
+    loadLibrary(directory);
     GroupFolder folder = directory.folder(group.groupId());
     StateOpening opening =
         new StateOpening(
@@ -92,6 +86,16 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
     return opening;
   }
 
+  private static void loadLibrary(DataDirectory directory) {
+    RocksLibrary.loadFrom(directory.nativeLibrary())
+        .ifPresent(
+            why ->
+                LOG.warn(
+                    "the store's library is in the temporary directory, and stays there when this"
+                        + " process is killed: {}",
+                    why));
+  }
+
   private void open(DataDirectory directory, GroupSpec group) throws IOException {
     try {
       installStaged();
@@ -99,10 +103,8 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
       TermIndex applied = opened.applied();
       LogRecovery recovery = new LogRecovery(folder.log(), group);
       LogSummary log = repair(folder, group, applied::index);
-      if (log.isEmpty() && applied.index() > 0 && applied.index() != installedIndex()) {
-        recovery.markLost(
-            "the log is empty, but the state has applied entries up to " + applied.index());
-        folder.markInstalled(applied.index());
+      if (log.isEmpty()) {
+        checkEmptyLog(folder, group, applied.index());
       }
       if (!log.carriesOnFrom(applied.index())) {
         applied = bridge(log, group, directory.nodeId());
@@ -129,17 +131,30 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
    */
   static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
     GroupFolder folder = directory.folder(group.groupId());
+    LogRecovery.AppliedIndex applied =
+        () -> {
+          loadLibrary(directory);
+          try (Engine state = Engine.open(folder.state(), StoreOptions.SMALL)) {
+            return state.applied().index();
+          }
+        };
     try {
-      repair(
-          folder,
-          group,
-          () -> {
-            try (Engine state = Engine.open(folder.state(), StoreOptions.SMALL)) {
-              return state.applied().index();
-            }
-          });
+      // Opening a missing state would create it, and a new node could no longer become a witness.
+      if (repair(folder, group, applied).isEmpty() && Files.exists(folder.state())) {
+        checkEmptyLog(folder, group, applied.get());
+      }
     } catch (StorageException e) {
       throw unreadableState(folder, e);
+    }
+  }
+
+  /** Marks an empty log as lost, unless the state is empty too or is an installed checkpoint. */
+  private static void checkEmptyLog(GroupFolder folder, GroupSpec group, long applied)
+      throws IOException {
+    if (applied > 0 && applied != installedIndex(folder)) {
+      new LogRecovery(folder.log(), group)
+          .markLost("the log is empty, but the state has applied entries up to " + applied);
+      folder.markInstalled(applied);
     }
   }
 
@@ -327,7 +342,7 @@ final class StateOpening implements Checkpoints, Supplier<Engine>, AutoCloseable
   }
 
   /** Index of the last checkpoint that was installed, -1 = none. */
-  private long installedIndex() throws IOException {
+  private static long installedIndex(GroupFolder folder) throws IOException {
     Path mark = folder.installedCheckpoint();
     return Files.exists(mark) ? Long.parseLong(Files.readString(mark).strip()) : -1;
   }
