@@ -332,6 +332,7 @@ class RestoreInPlaceTest {
               Lineage.upTo(end, last).orElseThrow(),
               Objects.requireNonNull(last.lineage()).founding(),
               List.of(),
+              true,
               true);
       var next = new GroupSpec(last.groupId(), last.epoch() + 1, last.peers(), lineage);
       directory.succeed(next);

@@ -47,6 +47,9 @@ public record Entry(
   /** From this version on, a new collection with text fields uses text analyzer 2. */
   public static final int TEXT_ANALYZER_2 = 7;
 
+  /** Members that apply this version obey the replication mode that an epoch records. */
+  public static final int RECORDED_MODE = 7;
+
   public Entry {
     if (version < 1 || version > VERSION) {
       throw new UnknownEntryVersionException(version);

@@ -109,7 +109,8 @@ final class Stage implements Place, AutoCloseable {
             .toList(),
         own.serves(),
         own.unfit(),
-        own.witnesses());
+        own.witnesses(),
+        own.entryVersion());
   }
 
   @Override

@@ -79,6 +79,11 @@ public record GroupSpec(
     return lineage != null && lineage.founding().elected();
   }
 
+  /** Returns whether the epoch's founding mode overrides every node's configuration. */
+  public boolean recordsMode() {
+    return lineage != null && lineage.modeRecorded();
+  }
+
   /**
    * The term before the epoch's first one. Also two epochs of one number have no term in common,
    * but for one in a million.

@@ -1,6 +1,9 @@
 package io.quorate.server.consensus;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ClusterCodec;
 import io.quorate.command.ReplicaSet;
@@ -15,19 +18,26 @@ import java.util.stream.Stream;
 /**
  * How an epoch after the first one came about.
  *
+ * <p>It is stored in {@code node.json}. A new field must be optional there and omitted while it has
+ * its default, so that this version and the previous one can read each other's files.
+ *
  * @param id tells it from other epochs of the same number: two that began by force. UUID text
  * @param ancestors all epochs before, in the order in which they were left for a next one
  * @param founding who belongs to the epoch and how many must hold an entry, until its log says
  *     more; its primary founded it
  * @param before what may have counted until then, oldest first
  * @param restored it began with a backup, not on the log of its founder
+ * @param modeRecorded whether the founding mode overrides every node's configuration; false if the
+ *     epoch began before all members were known to apply entry version 7 (design 038)
  */
 public record Lineage(
     String id,
     List<Ancestor> ancestors,
     ReplicaSet founding,
     List<ReplicaSet> before,
-    boolean restored) {
+    boolean restored,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        boolean modeRecorded) {
   /**
    * An epoch that ended: of its log the entries up to {@code (lastTerm, lastIndex)} go on.
    *
@@ -35,7 +45,13 @@ public record Lineage(
    * @param restored it began with a backup; false if an older version recorded the ancestor
    */
   public record Ancestor(
-      String id, long epoch, long lastTerm, long lastIndex, boolean forced, boolean restored) {
+      String id,
+      long epoch,
+      long lastTerm,
+      long lastIndex,
+      boolean forced,
+      @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          boolean restored) {
     /** Creates an ancestor that did not begin with a backup. */
     public Ancestor(String id, long epoch, long lastTerm, long lastIndex, boolean forced) {
       this(id, epoch, lastTerm, lastIndex, forced, false);
@@ -55,7 +71,7 @@ public record Lineage(
   /** On the log of its founder. */
   public Lineage(
       String id, List<Ancestor> ancestors, ReplicaSet founding, List<ReplicaSet> before) {
-    this(id, ancestors, founding, before, false);
+    this(id, ancestors, founding, before, false, false);
   }
 
   static Lineage of(io.quorate.proto.internal.v1.Lineage wire) {
@@ -74,7 +90,8 @@ public record Lineage(
             .toList(),
         ClusterCodec.decode(wire.getFounding()),
         wire.getBeforeList().stream().map(ClusterCodec::decode).toList(),
-        wire.getRestored());
+        wire.getRestored(),
+        wire.getModeRecorded());
   }
 
   io.quorate.proto.internal.v1.Lineage toProto() {
@@ -82,7 +99,8 @@ public record Lineage(
         io.quorate.proto.internal.v1.Lineage.newBuilder()
             .setId(id)
             .setFounding(ClusterCodec.encode(founding))
-            .setRestored(restored);
+            .setRestored(restored)
+            .setModeRecorded(modeRecorded);
     before.forEach(set -> wire.addBefore(ClusterCodec.encode(set)));
     for (Ancestor ancestor : ancestors) {
       wire.addAncestorsBuilder()

@@ -262,8 +262,10 @@ final class FormerEpoch {
     Map<String, GroupSpec.Member> members = new TreeMap<>();
     TermIndex applied;
     Set<String> witnesses;
+    int entryVersion;
     try (Engine state = Engine.open(folder.state(), StoreOptions.SMALL)) {
       applied = state.applied();
+      entryVersion = state.entryVersion();
       state.replicas().ifPresent(logged::add);
       witnesses = addMembers(group, state, members);
     }
@@ -297,7 +299,8 @@ final class FormerEpoch {
             group, end, applied, logged, voters.isEmpty() ? firstVoters(group) : voters),
         false,
         folder.isWitness(false) ? Group.WITNESS : "",
-        witnesses);
+        witnesses,
+        entryVersion);
   }
 
   /** Without what an epoch had that came to nothing, and that the node has not given up yet. */

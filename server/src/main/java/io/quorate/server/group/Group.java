@@ -144,6 +144,7 @@ public final class Group implements AutoCloseable {
   private final Ticker ticker;
   private final PeerLinks links;
   private final FastFailover failover;
+  private final EntryVersions versions;
   private final Proposer proposer;
   private final ReplicaKeeper membersToHold;
   private final AutoFailoverMode autoFailover;
@@ -277,7 +278,7 @@ public final class Group implements AutoCloseable {
                 witness ? Succession.WITNESS : config.election().succession(),
                 LoggerFactory.getLogger(FastFailover.class)));
     // Whoever takes part in a take-over applies what came with it.
-    EntryVersions versions =
+    this.versions =
         new EntryVersions(
             () ->
                 Math.max(
@@ -899,7 +900,8 @@ public final class Group implements AutoCloseable {
                 () ->
                     diskIsFull.getAsBoolean() ? Optional.of("its disk is full") : Optional.empty())
             .orElse(""),
-        roster.witnesses());
+        roster.witnesses(),
+        versions.usable());
   }
 
   /** See {@link Place#entriesAfter}. */

@@ -9,9 +9,9 @@ import io.quorate.server.consensus.Lineage;
 import java.util.Optional;
 
 /**
- * The replication mode that this node enforces while it leads. In the first epoch the leader's
- * configuration decides, unless the node was started as a replica, as a witness or without a mode.
- * Every later epoch records its mode, and no configuration overrides that (design 038).
+ * The replication mode that this node enforces while it leads. No configuration overrides a mode
+ * that the epoch records (design 038). In other epochs the leader's configuration decides, unless
+ * the node was started as a replica, as a witness or without a mode.
  *
  * @param word consensus, async, semi-sync or sync
  * @param syncQuorum replicas that mode sync waits for
@@ -20,21 +20,22 @@ public record ModeInForce(String word, int syncQuorum) {
   /**
    * @param known what the cluster says; empty = nothing yet
    */
-  static ModeInForce of(NodeConfig.Replication config, Optional<ReplicaSet> known) {
+  static ModeInForce of(
+      NodeConfig.Replication config, GroupSpec epoch, Optional<ReplicaSet> known) {
     boolean decides =
-        config.mode() != ReplicationMode.CONSENSUS
+        !epoch.recordsMode()
+            && config.mode() != ReplicationMode.CONSENSUS
             && config.role() != ReplicationRole.REPLICA
             && config.role() != ReplicationRole.WITNESS;
     return known
-        .filter(set -> !decides || set.epoch() > 1)
-        .filter(set -> !set.mode().equals(ReplicationMode.CONSENSUS.word()))
+        .filter(set -> !decides && !set.mode().equals(ReplicationMode.CONSENSUS.word()))
         .map(set -> new ModeInForce(set.mode(), set.syncQuorum()))
         .orElseGet(() -> new ModeInForce(config.mode().word(), config.syncQuorum()));
   }
 
   /** Where the members elect their leader, the cluster has the mode that its epoch began with. */
   public static ModeInForce elected(NodeConfig.Replication config, GroupSpec epoch) {
-    return of(config, Optional.ofNullable(epoch.lineage()).map(Lineage::founding));
+    return of(config, epoch, Optional.ofNullable(epoch.lineage()).map(Lineage::founding));
   }
 
   boolean isConsensus() {

@@ -181,6 +181,7 @@ final class ReplicaKeeper implements AutoCloseable {
     // Until an epoch's first entry is in force, the state tells of the epoch before.
     return ModeInForce.of(
         config,
+        replicator.origin(),
         now.filter(set -> set.epoch() == replicator.epoch())
             .or(() -> Optional.ofNullable(replicator.origin().lineage()).map(Lineage::founding)));
   }

@@ -2,6 +2,7 @@ package io.quorate.server.takeover;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ClusterCodec;
+import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.TakeOverReply;
@@ -273,6 +274,27 @@ record Answers(GroupSpec group, Map<String, TakeOverReply> byId) {
 
   String name(String id) {
     return group.peer(id).map(GroupSpec.Member::name).orElse(id);
+  }
+
+  /**
+   * Returns the members that may predate entry version 7, and so let their configuration override a
+   * recorded mode. An unreachable member counts unless another member knows that all are upgraded.
+   */
+  Set<String> notUpgraded() {
+    boolean allKnown =
+        byId.values().stream()
+            .anyMatch(
+                reply ->
+                    reply.getUsableEntryVersion() >= Entry.RECORDED_MODE
+                        || reply.getGroup().getLineage().getModeRecorded());
+    Set<String> members = new HashSet<>(last().members());
+    group.peers().forEach(peer -> members.add(peer.id()));
+    members.removeIf(
+        id -> {
+          TakeOverReply reply = byId.get(id);
+          return reply == null ? allKnown : reply.getUsableEntryVersion() > 0;
+        });
+    return members;
   }
 
   Set<String> silent() {

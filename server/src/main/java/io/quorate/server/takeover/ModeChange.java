@@ -1,16 +1,18 @@
 package io.quorate.server.takeover;
 
+import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.proto.internal.v1.TakeOverReply;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
  * A change of the replication mode. It is a promotion of the current leader into a new epoch that
- * records the mode, so it needs no protocol and no log format of its own (design 038).
+ * records the mode, so it needs no protocol and no log entry of its own (design 038).
  *
  * @param mode async, semi-sync or sync
  * @param syncQuorum the replicas that mode sync waits for; 1 in the other modes
@@ -32,6 +34,7 @@ record ModeChange(String mode, int syncQuorum) {
     ReplicaSet before = now.lastInModeOf(leader);
     ModeChange change = parse(request, before);
     checkLeader(now, before);
+    checkVersions(now);
     if (change.isRecordedIn(now) && !now.isAnySealed()) {
       return PromotionReply.newBuilder()
           .setFrom(now.name(leader))
@@ -91,6 +94,15 @@ record ModeChange(String mode, int syncQuorum) {
     }
   }
 
+  private static void checkVersions(Answers now) {
+    Set<String> older = now.notUpgraded();
+    if (!older.isEmpty()) {
+      throw RequestException.refused(
+          "the mode cannot be changed until all members are known to apply entry version %d, because an older version would use its configured mode; upgrade or start %s"
+              .formatted(Entry.RECORDED_MODE, now.names(older)));
+    }
+  }
+
   /** Refuses a mode in which the cluster could not accept writes. */
   private void checkReplicas(Answers now) {
     boolean elected = now.last().elected();
@@ -124,10 +136,10 @@ record ModeChange(String mode, int syncQuorum) {
     }
   }
 
-  /** Returns whether the current epoch records this mode. The first epoch records none. */
+  /** Returns whether the current epoch records this mode. */
   boolean isRecordedIn(Answers now) {
     ReplicaSet current = now.lastInModeOf(now.leader());
-    return current.epoch() > 1
+    return now.group().recordsMode()
         && current.mode().equals(mode)
         && (!mode.equals("sync") || current.syncQuorum() == syncQuorum);
   }

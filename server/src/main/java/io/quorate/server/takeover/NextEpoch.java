@@ -42,7 +42,7 @@ final class NextEpoch {
             false,
             ballot.epoch(),
             known.elected());
-    return next(answers, ballot, founding, begins, true);
+    return next(answers, ballot, founding, begins, true, answers.notUpgraded().isEmpty());
   }
 
   /**
@@ -50,11 +50,17 @@ final class NextEpoch {
    *
    * @param elected its members elect their leader; else the founder is their primary
    * @param change the mode of the new epoch; null keeps the current one
+   * @param upgraded whether all members are known to obey a recorded mode
    */
   static GroupSpec onLongestLog(
-      Answers sealed, Ballot ballot, String founder, boolean elected, @Nullable ModeChange change) {
+      Answers sealed,
+      Ballot ballot,
+      String founder,
+      boolean elected,
+      @Nullable ModeChange change,
+      boolean upgraded) {
     ReplicaSet founding = founding(sealed, ballot, founder, elected, change);
-    return next(sealed, ballot, founding, Answers.end(sealed.best()), false);
+    return next(sealed, ballot, founding, Answers.end(sealed.best()), false, upgraded);
   }
 
   private static ReplicaSet founding(
@@ -103,7 +109,12 @@ final class NextEpoch {
    * @param restored that is a backup
    */
   private static GroupSpec next(
-      Answers sealed, Ballot ballot, ReplicaSet founding, TermIndex begins, boolean restored) {
+      Answers sealed,
+      Ballot ballot,
+      ReplicaSet founding,
+      TermIndex begins,
+      boolean restored,
+      boolean modeRecorded) {
     GroupSpec last = GroupSpec.of(sealed.best().getGroup());
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
     for (GroupSpec group : List.of(last, sealed.group())) { // who closed its group knows less
@@ -118,7 +129,13 @@ final class NextEpoch {
         last.groupId(),
         ballot.epoch(),
         List.copyOf(peers.values()),
-        new Lineage(ballot.id(), ancestors(begins, last), founding, sealed.inDoubt(), restored));
+        new Lineage(
+            ballot.id(),
+            ancestors(begins, last),
+            founding,
+            sealed.inDoubt(),
+            restored,
+            modeRecorded));
   }
 
   /** Whether the longest log has another member in its place: it was wiped. */

@@ -23,6 +23,7 @@ public interface Place {
    * @param serves it leads and takes writes
    * @param unfit why it could take no writes; empty = it could
    * @param witnesses members that keep no data
+   * @param entryVersion the newest entry version that all members are known to apply
    */
   record Standing(
       GroupSpec group,
@@ -31,7 +32,8 @@ public interface Place {
       List<ReplicaSet> inDoubt,
       boolean serves,
       String unfit,
-      Set<String> witnesses) {
+      Set<String> witnesses,
+      int entryVersion) {
     public Standing {
       witnesses = Set.copyOf(witnesses);
       inDoubt = List.copyOf(inDoubt);

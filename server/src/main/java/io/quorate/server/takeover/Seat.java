@@ -324,6 +324,7 @@ public final class Seat {
         .setServes(standing.serves())
         .setUnfit(standing.unfit())
         .addAllWitnesses(standing.witnesses())
+        .setUsableEntryVersion(standing.entryVersion())
         .getPromisedBuilder()
         .setEpoch(promised.epoch())
         .setId(promised.id());

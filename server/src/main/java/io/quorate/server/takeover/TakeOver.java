@@ -547,7 +547,9 @@ public final class TakeOver {
     String founder = sealed.founder(target);
     // Else a primary is first, and the next attempt has them elect.
     boolean mayElect = elected && (sealed.mayElect(founder) || !loss.isNone());
-    GroupSpec next = NextEpoch.onLongestLog(sealed, ballot, founder, mayElect, deed.modeChange);
+    boolean upgraded = deed.modeChange != null || before.notUpgraded().isEmpty();
+    GroupSpec next =
+        NextEpoch.onLongestLog(sealed, ballot, founder, mayElect, deed.modeChange, upgraded);
     LOG.info("{} founds epoch {}", sealed.name(founder), epoch);
     deed.lost = deed.lost.isEmpty() && !loss.isNone() ? before.lost() : deed.lost;
     deed.lowered = deed.lowered.isEmpty() ? before.lowered(founder, mayElect) : deed.lowered;

@@ -716,7 +716,8 @@ final class PlayedCluster implements AutoCloseable {
               Holding.inDoubt(group, end(), applied(), sets, List.of(Set.of(primary(group)))),
               serves(),
               "",
-              Set.of()));
+              Set.of(),
+              io.quorate.command.Entry.VERSION));
     }
 
     @Override

@@ -99,6 +99,9 @@ final class StagedMembers implements AutoCloseable {
     /** What its next answer takes. */
     volatile Duration takes = Duration.ZERO;
 
+    /** The version that it knows all members to apply; 0 simulates a node of an older version. */
+    volatile int entryVersion = Entry.VERSION;
+
     volatile Runnable onSeal = () -> {};
     volatile TermIndex end = new TermIndex(1, 10);
     volatile GroupSpec group;
@@ -158,7 +161,8 @@ final class StagedMembers implements AutoCloseable {
 
     @Override
     public Optional<Standing> standing() {
-      return Optional.of(new Standing(group, end, end, List.of(replicas), serves(), "", Set.of()));
+      return Optional.of(
+          new Standing(group, end, end, List.of(replicas), serves(), "", Set.of(), entryVersion));
     }
 
     @Override

@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
+import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.consensus.GroupSpec;
 import io.quorate.server.consensus.PeerAddress;
@@ -89,6 +91,56 @@ class TakeOverTest {
           "n2 stopped responding during the promotion",
           () -> members.get(1).promote("n2", false));
     }
+  }
+
+  @Test
+  void aModeChangeIsRefusedWhileAMemberRunsAnOlderVersion() {
+    try (var members = new StagedMembers(folder, 3, "async")) {
+      members.get(1).entryVersion = 1;
+      members.get(2).entryVersion = 1;
+      members.get(3).entryVersion = 0;
+      fails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
+      assertFalse(members.isAnySealed());
+
+      members.get(3).entryVersion = 1;
+      assertEquals(2, setSync(members).getEpoch());
+      assertTrue(isModeRecorded(members));
+    }
+  }
+
+  @Test
+  void aModeChangeNeedsToKnowTheVersionOfAnUnreachableMember() {
+    try (var members = new StagedMembers(folder, 3, "semi-sync")) {
+      members.get(1).entryVersion = 6;
+      members.get(2).entryVersion = 6;
+      members.get(3).up = false;
+      fails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
+
+      members.get(1).entryVersion = Entry.VERSION;
+      assertEquals(2, setSync(members).getEpoch());
+    }
+  }
+
+  @Test
+  void anEpochThatBeganDuringAnUpgradeRecordsNoModeUntilTheModeIsSet() {
+    try (var members = new StagedMembers(folder, 3, "sync")) {
+      members.get(3).entryVersion = 0;
+      members.get(1).promote("n2", false);
+      assertFalse(isModeRecorded(members));
+
+      members.get(3).entryVersion = Entry.VERSION;
+      assertEquals(3, setSync(members).getEpoch());
+      assertTrue(isModeRecorded(members));
+      assertSays("already sync", setSync(members).getMessage());
+    }
+  }
+
+  private static PromotionReply setSync(StagedMembers members) {
+    return members.get(1).takeOver.promote(PromotionRequest.newBuilder().setMode("sync").build());
+  }
+
+  private static boolean isModeRecorded(StagedMembers members) {
+    return members.get(1).group.toProto().getLineage().getModeRecorded();
   }
 
   private static void assertAbandonedForSilence(StagedMembers members) {

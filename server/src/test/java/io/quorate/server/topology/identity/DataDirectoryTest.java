@@ -1,11 +1,13 @@
 package io.quorate.server.topology.identity;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.command.ReplicaSet;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.consensus.Ballot;
@@ -446,6 +448,35 @@ class DataDirectoryTest {
     open().close();
     assertFalse(Files.exists(before));
     assertTrue(Files.exists(temp.resolve("data").resolve("old-" + ending)));
+  }
+
+  @Test
+  void aLineageThatAnOlderVersionWroteCanBeRead() throws IOException {
+    String id = formed();
+    String lineage =
+        """
+        "lineage": {
+          "id": "second",
+          "ancestors": [{"id": "first", "epoch": 1, "last_term": 1, "last_index": 7, "forced": false}],
+          "founding": {"primary": "%s", "members": ["%s"], "rule": 1, "mode": "async",
+            "sync_quorum": 1, "forced": false, "epoch": 2, "elected": true},
+          "before": [],
+          "restored": false
+        },
+        """
+            .formatted(id, id);
+    String json =
+        Files.readString(temp.resolve("data/node.json"))
+            .replace("\"peers\"", lineage + "\"peers\"");
+
+    NodeRecord record = NodeRecord.parse(json.getBytes(StandardCharsets.UTF_8), "node.json");
+
+    Lineage read = requireNonNull(requireNonNull(record.formed()).lineage());
+    assertFalse(read.modeRecorded());
+    assertFalse(read.ancestors().getFirst().restored());
+    // The older version rejects unknown fields, and must still be able to start on this file.
+    var mapper = new ObjectMapper();
+    assertEquals(mapper.readTree(json), mapper.readTree(record.toJson()));
   }
 
   /** A crash may come before the log has gone on: then it is still that of the former epoch. */
