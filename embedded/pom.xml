@@ -37,6 +37,14 @@
   </dependencies>
   <build>
     <plugins>
+      <!-- One JVM: tests restart nodes on fixed ports, which a parallel JVM would find free and take. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <forkCount>1</forkCount>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
