@@ -1,5 +1,8 @@
 package io.quorate.embedded;
 
+import io.quorate.server.rpc.NodeChannels;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.proto.v1.ClusterGrpc;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.client.QuorateClient;
@@ -79,7 +82,7 @@ final class ReplicatedNodes implements AutoCloseable {
     awaitWhole("n1");
   }
 
-  /** Until all replicas follow, and writes wait for as many of them as the mode says. */
+  /** Waits until every replica is connected and in the in-sync set, with the full write quorum. */
   void awaitWhole(String primary) {
     try (var client = client(primary).build()) {
       soon()
@@ -87,6 +90,14 @@ final class ReplicatedNodes implements AutoCloseable {
               () -> client.admin().status().replication().orElseThrow(),
               rule -> rule.members() == rule.wanted());
       soon().until(() -> client.replication().status().connectedReplicas() == ports.size() - 1);
+    }
+    // A pending change of the in-sync set keeps later writes out of the log until it commits.
+    try (var channels = new NodeChannels()) {
+      var node = ClusterGrpc.newBlockingStub(channels.to(address(primary)));
+      soon()
+          .until(
+              () -> node.localStatus(StatusRequest.getDefaultInstance()).getReplication(),
+              rule -> rule.getMemberIdsCount() == ports.size());
     }
   }
 

@@ -1,5 +1,7 @@
 package io.quorate.embedded;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import java.util.concurrent.CompletionException;
 import static io.quorate.client.ReplayStatus.FAILED;
 import static io.quorate.client.ReplayStatus.SETTLED;
 import static io.quorate.client.ReplayStatus.UNCOMMITTED;
@@ -242,11 +244,12 @@ class RollbackSafetyTest {
       writer.kv().withConcern(WriteConcern.parse("all")).put("kept", "1");
       seal(nodes.address("n2"));
       seal(nodes.address("n3"));
-      var kv = writer.kv().withTimeout(Duration.ofMillis(500));
-      assertEquals(
-          Outcome.UNKNOWN,
-          assertThrows(QuorateException.class, () -> kv.put("order", "paid")).outcome());
+      long end = lastLogIndex(nodes.address("n1"));
+      var put = writer.kv().withTimeout(Duration.ofSeconds(3)).async().put("order", "paid");
+      soon().until(() -> lastLogIndex(nodes.address("n1")) > end);
       nodes.stop("n1");
+      var failure = assertThrows(CompletionException.class, put::join).getCause();
+      assertEquals(Outcome.UNKNOWN, assertInstanceOf(QuorateException.class, failure).outcome());
     }
     try (var client = nodes.client("n2").build()) {
       client.replication().promote("n2", false);
@@ -272,6 +275,17 @@ class RollbackSafetyTest {
           .setEpoch(group.getEpoch() + 1)
           .setId(UUID.randomUUID().toString());
       assertTrue(calls.ask(replica, request.build(), TIMEOUT).join().getSealed());
+    }
+  }
+
+  private static long lastLogIndex(String node) {
+    try (var channels = new NodeChannels()) {
+      var calls = new TakeOverCalls(channels);
+      var request = TakeOverRequest.newBuilder();
+      request.getLookBuilder().setBriefly(true);
+      request.setClusterId(calls.ask(node, request.build(), TIMEOUT).join().getGroup().getGroupId());
+      request.getLookBuilder().setBriefly(false);
+      return calls.ask(node, request.build(), TIMEOUT).join().getLastIndex();
     }
   }
 
