@@ -3,6 +3,7 @@ package io.quorate.chaos.planted;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.PutResult;
+import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Call;
@@ -30,9 +31,10 @@ record EarlyAcknowledgement(Writes sound) implements Writes {
         request.getOperation().hasPut()
             && put.getPrecondition().equals(Precondition.getDefaultInstance())
             && !put.getReturnPrevious();
-    // Without the version, which is not known yet.
+    // The version and index are not known yet. The client discards a response without an epoch.
     var early =
         WriteReply.newBuilder()
+            .setToken(Token.newBuilder().setEpoch(1))
             .setResult(OperationResult.newBuilder().setPut(PutResult.getDefaultInstance()))
             .build();
     return plain ? CompletableFuture.completedFuture(early) : real;
