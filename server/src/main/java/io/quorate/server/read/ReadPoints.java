@@ -72,7 +72,8 @@ final class ReadPoints {
           Throwable cause = Cause.of(failure);
           if (!isPassing(cause)) {
             result.completeExceptionally(cause);
-          } else if (deadline.remaining().compareTo(PAUSE) <= 0) {
+          } else if (deadline.remaining().compareTo(PAUSE.multipliedBy(2)) <= 0) {
+            // Another attempt would race with the timeout, which does not name the cause.
             result.completeExceptionally(noLeader(cause.getMessage()));
           } else if (!result.isDone()) {
             NodeThreads.watch(
