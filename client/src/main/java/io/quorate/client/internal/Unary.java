@@ -92,6 +92,7 @@ final class Unary {
         var again = repeatable ? isAnotherWorthAsking(error) : hadNoEffect(error);
         // Cut off in the middle, a last attempt would only make an outcome unknown that is known.
         var delay = BACKOFF.delay(count) + (repeatable ? 0 : LAST_NANOS);
+        remaining = scope.deadline() - System.nanoTime();
         if (!again || remaining <= delay || Thread.currentThread().isInterrupted()) {
           throw exception(failed, error, repeatable, link.node().name, attempts);
         }
