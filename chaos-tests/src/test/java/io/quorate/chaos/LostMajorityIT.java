@@ -37,6 +37,8 @@ class LostMajorityIT {
   @Test
   void theLastVoterGoesOnAndTheOthersReturnWithWhatOnlyTheyHad() throws Exception {
     Cluster.named("lost-majority")
+        .set("raft.election_timeout_min", "3s") // the leader must still log the pending write
+        .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
               var survivor = cluster.leader();
@@ -69,7 +71,7 @@ class LostMajorityIT {
     followers.forEach(ClusterNode::pause);
     assertThrows(
         StatusRuntimeException.class,
-        () -> leader.direct().put("pending", "never acknowledged", Duration.ofMillis(500)));
+        () -> leader.direct().put("pending", "never acknowledged", Duration.ofSeconds(3)));
     followers.forEach(ClusterNode::kill);
     leader.kill();
   }

@@ -103,7 +103,18 @@ final class PowerCuts {
     var leader = cluster.leader();
     var other = cluster.followers().getFirst().name();
     switch (event) {
-      case ELECTION -> cluster.client().admin().transferLeadership(other, Cluster.SOON);
+      case ELECTION ->
+          Await.until( // a transfer is refused while the target is slow to respond
+              other + " leads",
+              Cluster.SOON,
+              () ->
+                  cluster
+                      .client()
+                      .admin()
+                      .transferLeadership(other, Cluster.SOON)
+                      .leader()
+                      .equals(other),
+              cluster::describe);
       case PROMOTION -> assertTrue(cluster.client().replication().promote(other, false).done());
       case RESTART -> {
         cluster.nodes().forEach(ClusterNode::kill);

@@ -19,12 +19,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** What a write waits for in each mode, and what becomes of it while the replicas are away. */
 class PrimaryReplicaIT {
   private static final Duration SHORT = Duration.ofSeconds(1);
+
+  /**
+   * For a write that must reach the primary's log although no replica responds. The primary accepts
+   * such writes for one minimum election timeout.
+   */
+  private static final Duration LOGGED = Duration.ofSeconds(3);
 
   private static void pauseReplicas(Cluster cluster) {
     List.of(2, 3).forEach(number -> cluster.node(number).pause());
@@ -60,9 +67,15 @@ class PrimaryReplicaIT {
             .discover(false)
             .timeout(SHORT)
             .build()) {
-      var refused =
-          assertThrows(QuorateException.class, () -> client.kv().put("at a replica", "no"));
-      assertTrue(refused.toString().contains("its primary does: " + primary), refused::toString);
+      Supplier<String> refusal =
+          () ->
+              assertThrows(QuorateException.class, () -> client.kv().put("at a replica", "no"))
+                  .toString();
+      Await.until(
+          "the replica names its primary",
+          Cluster.SOON,
+          () -> refusal.get().contains("its primary does: " + primary),
+          refusal);
     }
   }
 
@@ -70,6 +83,8 @@ class PrimaryReplicaIT {
   void semiSyncWaitsForOneReplicaAndShowsNothingBefore() throws Exception {
     Cluster.named("semi-sync")
         .primary("semi-sync")
+        .set("raft.election_timeout_min", "3s")
+        .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
               var kv = cluster.client().kv();
@@ -79,7 +94,7 @@ class PrimaryReplicaIT {
               pauseReplicas(cluster);
               var unknown =
                   assertThrows(
-                      QuorateException.class, () -> kv.withTimeout(SHORT).put("waits", "yes"));
+                      QuorateException.class, () -> kv.withTimeout(LOGGED).put("waits", "yes"));
               assertEquals(Outcome.UNKNOWN, unknown.outcome(), unknown::toString);
               assertTrue(!isSeen(kv, "waits"));
               Await.until(
@@ -87,7 +102,8 @@ class PrimaryReplicaIT {
                   Cluster.SOON,
                   () -> isRefused(kv),
                   cluster::describe);
-              assertTrue(isSeen(kv, "held"));
+              Await.until(
+                  "held is readable", Cluster.SOON, () -> isSeen(kv, "held"), cluster::describe);
 
               // Its log alone has the write, and it still waits for a replica.
               cluster.node(1).kill();
@@ -114,12 +130,15 @@ class PrimaryReplicaIT {
     Cluster.named("wiped-replica")
         .nodes(2)
         .primary("semi-sync")
+        .set("raft.election_timeout_min", "3s")
+        .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
               var kv = cluster.client().kv();
               kv.put("before", "yes");
               cluster.node(2).kill();
-              assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT).put("waits", "yes"));
+              assertThrows(
+                  QuorateException.class, () -> kv.withTimeout(LOGGED).put("waits", "yes"));
               cluster.node(1).kill();
               cluster.node(1).start();
               cluster.node(2).wipe();
@@ -129,8 +148,11 @@ class PrimaryReplicaIT {
               cluster.client().replication().withTimeout(Cluster.SOON).promote("n1", true);
               cluster.awaitWritable(Cluster.SOON);
               cluster.awaitAllServing();
-              assertTrue(isSeen(kv, "before"));
-              assertTrue(isSeen(kv, "waits"));
+              Await.until(
+                  "both writes are readable",
+                  Cluster.SOON,
+                  () -> isSeen(kv, "before") && isSeen(kv, "waits"),
+                  cluster::describe);
             });
   }
 

@@ -32,6 +32,8 @@ class RequestMetricsIT {
   @Test
   void allNodesTogetherHaveCountedEachRequestOnce() throws Exception {
     Cluster.named("request-metrics")
+        .set("raft.election_timeout_min", "3s") // an election would fail a request
+        .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
               var before = counted(cluster.nodes());

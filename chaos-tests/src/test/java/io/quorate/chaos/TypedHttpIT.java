@@ -20,7 +20,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 class TypedHttpIT {
   @RegisterExtension
-  static final SharedCluster SHARED = new SharedCluster(Cluster.named("typed-http"));
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("typed-http")
+              .set("raft.election_timeout_min", "3s") // curl must reach a leader that still logs
+              .set("raft.election_timeout_max", "4s"));
 
   private final Cluster cluster = SHARED.get();
   private final ClusterNode master = cluster.leader();

@@ -34,7 +34,8 @@ class UnknownOutcomeIT {
   /** Below the shortest election time-out: over before anybody else can lead. */
   private static final Duration TOO_SHORT = Duration.ofMillis(100);
 
-  private static final Duration SESSION_TTL = Duration.ofSeconds(3);
+  /** Must outlast a failover, because outcomes are resolved after it. */
+  private static final Duration SESSION_TTL = Duration.ofSeconds(10);
 
   @RegisterExtension
   static final SharedCluster SHARED =

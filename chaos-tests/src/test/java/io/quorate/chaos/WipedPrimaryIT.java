@@ -3,6 +3,7 @@ package io.quorate.chaos;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.chaos.cluster.Ports;
 import io.quorate.chaos.cluster.ServerProcess;
@@ -13,7 +14,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,7 +75,7 @@ class WipedPrimaryIT {
   private String awaitStatus(String text) {
     Await.until(
         "the status of n1 contains " + text,
-        Duration.ofSeconds(20),
+        Cluster.SOON,
         () -> status().contains(text),
         this::status);
     return status();

@@ -117,7 +117,7 @@ class EmbeddedNodeTest {
       var seen = replication.replicas().getFirst();
       assertEquals(replica.name(), seen.name());
       assertEquals(replica.address(), seen.address());
-      assertTrue(replication.stats().bytesSent() > 0);
+      await().until(() -> replication.stats().bytesSent() > 0);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.embedded;
 
+import static io.quorate.embedded.ReplicatedNodes.soon;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +11,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RefusedException;
 import io.quorate.client.Resync;
+import io.quorate.client.UnavailableException;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -38,8 +40,11 @@ class OperatorMessagesTest {
       primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put("k", "v");
       long before = 0;
       for (int round = 0; round < 2; round++) {
-        admin.beginResync(replica.name());
-        await().until(() -> admin.resync(replica.name()).state() == Resync.State.DONE);
+        // A replica that has just reopened its group may not reach its primary yet.
+        soon()
+            .ignoreException(UnavailableException.class)
+            .untilAsserted(() -> admin.beginResync(replica.name()));
+        soon().until(() -> admin.resync(replica.name()).state() == Resync.State.DONE);
         long received = admin.localStatus(replica.address()).bytesReceived();
         assertTrue(received > before, received + " after " + before);
         before = received;
@@ -52,13 +57,17 @@ class OperatorMessagesTest {
     var primary = Quorate.embedded().name("p").primary().start();
     try (primary;
         var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
-      var stepDown = assertThrows(RefusedException.class, primary::stepDown);
+      // Both messages depend on the log entry that records the primary.
+      soon()
+          .until(
+              () -> assertThrows(RefusedException.class, primary::stepDown).toString(),
+              message -> message.contains("quorate replication promote"));
+      primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put("k", "v");
       primary.close();
       var admin = replica.client().admin().withTimeout(Duration.ofSeconds(3));
       await().ignoreExceptions().until(() -> !admin.status().writable());
       var remove = assertThrows(QuorateException.class, () -> admin.removeNode("p", true));
       assertAll(
-          () -> assertContains(stepDown, "quorate replication promote"),
           () -> assertEquals(Outcome.NOT_APPLIED, remove.outcome(), remove::getMessage),
           () -> assertContains(remove, "primary"),
           () -> assertContains(remove, "nothing was changed"));

@@ -1,5 +1,6 @@
 package io.quorate.embedded;
 
+import static io.quorate.embedded.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -35,15 +36,21 @@ class RefusedStartTest {
 
   @Test
   void aCopyIsRefusedWhileTheOriginalRuns() throws IOException {
-    try (var original = node("original").primary().start()) {
-      original.client().kv().put("key", "value");
-      copy(root.resolve("original"), root.resolve("copy"));
+    try (var nodes = new ReplicatedNodes(root, "async", 1)) {
+      nodes.start("n1");
+      try (var client = nodes.client("n1").build()) {
+        client.kv().put("key", "value");
+      }
+      nodes.stop("n1"); // a running node creates and deletes files during the copy
+      copy(root.resolve("n1"), root.resolve("copy"));
+      nodes.start("n1");
+      var original = nodes.address("n1");
 
-      var asReplica = refusal(node("copy").replicaOf(original.address()));
-      assertTrue(asReplica.contains("already running at " + original.address()), asReplica);
+      var asReplica = refusal(node("copy").replicaOf(original));
+      assertTrue(asReplica.contains("already running at " + original), asReplica);
       // Only the directory names the original's address now: a refusal must not overwrite it.
       var asPrimary = refusal(node("copy").primary());
-      assertTrue(asPrimary.contains("already running at " + original.address()), asPrimary);
+      assertTrue(asPrimary.contains("already running at " + original), asPrimary);
     }
     try (var moved = node("copy").primary().start()) {
       assertEquals(Optional.of("value"), moved.client().kv().get("key").valueString());
@@ -58,17 +65,23 @@ class RefusedStartTest {
       node.client().kv().put(Bytes.utf8("key"), Bytes.of(value));
     }
     var tables = tablesLargerThan(value.length);
+    var marker = tables.getFirst().resolveSibling("WRONG");
     flipOneBit(tables);
     try (var node = node("data").start()) {
       var kv = node.client().kv().withTimeout(Duration.ofSeconds(1));
-      assertThrows(QuorateException.class, () -> kv.get("key"));
+      soon()
+          .until(
+              () -> {
+                assertThrows(QuorateException.class, () -> kv.get("key"));
+                return Files.exists(marker); // a read can time out before it reaches the file
+              });
     }
 
     flipOneBit(tables); // intact again, so only the recorded halt can stop the node
     var why = refusal(node("data"));
     assertTrue(why.contains(".sst"), why);
 
-    Files.delete(tables.getFirst().resolveSibling("WRONG"));
+    Files.delete(marker);
     try (var node = node("data").start()) {
       assertTrue(node.client().kv().get("key").found());
     }

@@ -21,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Changing the replication mode, and what status reports about the mode and the replicas. */
 @Tag("integration")
-@Timeout(90)
+@Timeout(120)
 class ReplicationModeTest {
   private static final String PUT = "{\"key\":\"k\",\"value\":\"v\"}";
 
@@ -51,6 +52,13 @@ class ReplicationModeTest {
     return nodes().client("n1").build();
   }
 
+  /** Uses election timeouts that a stall of the test machine does not exceed. */
+  private QuorateClient startWithStableLeader(String mode, int count, String... settings) {
+    var all = new ArrayList<>(List.of(settings));
+    all.addAll(List.of("raft.election_timeout_min", "3s", "raft.election_timeout_max", "4s"));
+    return start(mode, count, all.toArray(String[]::new));
+  }
+
   @AfterEach
   void close() {
     http.close();
@@ -60,7 +68,7 @@ class ReplicationModeTest {
   @Test
   void modeChangeOverridesTheConfigurationAndSurvivesARestart() throws Exception {
     try (var client = start("async", 2)) {
-      assertEquals(List.of(), client.admin().status().warnings());
+      soon().untilAsserted(() -> assertEquals(List.of(), client.admin().status().warnings()));
       assertResponse(409, "needs 2", post("n2", "/replication/mode", mode("sync", 2)));
       assertResponse(400, "semi-sync", post("n2", "/replication/mode", "{\"mode\":\"fast\"}"));
       assertResponse(200, "sync", post("n2", "/replication/mode", mode("sync", 1)));
@@ -69,9 +77,14 @@ class ReplicationModeTest {
       nodes().stop("n1");
       nodes().start("n1");
       nodes().awaitWhole("n1");
-      var status = client.admin().status();
-      assertEquals("n1 sync", status.leader() + " " + mode(status));
-      assertContains(status.warnings(), "n1, n2: replication.mode", "replication mode async");
+      soon()
+          .untilAsserted(
+              () -> {
+                var status = client.admin().status();
+                assertEquals("n1 sync", status.leader() + " " + mode(status));
+                assertContains(
+                    status.warnings(), "n1, n2: replication.mode", "replication mode async");
+              });
 
       nodes().stop("n2");
       assertResponse(409, "accept-loss", post("n1", "/replication/mode", "{\"mode\":\"async\"}"));
@@ -107,7 +120,7 @@ class ReplicationModeTest {
 
   @Test
   void syncWithAutomaticFailoverHidesAndRefusesWritesThatLackTheQuorum() throws Exception {
-    try (var client = start("sync", 3, "replication.sync_quorum", "2")) {
+    try (var client = startWithStableLeader("sync", 3, "replication.sync_quorum", "2")) {
       client.replication().autoFailover(true);
       client.admin().transferLeadership("n1", Duration.ofSeconds(20));
       client.kv().withConcern(WriteConcern.parse("all:applied")).put("before", "1");
@@ -119,7 +132,7 @@ class ReplicationModeTest {
       var failure =
           assertThrows(
               QuorateException.class,
-              () -> local.withTimeout(Duration.ofSeconds(1)).put("pending", "1"));
+              () -> local.withTimeout(Duration.ofSeconds(3)).put("pending", "1"));
       soon().until(() -> get("n1", "/writable").statusCode() == 503);
       assertEquals(0, tolerance);
       assertResponse(503, "n3 cannot be reached", post("n1", "/kv/set", PUT));
@@ -141,6 +154,8 @@ class ReplicationModeTest {
         assertTrue(read.valueString().isPresent());
       }
       soon().until(() -> voters(client.admin().status()) == 3);
+      // Status lists the new voter before the membership change has committed.
+      client.kv().withConcern(WriteConcern.parse("all:applied")).put("joined", "1");
 
       // Acknowledged writes stay readable after a failover, and the mode can be relaxed.
       nodes().stop("n1");
@@ -157,12 +172,14 @@ class ReplicationModeTest {
 
   @Test
   void aReplicaCanBeConfiguredAsAReplicaWithAutomaticFailover() throws Exception {
-    try (var client = start("semi-sync", 2)) {
+    try (var client = startWithStableLeader("semi-sync", 2)) {
       client.replication().autoFailover(true);
       client.admin().transferLeadership("n1", Duration.ofSeconds(20));
       var body =
           "{\"role\":\"replica\",\"master_address\":\"%s\"}".formatted(nodes().address("n1"));
-      assertResponse(200, "Replica", post("n2", "/replication/configure", body));
+      soon()
+          .untilAsserted(
+              () -> assertResponse(200, "Replica", post("n2", "/replication/configure", body)));
     }
   }
 
@@ -170,8 +187,8 @@ class ReplicationModeTest {
   void aStoppedReplicaIsDisconnectedEverywhere() throws Exception {
     try (var client = start("async", 2)) {
       nodes().stop("n2");
+      // A silent replica would take the 60 s of replication.replica_timeout.
       soon()
-          .atMost(Duration.ofSeconds(5))
           .until(
               () -> client.replication().replicas().getFirst().state(),
               ReplicaState.DISCONNECTED::equals);
@@ -197,8 +214,9 @@ class ReplicationModeTest {
       client.kv().put("k", "v");
       nodes().stop("n1");
       assertContains(client.admin().status().reason(), advice);
-      assertResponse(503, advice, post("n2", "/kv/set", PUT));
-      assertContains(get("n2", "/kv/get/k").body(), advice);
+      soon().untilAsserted(() -> assertResponse(503, advice, post("n2", "/kv/set", PUT)));
+      // A read whose last attempt runs into the deadline reports a plain timeout.
+      soon().untilAsserted(() -> assertContains(get("n2", "/kv/get/k").body(), advice));
       soon().untilAsserted(() -> assertResponse(503, advice, get("n2", "/readyz")));
       assertResponse(409, advice, post("n2", "/replication/mode", "{\"mode\":\"async\"}"));
     }

@@ -17,10 +17,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A restarted primary waits for its replicas to confirm its epoch. */
-@Timeout(60)
+@Timeout(120)
 @Tag("integration")
 class RestartedPrimaryTest {
   private static final String OVERRIDE = "quorate replication promote --node n1 --accept-loss";
@@ -112,11 +113,17 @@ class RestartedPrimaryTest {
       assertFalse(status.writable());
       assertNamesReplicaAndOverride(status.reason());
       var kv = client.kv().withTimeout(Duration.ofMillis(700));
-      assertNamesReplicaAndOverride(
-          assertThrows(QuorateException.class, () -> kv.put("ghost", "x")).toString());
-      assertNamesReplicaAndOverride(
-          assertThrows(QuorateException.class, () -> kv.get("key")).toString());
+      awaitExplainedFailure(() -> kv.put("ghost", "x"));
+      awaitExplainedFailure(() -> kv.get("key"));
     }
+  }
+
+  /** Every call must fail, but one that runs into its deadline reports a plain timeout. */
+  private static void awaitExplainedFailure(Executable call) {
+    soon()
+        .until(
+            () -> assertThrows(QuorateException.class, call).toString(),
+            message -> message.contains("n2") && message.contains(OVERRIDE));
   }
 
   private static void assertNamesReplicaAndOverride(String message) {

@@ -1,7 +1,5 @@
 package io.quorate.embedded;
 
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import java.util.concurrent.CompletionException;
 import static io.quorate.client.ReplayStatus.FAILED;
 import static io.quorate.client.ReplayStatus.SETTLED;
 import static io.quorate.client.ReplayStatus.UNCOMMITTED;
@@ -10,6 +8,7 @@ import static io.quorate.client.ReplayStatus.WRITTEN_SINCE;
 import static io.quorate.embedded.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -46,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -239,6 +239,9 @@ class RollbackSafetyTest {
   void nothingIsReplayedAfterAPromotionWithoutLoss() {
     var nodes = new ReplicatedNodes(directory, "semi-sync", 3);
     resources.add(nodes);
+    // The primary rejects writes once its replicas have been silent for an election timeout.
+    nodes.set("raft.election_timeout_min", "5s");
+    nodes.set("raft.election_timeout_max", "6s");
     nodes.startAll();
     try (var writer = nodes.client("n1").build()) {
       writer.kv().withConcern(WriteConcern.parse("all")).put("kept", "1");
@@ -283,7 +286,8 @@ class RollbackSafetyTest {
       var calls = new TakeOverCalls(channels);
       var request = TakeOverRequest.newBuilder();
       request.getLookBuilder().setBriefly(true);
-      request.setClusterId(calls.ask(node, request.build(), TIMEOUT).join().getGroup().getGroupId());
+      request.setClusterId(
+          calls.ask(node, request.build(), TIMEOUT).join().getGroup().getGroupId());
       request.getLookBuilder().setBriefly(false);
       return calls.ask(node, request.build(), TIMEOUT).join().getLastIndex();
     }

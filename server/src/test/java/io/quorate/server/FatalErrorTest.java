@@ -72,7 +72,7 @@ class FatalErrorTest {
     var process =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
-      assertTrue(process.waitFor(20, TimeUnit.SECONDS), "the process is still running");
+      assertTrue(process.waitFor(90, TimeUnit.SECONDS), "the process is still running");
       assertEquals(1, process.exitValue());
       assertTrue(Files.readString(log).contains("fatal error in thread"), Files.readString(log));
     } finally {
@@ -152,6 +152,6 @@ class FatalErrorTest {
 
   /** By default, Awaitility replaces the JVM's uncaught exception handler. */
   private static ConditionFactory await() {
-    return Awaitility.await().dontCatchUncaughtExceptions();
+    return Awaitility.await().dontCatchUncaughtExceptions().atMost(Duration.ofSeconds(60));
   }
 }

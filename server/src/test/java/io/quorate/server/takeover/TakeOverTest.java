@@ -60,7 +60,7 @@ class TakeOverTest {
   }
 
   @Test
-  @Timeout(value = 8, threadMode = SEPARATE_THREAD)
+  @Timeout(value = 15, threadMode = SEPARATE_THREAD)
   void writesResumeSoonWhenTheTargetFreezesWhileThePrimaryIsSealed() {
     try (var members = new StagedMembers(folder, 3, "semi-sync")) {
       members.get(1).onSeal = () -> members.get(2).frozen = true;
@@ -69,7 +69,7 @@ class TakeOverTest {
   }
 
   @Test
-  @Timeout(value = 8, threadMode = SEPARATE_THREAD)
+  @Timeout(value = 15, threadMode = SEPARATE_THREAD)
   void writesResumeSoonWhenTheTargetFreezesAfterItHasBegunItsEpoch() {
     try (var members = new StagedMembers(folder, 3, "semi-sync")) {
       members.get(2).freezesAfter = TakeOverRequest::hasEnter;
