@@ -1,6 +1,6 @@
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
-import io.quorate.client.Metric;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.WriteConcern;
@@ -50,7 +50,7 @@ class Needle {
               .timeout(Duration.ofSeconds(30))
               .build()) {
         var documents = client.collection("documents");
-        documents.create(CollectionOptions.vectors(3, Metric.COSINE));
+        documents.create(CollectionOptions.vectors(3, DistanceMetric.COSINE));
         float[] vector = {0.1f, 0.9f, 0};
         float[] query = {0, 1, 0};
         var metadata = Map.of("lang", "en");

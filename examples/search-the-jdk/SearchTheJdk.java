@@ -1,5 +1,5 @@
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.quorate.client.Collection;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
@@ -88,7 +88,7 @@ class SearchTheJdk {
 
   private static void recall(String name) {
     try (var client = QuorateClient.connect("quorate://" + System.getenv("QUORATE_ENDPOINTS"))) {
-      Collection types = client.collection(name);
+      DocumentCollection types = client.collection(name);
       var sample =
           types.query(DocumentQuery.where(Filter.all()).withLimit(200).withVectors()).documents();
       int found = 0;

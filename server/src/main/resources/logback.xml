@@ -20,7 +20,7 @@
   <logger name="org.apache.ratis.thirdparty.io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <!-- It says at WARN, many times a second, that a peer is away; status and metrics say it better. -->
   <logger name="org.apache.ratis.grpc.server" level="ERROR"/>
-  <!-- A peer that stops is an error with a stack trace there; what fails for good is reported by DivisionKeeper. -->
+  <!-- A peer that stops is an error with a stack trace there; what fails for good is reported by DivisionSupervisor. -->
   <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
   <!-- Repeats, with its whole stack, what RatisGroup has said of an entry that could not be applied. -->
   <logger name="org.apache.ratis.server.impl.StateMachineUpdater" level="OFF"/>

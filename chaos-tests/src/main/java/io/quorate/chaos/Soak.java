@@ -1,12 +1,12 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.ServerProgram;
-import io.quorate.chaos.nemesis.Means;
+import io.quorate.chaos.nemesis.FaultMechanism;
 import io.quorate.chaos.nemesis.Nemeses;
 import io.quorate.chaos.nemesis.Nemesis;
-import io.quorate.chaos.scenario.Act;
-import io.quorate.chaos.scenario.Judgement;
+import io.quorate.chaos.scenario.FaultPhase;
 import io.quorate.chaos.scenario.Scenario;
+import io.quorate.chaos.scenario.WorkloadResult;
 import io.quorate.chaos.workload.Workload;
 import io.quorate.chaos.workload.Workloads;
 import java.time.Duration;
@@ -114,7 +114,7 @@ public final class Soak {
     return Double.parseDouble(options.getOrDefault(option, otherwise));
   }
 
-  private void count(Scenario scenario, List<Judgement> judgements) {
+  private void count(Scenario scenario, List<WorkloadResult> judgements) {
     scenario.acts().stream()
         .flatMap(act -> act.nemeses().stream())
         .forEach(nemesis -> strikes.merge(nemesis.name(), 1, Integer::sum));
@@ -140,10 +140,10 @@ public final class Soak {
     var named = options.get("--workloads");
     return named != null
         ? Arrays.stream(named.split(",")).map(Workloads::named).toList()
-        : Act.shuffled(Workloads.all(), random).subList(0, WORKLOADS);
+        : FaultPhase.shuffled(Workloads.all(), random).subList(0, WORKLOADS);
   }
 
-  private List<Act> acts(long seed, int round, int nodes, SplittableRandom random) {
+  private List<FaultPhase> acts(long seed, int round, int nodes, SplittableRandom random) {
     var named = options.get("--nemeses");
     if (named != null) {
       return Arrays.stream(named.split(",")).map(Soak::act).toList();
@@ -154,23 +154,23 @@ public final class Soak {
         new ArrayList<>(drawn(of(onDisks), seed, onDisks ? diskRounds : round - diskRounds));
     if (onDisks) {
       // Not of networks: their nodes' namespaces would hold on to a disk that is unmounted.
-      Act.shuffled(of(false), random).stream()
-          .filter(nemesis -> nemesis.means().family() != Means.NETWORK)
+      FaultPhase.shuffled(of(false), random).stream()
+          .filter(nemesis -> nemesis.means().family() != FaultMechanism.NETWORK)
           .limit(BESIDE_DISKS)
           .forEach(struck::add);
     }
-    return Act.composed(struck, nodes, random);
+    return FaultPhase.composed(struck, nodes, random);
   }
 
   private static List<Nemesis> of(boolean disks) {
     return Nemeses.all().stream()
         .filter(nemesis -> nemesis.means().missing().isEmpty())
-        .filter(nemesis -> (nemesis.means().family() == Means.DISK) == disks)
+        .filter(nemesis -> (nemesis.means().family() == FaultMechanism.DISK) == disks)
         .toList();
   }
 
-  private static Act act(String names) {
-    return new Act(Arrays.stream(names.split("\\+")).map(Nemeses::named).toList());
+  private static FaultPhase act(String names) {
+    return new FaultPhase(Arrays.stream(names.split("\\+")).map(Nemeses::named).toList());
   }
 
   /** The next few of all, which are shuffled anew whenever all were drawn. */
@@ -179,7 +179,8 @@ public final class Soak {
     for (var i = 0; i < NEMESES; i++) {
       var number = round * NEMESES + i;
       var lap = number / all.size();
-      drawn.add(Act.shuffled(all, new SplittableRandom(seed + lap)).get(number % all.size()));
+      drawn.add(
+          FaultPhase.shuffled(all, new SplittableRandom(seed + lap)).get(number % all.size()));
     }
     return List.copyOf(drawn);
   }

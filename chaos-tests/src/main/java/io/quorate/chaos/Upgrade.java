@@ -5,7 +5,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.ServerProgram;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.CollectionOptions;
-import io.quorate.client.Metric;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.NodeStatus;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ public final class Upgrade {
       }
     }
     var documents = cluster.client().collection("after-the-upgrade");
-    documents.create(CollectionOptions.vectors(1, Metric.DOT));
+    documents.create(CollectionOptions.vectors(1, DistanceMetric.DOT));
     documents.insert("a", new float[] {1}, Map.of());
     if (documents.search(new float[] {1}, 1).hits().isEmpty()) {
       throw new AssertionError("a document is not found after the upgrade");

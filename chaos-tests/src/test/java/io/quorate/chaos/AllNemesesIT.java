@@ -1,7 +1,7 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.nemesis.Nemeses;
-import io.quorate.chaos.scenario.Act;
+import io.quorate.chaos.scenario.FaultPhase;
 import io.quorate.chaos.scenario.Scenario;
 import io.quorate.chaos.workload.Workload;
 import io.quorate.chaos.workload.Workloads;
@@ -71,7 +71,7 @@ class AllNemesesIT {
     var faults = Stream.of(nemeses).map(Nemeses::named).toList();
     faults.forEach(fault -> Privileged.require(fault.toString(), fault.means().missing()));
     var random = Seed.random(name);
-    var acts = Act.composed(Act.shuffled(faults, random), NODES, random);
+    var acts = FaultPhase.composed(FaultPhase.shuffled(faults, random), NODES, random);
     new Scenario(name, NODES, Seed.value(), workloads, acts).run();
   }
 }

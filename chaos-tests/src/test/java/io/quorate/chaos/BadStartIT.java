@@ -33,7 +33,7 @@ class BadStartIT {
 
   @Test
   void afterAFailureThatNobodyForesawNothingIsLeftRunning() throws Exception {
-    var cluster = one().program(Planted.server(Bug.FAILED_START)).build();
+    var cluster = one().program(InjectedBugs.server(Bug.FAILED_START)).build();
     var node = cluster.node(1);
     node.start();
     assertEquals(1, node.awaitExit(AT_ONCE), () -> node.log().tail(20));

@@ -8,23 +8,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Fault;
-import io.quorate.chaos.fault.Recurring;
+import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.load.Load;
-import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
+import io.quorate.client.ConsistencyToken;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
-import io.quorate.client.Metric;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
-import io.quorate.client.Resync;
+import io.quorate.client.ResyncStatus;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
-import io.quorate.client.Token;
 import io.quorate.client.TooLargeException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,13 +82,13 @@ class DocumentsIT {
             cluster -> {
               var documents = cluster.client().collection("documents");
               documents.create(
-                  CollectionOptions.vectors(DIMENSION, Metric.EUCLIDEAN)
+                  CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
                       .withIndexes("by")
                       .withTexts("text"));
               var random = Seed.random("documents");
               var writers = new Writer[THREADS];
               try (var kills =
-                  Recurring.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
+                  RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
                 while (kills.strikes() == 0) { // so the first leader dies during an import
                   upsertOthers(documents.withTimeout(Cluster.SOON), random);
                 }
@@ -138,7 +138,7 @@ class DocumentsIT {
         Await.until(
             node + " has the leader's data",
             Cluster.SOON,
-            () -> admin.resync(node).state() == Resync.State.DONE,
+            () -> admin.resync(node).state() == ResyncStatus.State.DONE,
             () -> admin.resync(node) + "; " + cluster.describe());
         cluster.awaitAllServing();
       }
@@ -156,7 +156,7 @@ class DocumentsIT {
             cluster -> {
               var documents = cluster.client().collection("documents");
               documents.create(
-                  CollectionOptions.vectors(DIMENSION, Metric.EUCLIDEAN).withTexts("text"));
+                  CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN).withTexts("text"));
               fill(documents, Seed.random("documents"));
               for (var node : cluster.nodes()) {
                 for (var kind : List.of("vectors", "words")) {
@@ -209,7 +209,7 @@ class DocumentsIT {
     }
   }
 
-  private static void upsertOthers(Collection documents, SplittableRandom random) {
+  private static void upsertOthers(DocumentCollection documents, SplittableRandom random) {
     for (var from = 0; from < OTHERS; from += 500) {
       var some = new ArrayList<Document>();
       for (var i = from; i < from + 500; i++) {
@@ -223,7 +223,7 @@ class DocumentsIT {
     }
   }
 
-  private static void fill(Collection documents, SplittableRandom random) {
+  private static void fill(DocumentCollection documents, SplittableRandom random) {
     upsertOthers(documents, random);
     Await.until(
         "there is an index",
@@ -243,14 +243,14 @@ class DocumentsIT {
 
   /** Each writer has documents of its own, so it knows what is there but for unknown outcomes. */
   private final class Writer extends Thread {
-    private final Collection documents;
+    private final DocumentCollection documents;
     private final int number;
     private final SplittableRandom random;
     private final Map<String, float[]> there = new HashMap<>();
     private final Set<String> unknown = new HashSet<>();
     private volatile @Nullable Throwable failure;
 
-    Writer(Collection documents, int number, SplittableRandom random) {
+    Writer(DocumentCollection documents, int number, SplittableRandom random) {
       this.documents = documents;
       this.number = number;
       this.random = random;
@@ -280,7 +280,7 @@ class DocumentsIT {
       vector[1] = step;
       vector[2] = 1;
       var isDelete = there.containsKey(id) && random.nextInt(4) > 0;
-      Token token;
+      ConsistencyToken token;
       try {
         token =
             isDelete
@@ -316,7 +316,7 @@ class DocumentsIT {
       return "only%.0fx%.0f".formatted(vector[0], vector[1]);
     }
 
-    private void look(Token token, String id, boolean isDelete, float[] vector) {
+    private void look(ConsistencyToken token, String id, boolean isDelete, float[] vector) {
       var elsewhere = documents.withPreference(ReadPreference.SECONDARY_PREFERRED);
       var isLinearizable = random.nextInt(4) > 0;
       var view =
@@ -367,7 +367,7 @@ class DocumentsIT {
     cluster
         .client()
         .collection("cosine")
-        .create(CollectionOptions.vectors(2, Metric.COSINE).withTexts("text"));
+        .create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTexts("text"));
     var answers = new HashSet<List<String>>();
     for (ClusterNode node : cluster.nodes()) {
       try (var alone = QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
@@ -406,7 +406,10 @@ class DocumentsIT {
                     () -> cosine.insert("a", bad, Map.of()), () -> cosine.search(bad, 1))),
         Stream.<Executable>of(
             () -> client.collection("none").search(good, 1),
-            () -> client.collection("wide").create(CollectionOptions.vectors(4097, Metric.DOT)),
+            () ->
+                client
+                    .collection("wide")
+                    .create(CollectionOptions.vectors(4097, DistanceMetric.DOT)),
             () -> cosine.search(good, 0),
             () -> cosine.search(good, 10_000_000),
             () ->

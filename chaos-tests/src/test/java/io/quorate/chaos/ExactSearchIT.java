@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
-import io.quorate.client.Metric;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.SearchOptions;
 import java.time.Duration;
@@ -73,7 +73,7 @@ class ExactSearchIT {
             cluster -> {
               var random = Seed.random("exact-search");
               var documents = cluster.client().collection("documents");
-              documents.create(CollectionOptions.vectors(DIMENSION, Metric.EUCLIDEAN));
+              documents.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
               for (var from = 0; from < DOCUMENTS; from += 500) {
                 upsert(documents, IntStream.range(from, from + 500), random);
               }
@@ -108,7 +108,7 @@ class ExactSearchIT {
             });
   }
 
-  private static Collection alone(Cluster cluster, String address) {
+  private static DocumentCollection alone(Cluster cluster, String address) {
     var client = QuorateClient.builder().endpoints(address).discover(false).build();
     cluster.onClose(client::close);
     return client
@@ -127,7 +127,7 @@ class ExactSearchIT {
   }
 
   /** So many at once that a search of the wrong index would often find others. */
-  private void change(Collection documents, SplittableRandom random) {
+  private void change(DocumentCollection documents, SplittableRandom random) {
     var numbers = random.ints(20, 0, DOCUMENTS).distinct();
     if (random.nextInt(20) > 0) {
       upsert(documents, numbers, random);
@@ -138,13 +138,13 @@ class ExactSearchIT {
     documents.delete(ids).write().ifPresent(write -> writes.put(write.token().index(), deleted));
   }
 
-  private void upsert(Collection documents, IntStream numbers, SplittableRandom random) {
+  private void upsert(DocumentCollection documents, IntStream numbers, SplittableRandom random) {
     var some =
         numbers.mapToObj(i -> Document.of("d" + i, vector(random.nextLong()), Map.of())).toList();
     writes.put(documents.upsert(some).write().token().index(), some);
   }
 
-  private List<Answer> ask(List<Collection> nodes, SplittableRandom random) {
+  private List<Answer> ask(List<DocumentCollection> nodes, SplittableRandom random) {
     var answers = new ArrayList<Answer>();
     for (var i = 0; i < QUESTIONS / THREADS || changes.get() < CHANGES; i++) {
       var question = random.nextLong();

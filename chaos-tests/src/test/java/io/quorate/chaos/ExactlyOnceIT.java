@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.fault.Fault;
-import io.quorate.chaos.fault.Recurring;
+import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.load.Increments;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -34,7 +34,7 @@ class ExactlyOnceIT {
   }
 
   private void countUnderKills(Increments increments) throws Exception {
-    var kills = Recurring.start(cluster, BETWEEN_KILLS, Fault.killedLeader());
+    var kills = RecurringFault.start(cluster, BETWEEN_KILLS, Fault.killedLeader());
     try (kills) {
       increments.run(THREADS);
     }

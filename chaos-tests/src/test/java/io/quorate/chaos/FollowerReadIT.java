@@ -9,7 +9,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.fault.Network;
 import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.fault.Recurring;
+import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.Consistency;
 import java.time.Duration;
@@ -75,7 +75,7 @@ class FollowerReadIT {
     var random = Seed.random("follower-read");
     window(cluster, "calm", TRIES / 2, random);
     for (var each : faults.entrySet()) {
-      var nemesis = Recurring.start(cluster, BETWEEN, each.getValue());
+      var nemesis = RecurringFault.start(cluster, BETWEEN, each.getValue());
       try (nemesis) {
         window(cluster, each.getKey(), TRIES / 2 / faults.size(), random);
         Await.until(

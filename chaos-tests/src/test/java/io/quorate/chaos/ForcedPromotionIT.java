@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Bytes;
-import io.quorate.client.LostKey;
-import io.quorate.client.Promotion;
+import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.RefusedException;
+import io.quorate.client.RolledBackKey;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
 import java.util.ArrayList;
@@ -80,16 +80,17 @@ class ForcedPromotionIT {
       assertEquals(primary.name(), rollback.node());
       assertEquals(writes, rollback.operations(), promotion::message);
       var lost = new TreeMap<Bytes, Optional<Bytes>>();
-      replication.lost(rollback, each -> lost.put(((LostKey) each).key(), ((LostKey) each).lost()));
+      replication.lost(
+          rollback, each -> lost.put(((RolledBackKey) each).key(), ((RolledBackKey) each).lost()));
       assertEquals(alone, lost);
-      replication.lost(rollback, key -> assertIsAsBefore((LostKey) key, before));
+      replication.lost(rollback, key -> assertIsAsBefore((RolledBackKey) key, before));
       assertTrue(replication.replay(rollback).isEmpty());
       all.forEach((key, value) -> assertEquals(value, anew.kv().get(key).value()));
       Report.line("%d: %d writes of %d keys; %s", round, writes, lost.size(), promotion.message());
     }
   }
 
-  private static void assertIsAsBefore(LostKey key, Map<Bytes, Optional<Bytes>> before) {
+  private static void assertIsAsBefore(RolledBackKey key, Map<Bytes, Optional<Bytes>> before) {
     assertEquals(before.getOrDefault(key.key(), Optional.empty()), key.now(), key::toString);
   }
 
@@ -114,8 +115,8 @@ class ForcedPromotionIT {
   }
 
   /** Both replicas may still be starting. Without the word that loss is accepted it is refused. */
-  private static Promotion promote(Cluster cluster, ClusterNode replica) {
-    var done = new AtomicReference<Promotion>();
+  private static PromotionResult promote(Cluster cluster, ClusterNode replica) {
+    var done = new AtomicReference<PromotionResult>();
     var trouble = new AtomicReference<String>();
     Await.until(
         replica.name() + " is the primary",
@@ -124,7 +125,7 @@ class ForcedPromotionIT {
           try (var client = cluster.clientBuilder().build()) {
             done.set(client.replication().promote(replica.address(), false));
             throw new AssertionError("promoted without a word of loss: " + done);
-          } catch (RefusedException refusal) {
+          } catch (UnsafeOperationException refusal) {
             assertTrue(String.valueOf(refusal.getMessage()).contains("may be lost"));
           } catch (QuorateException starting) {
             trouble.set(starting.toString());

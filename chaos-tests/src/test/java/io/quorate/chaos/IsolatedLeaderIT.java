@@ -12,7 +12,7 @@ import io.quorate.chaos.fault.Network;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.server.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.StatusMapper;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

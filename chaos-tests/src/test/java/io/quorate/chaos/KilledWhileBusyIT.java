@@ -7,7 +7,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.fault.PartialTransfer;
-import io.quorate.chaos.fault.Recurring;
+import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.load.Increments;
 import io.quorate.chaos.load.Load;
 import java.time.Duration;
@@ -36,7 +36,7 @@ class KilledWhileBusyIT {
   private void killWhileFlushing(Cluster cluster) throws Exception {
     var random = Seed.random("killed-flushing");
     var increments = Increments.byCompareAndSet(cluster.client(), "counter", INCREMENTS);
-    var kills = Recurring.start(cluster, Duration.ofMillis(50), killedNode(random));
+    var kills = RecurringFault.start(cluster, Duration.ofMillis(50), killedNode(random));
     try (kills;
         var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
       increments.run(2);

@@ -15,8 +15,8 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Filter;
-import io.quorate.client.Metric;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Error;
@@ -122,7 +122,8 @@ class LargestRequestsIT {
         "indexed",
         () -> {
           var documents = cluster.client().collection("c");
-          documents.create(new CollectionOptions(0, Metric.COSINE, List.of("f0"), List.of()));
+          documents.create(
+              new CollectionOptions(0, DistanceMetric.COSINE, List.of("f0"), List.of()));
           String groups = join(256, Integer::toString);
           IntFunction<String> document =
               i -> "{\"id\":\"%s\",\"metadata\":{\"f0\":[%s]}}".formatted(id(i), groups);
@@ -176,7 +177,8 @@ class LargestRequestsIT {
         "values",
         () -> {
           var documents = cluster.client().collection("c");
-          documents.create(new CollectionOptions(4096, Metric.DOT, List.of(), List.of("text")));
+          documents.create(
+              new CollectionOptions(4096, DistanceMetric.DOT, List.of(), List.of("text")));
           Fields nulls = lists(99, 1000, _ -> Value.newBuilder());
           grpc("put of 2 MiB of nulls", TOO_LARGE, write(put(0, 10, nulls)));
           grpc("put of long lists", OK, write(put(0, 1, nulls)));

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Another node begins to lead, holders of locks are cut off, others wait for the locks: each holder
- * is told by {@code LeaseKeeper.ended()} before anybody else can have its lock. One process and one
- * clock see it all. Every second round of 100 leases follows a minute without writes.
+ * is told by {@code LeaseKeepAlive.ended()} before anybody else can have its lock. One process and
+ * one clock see it all. Every second round of 100 leases follows a minute without writes.
  */
 @Tag(Tier.CONSENSUS)
 class LockHandoverIT {

@@ -175,7 +175,7 @@ class PrimaryReplicaIT {
   void writesThatNodesShowInOppositeOrdersAreCaught() throws Exception {
     Cluster.named("torn-reads")
         .primary("async")
-        .program(Planted.server(Bug.TORN_READS))
+        .program(InjectedBugs.server(Bug.TORN_READS))
         .run(cluster -> assertNotEquals(List.of(), seenInOppositeOrders(cluster)));
   }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.load.Load;
-import io.quorate.client.Promotion;
+import io.quorate.client.PromotionResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -23,8 +23,8 @@ class PromotionIT {
         .run(
             cluster -> {
               var random = new Random(Seed.random("promotion").nextLong());
-              var afterDeath = new ArrayList<Promotion>();
-              var planned = new ArrayList<Promotion>();
+              var afterDeath = new ArrayList<PromotionResult>();
+              var planned = new ArrayList<PromotionResult>();
               try (var load = Load.start(cluster.client(), 4)) {
                 for (var round = 0; round < Scale.of(2, 50); round++) {
                   load.awaitAcknowledged(50);
@@ -54,7 +54,7 @@ class PromotionIT {
             });
   }
 
-  private static String times(List<Promotion> promotions) {
+  private static String times(List<PromotionResult> promotions) {
     return promotions.stream()
         .map(promotion -> promotion.unavailable().toMillis() + " ms")
         .collect(Collectors.joining(", "));

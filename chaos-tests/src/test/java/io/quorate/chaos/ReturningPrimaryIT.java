@@ -14,10 +14,10 @@ import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.fault.SmallDisk;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.Bytes;
-import io.quorate.client.LostKey;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.RefusedException;
+import io.quorate.client.RolledBackKey;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.proto.v1.Consistency;
 import java.time.Duration;
@@ -150,7 +150,8 @@ class ReturningPrimaryIT {
       assertEquals(Optional.empty(), old.kv().get("alone").value());
       var writtenDown = new ArrayList<String>();
       for (var rollback : old.replication().rollbacks()) {
-        old.replication().lost(rollback, each -> writtenDown.add(((LostKey) each).key().utf8()));
+        old.replication()
+            .lost(rollback, each -> writtenDown.add(((RolledBackKey) each).key().utf8()));
       }
       assertFalse(writtenDown.contains("unanswered"), "it has logged a write of the new epoch");
       assertTrue(!async || writtenDown.contains("alone"), writtenDown::toString);
@@ -269,7 +270,7 @@ class ReturningPrimaryIT {
     try {
       cluster.client().replication().planPromotion("n3");
       return false;
-    } catch (RefusedException refused) {
+    } catch (UnsafeOperationException refused) {
       Report.line("%s", refused);
       return refused.toString().contains(why);
     }
@@ -310,7 +311,7 @@ class ReturningPrimaryIT {
                 for (var rollback : client.replication().rollbacks()) {
                   client
                       .replication()
-                      .lost(rollback, each -> writtenDown.add(((LostKey) each).key().utf8()));
+                      .lost(rollback, each -> writtenDown.add(((RolledBackKey) each).key().utf8()));
                 }
                 assertEquals(List.of("tail"), writtenDown);
               }

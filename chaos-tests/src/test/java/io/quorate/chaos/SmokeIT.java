@@ -7,7 +7,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.CollectionOptions;
-import io.quorate.client.Metric;
+import io.quorate.client.DistanceMetric;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,7 +23,7 @@ class SmokeIT {
         .run(
             cluster -> {
               var articles = cluster.client().collection("articles");
-              articles.create(CollectionOptions.vectors(VECTOR.length, Metric.COSINE));
+              articles.create(CollectionOptions.vectors(VECTOR.length, DistanceMetric.COSINE));
               articles.insert("a1", VECTOR, Map.of("lang", "en"));
               crashUnderLoad(cluster);
               assertEquals("a1", articles.search(VECTOR, 1).hits().getFirst().document().id());

@@ -94,7 +94,11 @@ public final class CommandFailure extends RuntimeException {
           operation
               .filter(id -> e.code() != ErrorCode.SESSION_EXPIRED)
               .map(
-                  id -> "The outcome is not known. Settle it with: " + Tool.NAME + " resolve " + id)
+                  id ->
+                      "The outcome is not known. Settle it with: "
+                          + ToolName.NAME
+                          + " resolve "
+                          + id)
               .map(List::of)
               .orElse(List.of("The outcome is not known."));
       case APPLIED -> List.of("The write is committed and stays.");

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
     name = "generate-completion",
     description = "Writes the completion script for bash and zsh.",
     footer = {"", "Example:", "  source <(quorate generate-completion)"})
-final class CompletionCommand extends Verb {
+final class CompletionCommand extends Subcommand {
   @Override
   public Integer call() {
     output().text(AutoComplete.bash("quorate", spec().root().commandLine()));

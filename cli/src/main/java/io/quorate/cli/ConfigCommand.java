@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
     name = "config",
     description = "Shows a node's configuration.",
     subcommands = ConfigCommand.Explain.class)
-final class ConfigCommand extends Noun {
+final class ConfigCommand extends CommandGroup {
 
   @Command(
       name = "explain",
@@ -22,7 +22,7 @@ final class ConfigCommand extends Noun {
         "detection time, failures tolerated, outage the log covers."
       },
       footer = {"", "Example:", "  quorate config explain --config quorate.yaml --set preset=wan"})
-  static final class Explain extends Verb {
+  static final class Explain extends Subcommand {
     @Option(names = "--config", paramLabel = "FILE", description = "The configuration, YAML.")
     private @Nullable Path config;
 

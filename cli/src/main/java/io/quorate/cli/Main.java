@@ -23,14 +23,14 @@ public final class Main {
   /** Runs one command line on this process' own streams and answers its {@link ExitCode}. */
   public static int runProcess(String... line) {
     // Asked in this order, because to know all verbs takes time.
-    var server = List.of(line).contains("server") && "server".equals(Verbs.firstWord(line));
-    if (!server) Silence.keep();
+    var server = List.of(line).contains("server") && "server".equals(Subcommands.firstWord(line));
+    if (!server) QuietLogging.keep();
     return run(Terminal.ofProcess(), line);
   }
 
   /** Runs one command line and answers its {@link ExitCode}. */
   public static int run(Terminal terminal, String... args) {
-    var verb = ShortForm.read(terminal, args);
+    var verb = FastPath.read(terminal, args);
     var code = verb.isPresent() ? call(verb.get(), terminal, args) : parse(terminal, args);
     if (terminal.out().checkError() && code == ExitCode.DONE) { // flushes, too
       terminal.err().println("quorate: the output could not be written to its end");
@@ -39,10 +39,10 @@ public final class Main {
     return code;
   }
 
-  private static int call(Verb verb, Terminal terminal, String... args) {
+  private static int call(Subcommand verb, Terminal terminal, String... args) {
     try {
       return verb.call();
-    } catch (ShortForm.Unfit e) {
+    } catch (FastPath.Unfit e) {
       return parse(terminal, args);
     } catch (Exception e) {
       return failed(e, terminal, verb.output().json());
@@ -57,7 +57,7 @@ public final class Main {
   static CommandLine commandLine(Terminal terminal, String... args) {
     var root = new QuorateCommand(terminal);
     var line = new CommandLine(root);
-    Verbs.addTo(line, args);
+    Subcommands.addTo(line, args);
     return Numbers.addTo(line)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExpandAtFiles(false) // or the value @home would be read from a file of that name
@@ -65,7 +65,7 @@ public final class Main {
         .setExecutionStrategy(new EmptyArguments())
         .setOut(new PrintWriter(terminal.out(), true, UTF_8))
         .setErr(new PrintWriter(terminal.err(), true, UTF_8))
-        .setParameterExceptionHandler(new WrongUsage(terminal))
+        .setParameterExceptionHandler(new UsageErrorHandler(terminal))
         .setExecutionExceptionHandler(
             (e, command, parsed) -> failed(e, terminal, root.output().json()));
   }
@@ -80,7 +80,7 @@ public final class Main {
           case io.quorate.server.api.RequestException e -> CommandFailure.of(e);
           case io.quorate.server.api.StartupException e ->
               CommandFailure.of(ExitCode.REFUSED, "REFUSED", String.valueOf(e.getMessage()));
-          case io.quorate.server.backup.PlaceInUseException e ->
+          case io.quorate.server.backup.RepositoryLockedException e ->
               CommandFailure.refused(String.valueOf(e.getMessage()));
           case io.quorate.store.StorageException e ->
               CommandFailure.failed(String.valueOf(e.getMessage()));

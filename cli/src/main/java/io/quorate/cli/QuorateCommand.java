@@ -30,7 +30,7 @@ import picocli.CommandLine.ScopeType;
       "Example:",
       "  quorate up && quorate kv put user:1 Ada && quorate kv get user:1"
     })
-public final class QuorateCommand extends Noun {
+public final class QuorateCommand extends CommandGroup {
   static final String ENDPOINTS_VARIABLE = "QUORATE_ENDPOINTS";
   private static final String DEFAULT_ENDPOINTS = "127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420";
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);

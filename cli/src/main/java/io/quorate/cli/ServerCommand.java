@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
       "Example:",
       "  quorate server --config /etc/quorate/node.yaml --set node.name=n1"
     })
-final class ServerCommand extends Verb {
+final class ServerCommand extends Subcommand {
   @Option(names = "--config", paramLabel = "FILE", description = "The configuration, YAML.")
   private @Nullable Path config;
 

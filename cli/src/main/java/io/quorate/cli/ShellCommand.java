@@ -26,7 +26,7 @@ import picocli.CommandLine.Command;
       "  quorate shell",
       "  printf 'kv put a 1\\nkv put b \"2 3\"\\n' | quorate shell"
     })
-final class ShellCommand extends Verb {
+final class ShellCommand extends Subcommand {
   private static final String PROMPT = "quorate> ";
 
   @Override

@@ -11,7 +11,7 @@ import picocli.CommandLine.IVersionProvider;
     name = "version",
     description = "Shows the version, the commit it was built from, and the Java it runs on.",
     footer = {"", "Example:", "  quorate version -o json"})
-final class VersionCommand extends Verb implements IVersionProvider {
+final class VersionCommand extends Subcommand implements IVersionProvider {
   @Override
   public Integer call() throws IOException {
     var build = build();

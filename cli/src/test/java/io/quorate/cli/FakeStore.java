@@ -5,7 +5,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.KeyValueCodec;
 import io.quorate.command.OperationCodec;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.ResultCodec;
 import io.quorate.engine.Engine;
 import io.quorate.engine.View;
@@ -42,7 +42,7 @@ final class FakeStore implements AutoCloseable {
 
   /** Throws InvalidCommandException. */
   synchronized OperationResult write(long session, long sequence, Operation operation) {
-    var proposed = new Proposed(session, sequence, 0, OperationCodec.decode(operation));
+    var proposed = new ProposedCommand(session, sequence, 0, OperationCodec.decode(operation));
     index++;
     var applied = engine.apply(1, index, new Entry(index, index, List.of(proposed)));
     return ResultCodec.encode(applied.getFirst().result());

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.FakeCluster.Ran;
-import io.quorate.server.Node;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.node.Node;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;

@@ -31,18 +31,18 @@ public interface Admin {
   /** Of the node at {@code endpoint} ({@code host:port}), without asking any other. */
   NodeStatus localStatus(String endpoint);
 
-  /** What {@link #recover} would cost, with {@link Promotion#pending}; changes nothing. */
-  Promotion planRecovery();
+  /** What {@link #recover} would cost, with {@link PromotionResult#pending}; changes nothing. */
+  PromotionResult planRecovery();
 
   /**
    * Goes on with the members that answer, where most of the voters are gone for good. Those follow
    * when they are back, and get their votes again.
    *
    * @param acceptLoss writes that only the missing members had may be lost
-   * @throws RefusedException with nothing changed, when that is not accepted, the members that
-   *     answer have a leader, or the cluster has one primary: see {@link Replication#promote}
+   * @throws UnsafeOperationException with nothing changed, when that is not accepted, the members
+   *     that answer have a leader, or the cluster has one primary: see {@link Replication#promote}
    */
-  Promotion recover(boolean acceptLoss);
+  PromotionResult recover(boolean acceptLoss);
 
   /** Hands leadership to the named node; {@code timeout} bounds the transfer and the call. */
   LeaderChange transferLeadership(String node, Duration timeout);
@@ -78,25 +78,25 @@ public interface Admin {
   MembershipChange drainNode(String node, boolean undo);
 
   /** Whether the node may be stopped now, and what would follow. */
-  StopAdvice okToStop(String node);
+  OkToStopResult okToStop(String node);
 
   /**
    * Begins to replace the data of a node by the leader's, unless that is under way; {@link #resync}
    * tells how it goes on. The node serves what it has until the copy is there.
    *
-   * @throws RefusedException the node leads, or has the only copy
+   * @throws UnsafeOperationException the node leads, or has the only copy
    */
-  Resync beginResync(String node);
+  ResyncStatus beginResync(String node);
 
   /** The one that is under way on the node, or the last one since its start. */
-  Resync resync(String node);
+  ResyncStatus resync(String node);
 
   /**
    * What {@link #restore} would lose; changes nothing.
    *
    * @return index of the last entry of the cluster's log that would stay. Less than the backup's
    *     own: the cluster has left the history that the backup is of
-   * @throws RefusedException the cluster does not know that history
+   * @throws UnsafeOperationException the cluster does not know that history
    */
   long planRestore(RestorePoint backup);
 
@@ -112,9 +112,10 @@ public interface Admin {
    *
    * @param progress given how far each node is with copying, by name, some times a second; those
    *     that fail copy the state from the others later
-   * @throws RefusedException with nothing changed, when fewer have copied it than a write needs
+   * @throws UnsafeOperationException with nothing changed, when fewer have copied it than a write
+   *     needs
    */
-  Promotion restore(RestorePoint backup, Consumer<Map<String, Resync>> progress);
+  PromotionResult restore(RestorePoint backup, Consumer<Map<String, ResyncStatus>> progress);
 
   /**
    * Begins to compare what the nodes have on their disks, unless that is under way; {@link #scrub}
@@ -122,8 +123,8 @@ public interface Admin {
    *
    * @param node only this one is compared with the leader; empty = all
    */
-  Scrub beginScrub(String node);
+  ScrubReport beginScrub(String node);
 
   /** The comparison that is under way, or the last one of this leader. */
-  Scrub scrub();
+  ScrubReport scrub();
 }

@@ -15,7 +15,7 @@ public interface AsyncKv {
   AsyncKv withConsistency(Consistency consistency);
 
   /** See {@link Kv#withToken}. */
-  AsyncKv withToken(Token token);
+  AsyncKv withToken(ConsistencyToken token);
 
   AsyncKv withPreference(ReadPreference preference);
 

@@ -7,7 +7,7 @@ package io.quorate.client;
 public final class CancelledException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public CancelledException(Failure failure) {
+  public CancelledException(ErrorDetails failure) {
     super(failure);
   }
 }

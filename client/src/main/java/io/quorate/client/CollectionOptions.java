@@ -10,7 +10,7 @@ import java.util.List;
  * @param texts metadata fields whose words are searched for; at most 16
  */
 public record CollectionOptions(
-    int dimension, Metric metric, List<String> indexes, List<String> texts) {
+    int dimension, DistanceMetric metric, List<String> indexes, List<String> texts) {
   public CollectionOptions {
     if (dimension < 0) {
       throw new IllegalArgumentException("the dimension is 0 to 4096; found " + dimension);
@@ -21,11 +21,11 @@ public record CollectionOptions(
 
   /** Documents without vectors. */
   public static CollectionOptions documents() {
-    return new CollectionOptions(0, Metric.COSINE, List.of(), List.of());
+    return new CollectionOptions(0, DistanceMetric.COSINE, List.of(), List.of());
   }
 
   /** Documents that may each have a vector of so many numbers. */
-  public static CollectionOptions vectors(int dimension, Metric metric) {
+  public static CollectionOptions vectors(int dimension, DistanceMetric metric) {
     return new CollectionOptions(dimension, metric, List.of(), List.of());
   }
 
@@ -34,7 +34,9 @@ public record CollectionOptions(
     return new CollectionOptions(dimension, metric, List.of(fields), texts);
   }
 
-  /** The words in these fields can be searched for: {@link Collection#search(String, int)}. */
+  /**
+   * The words in these fields can be searched for: {@link DocumentCollection#search(String, int)}.
+   */
   public CollectionOptions withTexts(String... fields) {
     return new CollectionOptions(dimension, metric, indexes, List.of(fields));
   }

@@ -18,7 +18,7 @@ public final class ConcernNotMetException extends QuorateException {
   private final transient Optional<WriteInfo> write;
 
   public ConcernNotMetException(
-      Failure failure,
+      ErrorDetails failure,
       long index,
       List<String> acknowledgedBy,
       int wanted,

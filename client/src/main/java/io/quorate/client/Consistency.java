@@ -23,7 +23,7 @@ public sealed interface Consistency {
   Consistency EVENTUAL = new Plain("eventual");
 
   /** At least what {@code token} stands for. */
-  static Consistency atLeast(Token token) {
+  static Consistency atLeast(ConsistencyToken token) {
     return new AtLeast(token);
   }
 
@@ -41,7 +41,7 @@ public sealed interface Consistency {
   }
 
   /** See {@link #atLeast}. */
-  record AtLeast(Token token) implements Consistency {
+  record AtLeast(ConsistencyToken token) implements Consistency {
     @Override
     public String toString() {
       return "at-least:" + token;
@@ -78,7 +78,8 @@ public sealed interface Consistency {
       case "bounded" ->
           bounded(DurationText.parse(argument.orElseThrow(() -> missing("bounded:500ms", text))));
       case "at-least" ->
-          atLeast(Token.parse(argument.orElseThrow(() -> missing("at-least:TOKEN", text))));
+          atLeast(
+              ConsistencyToken.parse(argument.orElseThrow(() -> missing("at-least:TOKEN", text))));
       default -> parsePlain(text);
     };
   }

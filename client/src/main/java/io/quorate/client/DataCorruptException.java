@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class DataCorruptException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public DataCorruptException(Failure failure) {
+  public DataCorruptException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class DiskFullException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public DiskFullException(Failure failure) {
+  public DiskFullException(ErrorDetails failure) {
     super(failure);
   }
 }

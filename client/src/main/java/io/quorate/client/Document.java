@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ID with metadata and an optional vector, as stored in a {@link Collection}. Immutable.
+ * An ID with metadata and an optional vector, as stored in a {@link DocumentCollection}. Immutable.
  *
  * <p>Metadata values are stored and returned as String, Long, Double, Boolean, null, or a list of
  * these. Other types are converted, in documents and in {@link Filter filters} alike:
@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Any other value causes an {@link IllegalArgumentException}.
  *
  * <p>Queries and searches omit vectors unless they are requested. Writing such a document back is
- * rejected, because it would erase the vector; use {@link Collection#updateMetadata} instead.
+ * rejected, because it would erase the vector; use {@link DocumentCollection#updateMetadata}
+ * instead.
  */
 public final class Document {
   private final String id;

@@ -8,7 +8,8 @@ import java.util.Optional;
  *
  * @param next leads to further ones, on any node, in the state of then; empty = these were the last
  */
-public record DocumentPage(List<Document> documents, Optional<String> next, Evidence evidence) {
+public record DocumentPage(
+    List<Document> documents, Optional<String> next, ResponseHeader evidence) {
   public DocumentPage {
     documents = List.copyOf(documents);
   }

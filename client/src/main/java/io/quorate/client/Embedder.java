@@ -1,7 +1,7 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.HashingEmbedder;
 import io.quorate.client.internal.HttpEmbedder;
-import io.quorate.client.internal.SpellingEmbedder;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ public interface Embedder {
    * @param dimension of the vectors; with fewer than 256 words get in each other's way
    */
   static Embedder spelling(int dimension) {
-    return new SpellingEmbedder(dimension);
+    return new HashingEmbedder(dimension);
   }
 
   /**

@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class EpochChangedException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public EpochChangedException(Failure failure) {
+  public EpochChangedException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -34,7 +34,7 @@ public final class Filter {
 
   /**
    * Returns the filter that matches every document. It is the only such filter that {@link
-   * Collection#deleteWhere} accepts, and is not equal to {@code Filter.of(Map.of())}.
+   * DocumentCollection#deleteWhere} accepts, and is not equal to {@code Filter.of(Map.of())}.
    */
   public static Filter all() {
     return ALL;

@@ -3,7 +3,7 @@ package io.quorate.client;
 import java.util.Optional;
 
 /** What a key holds, and how fresh that is. */
-public record GetResult(Optional<KeyValue> kv, Evidence evidence) {
+public record GetResult(Optional<KeyValue> kv, ResponseHeader evidence) {
 
   public boolean found() {
     return kv.isPresent();

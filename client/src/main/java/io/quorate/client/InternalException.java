@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class InternalException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public InternalException(Failure failure) {
+  public InternalException(ErrorDetails failure) {
     super(failure);
   }
 }

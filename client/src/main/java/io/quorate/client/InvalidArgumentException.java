@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class InvalidArgumentException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public InvalidArgumentException(Failure failure) {
+  public InvalidArgumentException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -17,7 +17,7 @@ public interface Kv {
    * The same view whose reads see at least {@code token}: together with SESSION the higher of both,
    * else as {@link Consistency#atLeast}.
    */
-  Kv withToken(Token token);
+  Kv withToken(ConsistencyToken token);
 
   Kv withPreference(ReadPreference preference);
 

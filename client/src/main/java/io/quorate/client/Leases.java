@@ -35,5 +35,5 @@ public interface Leases {
 
   Optional<LeaseInfo> get(long id);
 
-  LeaseKeeper autoKeepAlive(Lease lease);
+  LeaseKeepAlive autoKeepAlive(Lease lease);
 }

@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param kvs in the order in which the keys were given; empty where there is no such key
  */
-public record MultiGetResult(List<Optional<KeyValue>> kvs, Evidence evidence) {
+public record MultiGetResult(List<Optional<KeyValue>> kvs, ResponseHeader evidence) {
   public MultiGetResult {
     kvs = List.copyOf(kvs);
   }

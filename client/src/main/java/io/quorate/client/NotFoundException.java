@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class NotFoundException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public NotFoundException(Failure failure) {
+  public NotFoundException(ErrorDetails failure) {
     super(failure);
   }
 }

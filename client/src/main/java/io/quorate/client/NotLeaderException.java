@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class NotLeaderException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public NotLeaderException(Failure failure) {
+  public NotLeaderException(ErrorDetails failure) {
     super(failure);
   }
 }

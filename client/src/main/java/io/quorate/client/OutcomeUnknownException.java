@@ -7,7 +7,7 @@ package io.quorate.client;
 public final class OutcomeUnknownException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public OutcomeUnknownException(Failure failure) {
+  public OutcomeUnknownException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class OverloadedException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public OverloadedException(Failure failure) {
+  public OverloadedException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class PageExpiredException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public PageExpiredException(Failure failure) {
+  public PageExpiredException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -6,7 +6,7 @@ public final class PreconditionFailedException extends QuorateException {
 
   private final long currentVersion;
 
-  public PreconditionFailedException(Failure failure, long currentVersion) {
+  public PreconditionFailedException(ErrorDetails failure, long currentVersion) {
     super(failure);
     this.currentVersion = currentVersion;
   }

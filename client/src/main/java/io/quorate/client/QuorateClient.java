@@ -26,7 +26,7 @@ public interface QuorateClient extends AutoCloseable {
   Kv kv();
 
   /** Need not exist yet. */
-  Collection collection(String name);
+  DocumentCollection collection(String name);
 
   /** All of them, by name. */
   List<CollectionInfo> collections();
@@ -50,9 +50,9 @@ public interface QuorateClient extends AutoCloseable {
    *
    * @throws SessionExpiredException when its session is gone; then nobody knows any more
    */
-  Resolution resolve(OperationId operation);
+  OperationOutcome resolve(OperationId operation);
 
-  CompletableFuture<Resolution> resolveAsync(OperationId operation);
+  CompletableFuture<OperationOutcome> resolveAsync(OperationId operation);
 
   /** As last described by a node; before the first contact it has no leader and no nodes. */
   Topology topology();

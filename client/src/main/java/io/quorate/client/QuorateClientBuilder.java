@@ -1,6 +1,6 @@
 package io.quorate.client;
 
-import io.quorate.client.internal.Client;
+import io.quorate.client.internal.ClientImpl;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -206,7 +206,7 @@ public final class QuorateClientBuilder {
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("a client needs at least one endpoint, HOST:PORT");
     }
-    return new Client(settings(), callbacks, recording);
+    return new ClientImpl(settings(), callbacks, recording);
   }
 
   private static long number(String option, String value) {

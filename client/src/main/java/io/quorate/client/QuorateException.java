@@ -9,7 +9,7 @@ import java.util.Optional;
  * became of the operation, and the message says what to do next.
  */
 public abstract sealed class QuorateException extends RuntimeException
-    permits AbandonedException,
+    permits AbortedException,
         CancelledException,
         ConcernNotMetException,
         DataCorruptException,
@@ -24,7 +24,7 @@ public abstract sealed class QuorateException extends RuntimeException
         PageExpiredException,
         PreconditionFailedException,
         QuorateTimeoutException,
-        RefusedException,
+        UnsafeOperationException,
         SessionExpiredException,
         StalenessNotMetException,
         TooLargeException,
@@ -33,9 +33,9 @@ public abstract sealed class QuorateException extends RuntimeException
         WrongClusterException {
   private static final long serialVersionUID = 1;
 
-  private final transient Failure failure;
+  private final transient ErrorDetails failure;
 
-  QuorateException(Failure failure) {
+  QuorateException(ErrorDetails failure) {
     super(failure.message(), failure.cause());
     this.failure = failure;
   }
@@ -81,7 +81,7 @@ public abstract sealed class QuorateException extends RuntimeException
   }
 
   /** All of the above in one record. */
-  public Failure failure() {
+  public ErrorDetails failure() {
     return failure;
   }
 }

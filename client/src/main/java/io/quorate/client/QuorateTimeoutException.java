@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class QuorateTimeoutException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public QuorateTimeoutException(Failure failure) {
+  public QuorateTimeoutException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -1,6 +1,8 @@
 package io.quorate.client;
 
-/** Whether {@link Replication#replay(Rollback)} writes a {@link LostRecord}, and if not, why. */
+/**
+ * Whether {@link Replication#replay(Rollback)} writes a {@link RolledBackRecord}, and if not, why.
+ */
 public enum ReplayStatus {
   /** Replay writes the record. */
   READY,
@@ -24,6 +26,6 @@ public enum ReplayStatus {
    * no longer reaches back to the rollback.
    */
   UNVERIFIED,
-  /** The cluster rejected the write; {@link LostRecord#error} has the reason. */
+  /** The cluster rejected the write; {@link RolledBackRecord#error} has the reason. */
   FAILED
 }

@@ -35,7 +35,7 @@ public interface Replication {
    *
    * @param node name, id or address of the replica; empty = the one that has most
    */
-  Promotion planPromotion(String node);
+  PromotionResult planPromotion(String node);
 
   /**
    * Makes a replica the primary. The old one becomes a replica, now or when it is back. Clients go
@@ -43,29 +43,30 @@ public interface Replication {
    *
    * @param node name, id or address of the replica; empty = the one that has most
    * @param acceptLoss go on where acknowledged writes are lost, or may be
-   * @throws RefusedException with nothing changed, when that would be so and is not accepted, or
-   *     the node cannot be asked
-   * @throws AbandonedException when the node failed on the way; the message names the primary
+   * @throws UnsafeOperationException with nothing changed, when that would be so and is not
+   *     accepted, or the node cannot be asked
+   * @throws AbortedException when the node failed on the way; the message names the primary
    * @throws UnavailableException of unknown outcome when it stopped half-way; the message says
    *     whether anybody takes writes, and what helps
    */
-  Promotion promote(String node, boolean acceptLoss);
+  PromotionResult promote(String node, boolean acceptLoss);
 
   /**
    * Changes who says who leads.
    *
    * @param on the members elect their leader, and another one by themselves when it fails; else the
    *     one that leads stays the primary until {@link #promote} names another
-   * @throws RefusedException with nothing changed, when it is so already, or too few members answer
+   * @throws UnsafeOperationException with nothing changed, when it is so already, or too few
+   *     members answer
    */
-  Promotion autoFailover(boolean on);
+  PromotionResult autoFailover(boolean on);
 
   /**
    * Changes the replication mode of the running cluster, as {@code setMode(mode, 0, false)} does.
    *
    * @param mode async, semi-sync or sync
    */
-  default Promotion setMode(String mode) {
+  default PromotionResult setMode(String mode) {
     return setMode(mode, 0, false);
   }
 
@@ -81,11 +82,11 @@ public interface Replication {
    * @param acceptLoss whether to proceed although unreachable replicas may have been promoted
    * @return the new epoch and its primary
    * @throws InvalidArgumentException if the mode or the quorum is invalid
-   * @throws RefusedException if the primary or too many replicas are unreachable, or the cluster is
-   *     in consensus mode; nothing has changed
+   * @throws UnsafeOperationException if the primary or too many replicas are unreachable, or the
+   *     cluster is in consensus mode; nothing has changed
    * @throws UnavailableException with an unknown outcome if the change stopped halfway
    */
-  Promotion setMode(String mode, int syncQuorum, boolean acceptLoss);
+  PromotionResult setMode(String mode, int syncQuorum, boolean acceptLoss);
 
   /**
    * What members had that the cluster has gone on without; of those that can be asked. In the order
@@ -97,7 +98,7 @@ public interface Replication {
    * Gives the keys and documents of a rollback, one after the other. Left out are those of which
    * another node that answers has later writes of the same epoch: its rollback has them.
    */
-  void lost(Rollback rollback, Consumer<LostRecord> taker);
+  void lost(Rollback rollback, Consumer<RolledBackRecord> taker);
 
   /**
    * Writes the last lost value of each key and document whose status is {@link ReplayStatus#READY},
@@ -107,11 +108,11 @@ public interface Replication {
    * the others. The call is safe to repeat.
    *
    * @return the records that differ from the current state and were not written, each with the
-   *     reason in {@link LostRecord#status}
+   *     reason in {@link RolledBackRecord#status}
    * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
    *     some records may have been written
    */
-  default List<LostRecord> replay(Rollback rollback) {
+  default List<RolledBackRecord> replay(Rollback rollback) {
     return replay(rollback, false);
   }
 
@@ -121,7 +122,7 @@ public interface Replication {
    * @param allowUnverified also writes records that are {@link ReplayStatus#UNVERIFIED}. This never
    *     overwrites a newer value, but it can undo a newer delete or apply a settled operation.
    */
-  List<LostRecord> replay(Rollback rollback, boolean allowUnverified);
+  List<RolledBackRecord> replay(Rollback rollback, boolean allowUnverified);
 
   /**
    * Writes the lost value of one record unconditionally, even over a newer write. A key is written
@@ -129,5 +130,5 @@ public interface Replication {
    *
    * @throws IllegalArgumentException if its status is {@link ReplayStatus#SETTLED}
    */
-  void replay(LostRecord lost);
+  void replay(RolledBackRecord lost);
 }

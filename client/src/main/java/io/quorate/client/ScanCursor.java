@@ -21,7 +21,7 @@ public interface ScanCursor extends Iterable<KeyValue>, AutoCloseable {
   Iterator<KeyValue> iterator();
 
   /** Of the state that is scanned; blocks until the first page has come. */
-  Evidence evidence();
+  ResponseHeader evidence();
 
   default Stream<KeyValue> stream() {
     return StreamSupport.stream(spliterator(), false).onClose(this::close);

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param next token of the next page of the same pinned state, valid for 60 s (the node's {@code
  *     reads.pinned_rest}) on the node that gave it; empty = this was the last
  */
-public record ScanPage(List<KeyValue> kvs, Optional<String> next, Evidence evidence) {
+public record ScanPage(List<KeyValue> kvs, Optional<String> next, ResponseHeader evidence) {
   public ScanPage {
     kvs = List.copyOf(kvs);
   }

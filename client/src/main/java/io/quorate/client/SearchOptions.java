@@ -72,7 +72,7 @@ public record SearchOptions(
   /**
    * Returns options for hits that have only an ID, a version and a score. Use this when k whole
    * documents would exceed the 3 MiB limit of a response, and read them in batches with {@link
-   * Collection#getAll}.
+   * DocumentCollection#getAll}.
    *
    * @throws IllegalArgumentException if vectors are requested
    */

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
  * @param hits best first; equally good ones by id
  * @param exact no better document exists in the state that was read
  */
-public record SearchResult(List<Hit> hits, boolean exact, Evidence evidence) {
+public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader evidence) {
   public SearchResult {
     hits = List.copyOf(hits);
   }
@@ -17,8 +17,8 @@ public record SearchResult(List<Hit> hits, boolean exact, Evidence evidence) {
   /**
    * A document that was found.
    *
-   * @param score higher is better: of vectors see {@link Metric}, of words BM25, of both a sum of
-   *     what the two ranks are worth
+   * @param score higher is better: of vectors see {@link DistanceMetric}, of words BM25, of both a
+   *     sum of what the two ranks are worth
    * @param distance lower is better
    * @param excerpts where the words are that were searched for; one at most of each field
    */

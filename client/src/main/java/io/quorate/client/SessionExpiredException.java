@@ -7,7 +7,7 @@ package io.quorate.client;
 public final class SessionExpiredException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public SessionExpiredException(Failure failure) {
+  public SessionExpiredException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class StalenessNotMetException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public StalenessNotMetException(Failure failure) {
+  public StalenessNotMetException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -7,11 +7,11 @@ import java.util.stream.IntStream;
 
 /** Documents that are written as texts and found by texts that are like them. Any thread. */
 public final class TextCollection {
-  private final Collection collection;
+  private final DocumentCollection collection;
   private final Embedder embedder;
   private final String field;
 
-  TextCollection(Collection collection, Embedder embedder, String field) {
+  TextCollection(DocumentCollection collection, Embedder embedder, String field) {
     this.collection = collection;
     this.embedder = embedder;
     this.field = field;
@@ -28,11 +28,11 @@ public final class TextCollection {
     return id;
   }
 
-  public DocumentsWritten insert(String id, String text, Map<String, ?> metadata) {
+  public WriteDocumentsResult insert(String id, String text, Map<String, ?> metadata) {
     return collection.insert(document(id, text, metadata));
   }
 
-  public DocumentsWritten upsert(String id, String text, Map<String, ?> metadata) {
+  public WriteDocumentsResult upsert(String id, String text, Map<String, ?> metadata) {
     return collection.upsert(document(id, text, metadata));
   }
 
@@ -76,7 +76,7 @@ public final class TextCollection {
   }
 
   /** Inserts texts without other metadata; see {@link #insertAll(List)}. */
-  public DocumentsWritten insertAll(Map<String, String> textsById) {
+  public WriteDocumentsResult insertAll(Map<String, String> textsById) {
     return insertAll(
         textsById.entrySet().stream()
             .map(each -> Document.of(each.getKey()).with(field, each.getValue()))
@@ -85,11 +85,11 @@ public final class TextCollection {
 
   /**
    * Computes the vector of each document from its text field, and inserts the documents as {@link
-   * Collection#insert(List)} does. Nothing is written if the embedder fails.
+   * DocumentCollection#insert(List)} does. Nothing is written if the embedder fails.
    *
    * @throws IllegalArgumentException if a document has no string in the text field
    */
-  public DocumentsWritten insertAll(List<Document> documents) {
+  public WriteDocumentsResult insertAll(List<Document> documents) {
     return collection.insert(embed(documents));
   }
 }

@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class TooLargeException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public TooLargeException(Failure failure) {
+  public TooLargeException(ErrorDetails failure) {
     super(failure);
   }
 }

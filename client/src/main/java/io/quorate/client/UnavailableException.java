@@ -7,7 +7,7 @@ package io.quorate.client;
 public final class UnavailableException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public UnavailableException(Failure failure) {
+  public UnavailableException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -14,7 +14,7 @@ import java.util.List;
  * @param node name of the leader that ordered it
  */
 public record WriteInfo(
-    Token token,
+    ConsistencyToken token,
     WriteConcern concern,
     List<String> acknowledgedBy,
     boolean duplicate,

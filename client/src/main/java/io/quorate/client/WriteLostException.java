@@ -4,7 +4,7 @@ package io.quorate.client;
 public final class WriteLostException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public WriteLostException(Failure failure) {
+  public WriteLostException(ErrorDetails failure) {
     super(failure);
   }
 }

@@ -7,7 +7,7 @@ package io.quorate.client;
 public final class WrongClusterException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public WrongClusterException(Failure failure) {
+  public WrongClusterException(ErrorDetails failure) {
     super(failure);
   }
 }

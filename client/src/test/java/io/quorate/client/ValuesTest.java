@@ -10,19 +10,19 @@ import org.junit.jupiter.api.Test;
 class ValuesTest {
   @Test
   void tokensSurviveText() {
-    var token = new Token(Bytes.utf8("group"), 1, 2, 3);
-    assertEquals(token, Token.parse(token.toString()));
-    assertThrows(IllegalArgumentException.class, () -> Token.parse("nonsense!"));
-    assertThrows(IllegalArgumentException.class, () -> Token.parse(""));
+    var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3);
+    assertEquals(token, ConsistencyToken.parse(token.toString()));
+    assertThrows(IllegalArgumentException.class, () -> ConsistencyToken.parse("nonsense!"));
+    assertThrows(IllegalArgumentException.class, () -> ConsistencyToken.parse(""));
   }
 
   @Test
   void tokensAreOrderedByEpochThenTermThenIndex() {
-    var low = new Token(Bytes.EMPTY, 1, 9, 900);
-    var high = new Token(Bytes.EMPTY, 2, 1, 1);
+    var low = new ConsistencyToken(Bytes.EMPTY, 1, 9, 900);
+    var high = new ConsistencyToken(Bytes.EMPTY, 2, 1, 1);
     assertEquals(high, low.max(high));
     assertEquals(high, high.max(low));
-    var later = new Token(Bytes.EMPTY, 2, 1, 2);
+    var later = new ConsistencyToken(Bytes.EMPTY, 2, 1, 2);
     assertEquals(later, high.max(later));
   }
 
@@ -42,7 +42,7 @@ class ValuesTest {
       assertEquals(text, WriteConcern.parse(text).toString());
     }
     assertEquals(WriteConcern.LOCAL, WriteConcern.parse("primary"));
-    var atLeast = Consistency.atLeast(new Token(Bytes.EMPTY, 1, 2, 3)).toString();
+    var atLeast = Consistency.atLeast(new ConsistencyToken(Bytes.EMPTY, 1, 2, 3)).toString();
     for (var text :
         List.of("linearizable", "lease", "session", "eventual", "bounded:500ms", atLeast)) {
       assertEquals(text, Consistency.parse(text).toString());

@@ -2,13 +2,13 @@ package io.quorate.embedded;
 
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.LeaderChange;
-import io.quorate.client.Promotion;
+import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationLag;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.Node;
+import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.threads.Resources;
+import io.quorate.server.node.Node;
 import java.util.Optional;
 
 /**
@@ -67,7 +67,7 @@ public final class EmbeddedNode implements AutoCloseable {
    * Makes this replica the primary of its cluster; {@link io.quorate.client.Replication#promote}
    * can accept losses, too.
    */
-  public Promotion promoteToPrimary() {
+  public PromotionResult promoteToPrimary() {
     return client.replication().promote(name(), false);
   }
 
@@ -76,7 +76,7 @@ public final class EmbeddedNode implements AutoCloseable {
    *
    * @param successor name or address of a replica, which becomes the primary
    */
-  public Promotion demoteToReplica(String successor) {
+  public PromotionResult demoteToReplica(String successor) {
     return client.replication().promote(successor, false);
   }
 

@@ -1,11 +1,11 @@
 package io.quorate.embedded;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.server.Node;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.consensus.EpochConfirmation;
-import io.quorate.server.threads.Resources;
+import io.quorate.server.node.Node;
+import io.quorate.server.raft.EpochConfirmation;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.quorate.embedded;
 
-import io.quorate.server.threads.Resources;
+import io.quorate.server.concurrent.Resources;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import io.quorate.server.backup.Backups;
-import io.quorate.server.backup.Progress;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.ProgressListener;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -49,12 +49,13 @@ class BackupScheduleTest {
       assertEquals(true, told.await(60, TimeUnit.SECONDS));
       var status = node.client().admin().status().backup().orElseThrow();
       assertEquals(
-          Backups.at(place.toString(), null, Progress.NONE).newest().id(), status.latestId());
+          BackupStore.at(place.toString(), null, ProgressListener.NONE).newest().id(),
+          status.latestId());
       assertTrue(status.age().isPresent());
     } finally {
       monitor.stop(0);
     }
-    var backups = Backups.at(place.toString(), null, Progress.NONE);
+    var backups = BackupStore.at(place.toString(), null, ProgressListener.NONE);
     backups.verify(backups.newest());
   }
 }

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
-import io.quorate.client.Metric;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Op;
 import io.quorate.client.OpResult;
@@ -49,12 +49,12 @@ class DocumentSafetyTest {
   private final QuorateClient client = node.client();
   private final HttpClient http = HttpClient.newHttpClient();
   private final String base = "http://" + client.admin().localStatus(node.address()).http();
-  private Collection documents = client.collection("none");
+  private DocumentCollection documents = client.collection("none");
 
   @BeforeEach
   void create(TestInfo test) {
     documents = client.collection(test.getTestMethod().orElseThrow().getName());
-    documents.create(CollectionOptions.vectors(2, Metric.COSINE).withIndexes("lang"));
+    documents.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withIndexes("lang"));
     documents.insert("a", VECTOR, Map.of("lang", "en", "tags", List.of("x")));
   }
 
@@ -159,7 +159,7 @@ class DocumentSafetyTest {
   @Test
   void createIfAbsentComparesTheOptions() {
     var other = client.collection("createdConcurrently");
-    var options = CollectionOptions.vectors(2, Metric.DOT).withIndexes("x", "y");
+    var options = CollectionOptions.vectors(2, DistanceMetric.DOT).withIndexes("x", "y");
     var calls = Stream.generate(() -> other.async().createIfAbsent(options)).limit(8).toList();
     assertEquals(1, calls.stream().map(call -> call.join().createIndex()).distinct().count());
     other.createIfAbsent(options.withIndexes("y", "x"));
@@ -167,8 +167,8 @@ class DocumentSafetyTest {
         List.of(
             options.withIndexes("x"),
             options.withTexts("t"),
-            CollectionOptions.vectors(3, Metric.DOT).withIndexes("x", "y"),
-            CollectionOptions.vectors(2, Metric.COSINE).withIndexes("x", "y"))) {
+            CollectionOptions.vectors(3, DistanceMetric.DOT).withIndexes("x", "y"),
+            CollectionOptions.vectors(2, DistanceMetric.COSINE).withIndexes("x", "y"))) {
       assertThrows(PreconditionFailedException.class, () -> other.createIfAbsent(different));
     }
   }

@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Compare;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
-import io.quorate.client.Metric;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Op;
 import io.quorate.client.OpResult;
@@ -41,12 +41,12 @@ import org.junit.jupiter.api.Timeout;
 class DocumentsTest {
   private final EmbeddedNode node = Quorate.embedded().start();
   private final QuorateClient client = node.client();
-  private Collection documents = client.collection("none");
+  private DocumentCollection documents = client.collection("none");
 
   @BeforeEach
   void create(TestInfo test) {
     documents = client.collection(test.getTestMethod().orElseThrow().getName());
-    documents.create(CollectionOptions.vectors(3, Metric.COSINE).withIndexes("lang"));
+    documents.create(CollectionOptions.vectors(3, DistanceMetric.COSINE).withIndexes("lang"));
   }
 
   @AfterAll
@@ -186,9 +186,10 @@ class DocumentsTest {
   void thereMayBeHundredsOfCollections() {
     var many = IntStream.range(0, 300).mapToObj(i -> client.collection("many" + i)).toList();
     var before = client.collections().size();
-    many.parallelStream().forEach(each -> each.create(CollectionOptions.vectors(4096, Metric.DOT)));
+    many.parallelStream()
+        .forEach(each -> each.create(CollectionOptions.vectors(4096, DistanceMetric.DOT)));
     assertEquals(before + 300, client.collections().size());
-    many.parallelStream().forEach(Collection::drop);
+    many.parallelStream().forEach(DocumentCollection::drop);
     assertEquals(before, client.collections().size());
   }
 

@@ -15,10 +15,10 @@ import io.quorate.client.Op;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
-import io.quorate.client.RefusedException;
 import io.quorate.client.ReplicationSettings;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -163,7 +163,7 @@ class EmbeddedNodeTest {
       var kv = primary.client().kv().withTimeout(Duration.ofMinutes(1));
       await()
           .until(() -> primary.clusterStatus().reason().contains("down, wiped cannot be reached"));
-      assertThrows(RefusedException.class, () -> admin.removeNode("wiped"));
+      assertThrows(UnsafeOperationException.class, () -> admin.removeNode("wiped"));
       admin.removeNode("wiped", true);
       var starting =
           CompletableFuture.supplyAsync(wiped::start, Thread.ofPlatform().daemon()::start);

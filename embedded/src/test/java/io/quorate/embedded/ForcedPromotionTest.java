@@ -10,14 +10,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.RefusedException;
 import io.quorate.client.ReplayStatus;
 import io.quorate.client.Rollback;
 import io.quorate.client.ScanOptions;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.proto.internal.v1.TakeOverRequest;
-import io.quorate.server.link.TakeOverCalls;
-import io.quorate.server.rpc.NodeChannels;
+import io.quorate.server.transport.peer.PromotionClient;
+import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,7 +87,7 @@ class ForcedPromotionTest {
     try (var nodes = new ReplicatedNodes(folder, mode, 3);
         var channels = new NodeChannels()) {
       nodes.startAll();
-      var calls = new TakeOverCalls(channels);
+      var calls = new PromotionClient(channels);
       for (int round = 1, forced = 0; forced < rounds; round++) {
         var began = System.nanoTime();
         var replicas = new ArrayList<>(nodes.names());
@@ -116,7 +116,7 @@ class ForcedPromotionTest {
     }
   }
 
-  private void seal(TakeOverCalls calls, String address, String name) {
+  private void seal(PromotionClient calls, String address, String name) {
     var request = TakeOverRequest.newBuilder();
     request.getLookBuilder().setBriefly(true);
     var group = calls.ask(address, request.build(), PATIENCE).join().getGroup();
@@ -136,7 +136,8 @@ class ForcedPromotionTest {
       var replication = client.replication();
       var statement = replication.planPromotion(next).message();
       if (forced) {
-        assertThrows(RefusedException.class, () -> replication.promote(next, false), statement);
+        assertThrows(
+            UnsafeOperationException.class, () -> replication.promote(next, false), statement);
       }
       assertEquals(next, replication.promote(next, forced).to());
       var former = primary;

@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
-import io.quorate.client.RefusedException;
-import io.quorate.client.Resync;
+import io.quorate.client.ResyncStatus;
 import io.quorate.client.UnavailableException;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,7 @@ class OperatorMessagesTest {
         soon()
             .ignoreException(UnavailableException.class)
             .untilAsserted(() -> admin.beginResync(replica.name()));
-        soon().until(() -> admin.resync(replica.name()).state() == Resync.State.DONE);
+        soon().until(() -> admin.resync(replica.name()).state() == ResyncStatus.State.DONE);
         long received = admin.localStatus(replica.address()).bytesReceived();
         assertTrue(received > before, received + " after " + before);
         before = received;
@@ -60,7 +60,7 @@ class OperatorMessagesTest {
       // Both messages depend on the log entry that records the primary.
       soon()
           .until(
-              () -> assertThrows(RefusedException.class, primary::stepDown).toString(),
+              () -> assertThrows(UnsafeOperationException.class, primary::stepDown).toString(),
               message -> message.contains("quorate replication promote"));
       primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put("k", "v");
       primary.close();

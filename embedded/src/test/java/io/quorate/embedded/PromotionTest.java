@@ -12,16 +12,16 @@ import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Document;
 import io.quorate.client.Kv;
-import io.quorate.client.LostKey;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.RefusedException;
+import io.quorate.client.RolledBackKey;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
-import io.quorate.server.consensus.GroupSpec;
-import io.quorate.server.consensus.PeerAddress;
-import io.quorate.server.topology.identity.DataDirectory;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -198,11 +198,12 @@ class PromotionTest {
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
       var replication = client.replication().withTimeout(Duration.ofSeconds(30));
       await()
-          .ignoreExceptionsMatching(failure -> !(failure instanceof RefusedException))
+          .ignoreExceptionsMatching(failure -> !(failure instanceof UnsafeOperationException))
           .untilAsserted(
               () -> {
                 var refusal =
-                    assertThrows(RefusedException.class, () -> replication.promote("n2", false));
+                    assertThrows(
+                        UnsafeOperationException.class, () -> replication.promote("n2", false));
                 assertTrue(String.valueOf(refusal.getMessage()).contains("accept-loss"));
               });
       replication.promote("n2", true);
@@ -222,7 +223,7 @@ class PromotionTest {
       assertTrue(Files.readString(Path.of(lost.file())).contains("\"key\":\"alone\""));
       client.kv().put("alone", "newer");
       assertEquals(Optional.empty(), client.collection("documents").get("alone"));
-      var left = (LostKey) replication.replay(lost).getFirst();
+      var left = (RolledBackKey) replication.replay(lost).getFirst();
       assertEquals(true, client.collection("documents").get("alone").orElseThrow().get("lost"));
       assertEquals(Optional.of(Bytes.utf8("newer")), left.now());
       replication.replay(left);
@@ -239,7 +240,8 @@ class PromotionTest {
     var third = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freeRange());
     start("n3", third); // gets its vote last
     n1.client().kv().put("key/0", "v0");
-    var misplaced = assertThrows(RefusedException.class, () -> n1.client().admin().recover(true));
+    var misplaced =
+        assertThrows(UnsafeOperationException.class, () -> n1.client().admin().recover(true));
     assertTrue(String.valueOf(misplaced.getMessage()).contains("quorate replication promote"));
     var on = n1.client().replication().autoFailover(true);
     System.out.println(on.message());
@@ -258,9 +260,11 @@ class PromotionTest {
     var admin = n2.client().admin().withTimeout(Duration.ofSeconds(30));
     // For a moment it does not know that it is alone.
     var plan =
-        await().ignoreException(RefusedException.class).until(admin::planRecovery, p -> !p.done());
+        await()
+            .ignoreException(UnsafeOperationException.class)
+            .until(admin::planRecovery, p -> !p.done());
     System.out.println(plan.message());
-    assertThrows(RefusedException.class, () -> admin.recover(false));
+    assertThrows(UnsafeOperationException.class, () -> admin.recover(false));
     System.out.println(admin.recover(true).message());
     n2.client().kv().put("key/3", "v3");
     start("n3", third);
@@ -306,7 +310,7 @@ class PromotionTest {
     n3.close();
     nodes.remove(n3);
     var admin = client.admin().withTimeout(Duration.ofSeconds(30));
-    await().ignoreException(RefusedException.class).until(() -> admin.recover(true).done());
+    await().ignoreException(UnsafeOperationException.class).until(() -> admin.recover(true).done());
     client.kv().put("alone", "1");
   }
 

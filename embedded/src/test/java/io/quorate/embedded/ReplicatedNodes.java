@@ -1,12 +1,12 @@
 package io.quorate.embedded;
 
-import io.quorate.server.rpc.NodeChannels;
-import io.quorate.proto.v1.StatusRequest;
-import io.quorate.proto.v1.ClusterGrpc;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;

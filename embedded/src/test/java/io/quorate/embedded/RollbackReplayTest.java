@@ -3,9 +3,9 @@ package io.quorate.embedded;
 import static io.quorate.embedded.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.client.LostKey;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
+import io.quorate.client.RolledBackKey;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.WriteConcern;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ class RollbackReplayTest {
                 () -> replication.rollbacks().stream().filter(r -> r.node().equals(node)).toList(),
                 found -> !found.isEmpty());
     return replication.replay(rollback.getFirst()).stream()
-        .map(left -> ((LostKey) left).key().utf8())
+        .map(left -> ((RolledBackKey) left).key().utf8())
         .toList();
   }
 

@@ -14,26 +14,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
-import io.quorate.client.LostRecord;
-import io.quorate.client.Metric;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
 import io.quorate.client.RestorePoint;
+import io.quorate.client.RolledBackRecord;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.WriteConcern;
 import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.backup.BackupRun;
-import io.quorate.server.backup.Backups;
-import io.quorate.server.backup.Progress;
-import io.quorate.server.link.BackupSource;
-import io.quorate.server.link.TakeOverCalls;
-import io.quorate.server.rpc.NodeChannels;
+import io.quorate.server.backup.BackupJob;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.transport.peer.BackupSource;
+import io.quorate.server.transport.peer.PromotionClient;
+import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -115,7 +115,7 @@ class RollbackSafetyTest {
     assertEquals(Optional.empty(), after.collection("c").get("existing"));
     assertEquals(Optional.empty(), after.collection("c").get("absent"));
     assertTrue(after.collection("c").get("untouched").isPresent());
-    assertEquals(5, left.stream().filter(LostRecord::conflict).count(), left::toString);
+    assertEquals(5, left.stream().filter(RolledBackRecord::conflict).count(), left::toString);
   }
 
   @Test
@@ -222,12 +222,12 @@ class RollbackSafetyTest {
   void aRejectedRecordDoesNotStopTheOthers() throws Exception {
     var before = start();
     var backup = backup(before);
-    before.collection("c").create(CollectionOptions.vectors(2, Metric.COSINE));
+    before.collection("c").create(CollectionOptions.vectors(2, DistanceMetric.COSINE));
     before.collection("c").upsert(Document.of("d").withVector(1, 2));
     before.kv().put("later", "lost");
 
     var after = restore(before, backup);
-    after.collection("c").create(CollectionOptions.vectors(3, Metric.COSINE));
+    after.collection("c").create(CollectionOptions.vectors(3, DistanceMetric.COSINE));
     var left = replayAll(after);
 
     assertEquals(Map.of("later", "lost"), keys(after));
@@ -267,7 +267,7 @@ class RollbackSafetyTest {
   /** Makes a replica stop accepting entries from its primary. */
   private static void seal(String replica) {
     try (var channels = new NodeChannels()) {
-      var calls = new TakeOverCalls(channels);
+      var calls = new PromotionClient(channels);
       var request = TakeOverRequest.newBuilder();
       request.getLookBuilder().setBriefly(true);
       var group = calls.ask(replica, request.build(), TIMEOUT).join().getGroup();
@@ -283,7 +283,7 @@ class RollbackSafetyTest {
 
   private static long lastLogIndex(String node) {
     try (var channels = new NodeChannels()) {
-      var calls = new TakeOverCalls(channels);
+      var calls = new PromotionClient(channels);
       var request = TakeOverRequest.newBuilder();
       request.getLookBuilder().setBriefly(true);
       request.setClusterId(
@@ -326,9 +326,9 @@ class RollbackSafetyTest {
     var status = client.admin().status();
     try (var source = new BackupSource()) {
       var backup =
-          new BackupRun(Backups.at(repository, null, Progress.NONE), source)
+          new BackupJob(BackupStore.at(repository, null, ProgressListener.NONE), source)
               .run(
-                  new BackupRun.Source(
+                  new BackupJob.Source(
                       status.cluster(), status.groupId(), "n1", address, status.commitIndex()))
               .backup();
       return new RestorePoint(repository, backup.id(), backup.term(), backup.index());
@@ -342,15 +342,15 @@ class RollbackSafetyTest {
     return connect();
   }
 
-  private static List<LostRecord> replayAll(QuorateClient client) {
+  private static List<RolledBackRecord> replayAll(QuorateClient client) {
     var replication = client.replication();
     return replication.rollbacks().stream()
         .flatMap(rollback -> replication.replay(rollback).stream())
         .toList();
   }
 
-  private static List<ReplayStatus> statuses(List<LostRecord> records) {
-    return records.stream().map(LostRecord::status).toList();
+  private static List<ReplayStatus> statuses(List<RolledBackRecord> records) {
+    return records.stream().map(RolledBackRecord::status).toList();
   }
 
   private static Map<String, String> keys(QuorateClient client) {

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
-import io.quorate.client.Metric;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import java.io.IOException;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TextSearchTest {
   private final Path folder;
   private EmbeddedNode node;
-  private Collection documents;
+  private DocumentCollection documents;
 
   TextSearchTest(@TempDir Path folder) {
     this.folder = folder;
@@ -98,7 +98,7 @@ class TextSearchTest {
   @Test
   void aCollectionCanBeCopied() {
     var source = documents;
-    source.create(CollectionOptions.vectors(2, Metric.COSINE).withTexts("body"));
+    source.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTexts("body"));
     source.upsert("a", new float[] {1, 0}, Map.of("body", "ёлка"));
     var target = node.client().collection("pages-v2");
     target.create(source.describe().orElseThrow().options());
@@ -238,7 +238,7 @@ class TextSearchTest {
 
   @Test
   void ranksByWordsAndByVectorAreJoined() {
-    documents.create(CollectionOptions.vectors(2, Metric.COSINE).withTexts("body"));
+    documents.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTexts("body"));
     documents.insert("both", new float[] {1, 0.1f}, Map.of("body", "quick fox"));
     documents.insert("near", new float[] {1, 0}, Map.of("body", "slow snail"));
     documents.insert("words", new float[0], Map.of("body", "quick quick fox fox"));
@@ -251,7 +251,7 @@ class TextSearchTest {
 
   @Test
   void textsAreFoundByTextsThatAreLikeThem() {
-    documents.create(CollectionOptions.vectors(256, Metric.COSINE).withTexts("text"));
+    documents.create(CollectionOptions.vectors(256, DistanceMetric.COSINE).withTexts("text"));
     var texts = documents.withTexts(Embedder.spelling(256), "text");
     var leader = texts.insert("Elections of a new leader");
     texts.insert("Snapshots and their sizes");

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
-import io.quorate.client.Metric;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import java.io.IOException;
@@ -44,7 +44,7 @@ class VectorIndexTest {
   private final Random random = new Random(7);
   private final Path folder;
   private EmbeddedNode node;
-  private Collection documents;
+  private DocumentCollection documents;
 
   VectorIndexTest(@TempDir Path folder) {
     this.folder = folder;
@@ -70,11 +70,11 @@ class VectorIndexTest {
   }
 
   /** Draws documents whose field "n" is their number. */
-  private void fill(Metric metric) {
+  private void fill(DistanceMetric metric) {
     fill(metric, DOCUMENTS, _ -> draw());
   }
 
-  private void fill(Metric metric, int count, IntFunction<float[]> vectors) {
+  private void fill(DistanceMetric metric, int count, IntFunction<float[]> vectors) {
     documents.create(CollectionOptions.vectors(DIMENSION, metric));
     for (var from = 0; from < count; from += 500) {
       var some = new ArrayList<Document>();
@@ -139,7 +139,7 @@ class VectorIndexTest {
 
   @Test
   void itFindsWhatIsNearAndWhatHasJustChanged() {
-    fill(Metric.COSINE);
+    fill(DistanceMetric.COSINE);
     assertTrue(recall(10, Filter.all()) > 0.97);
     var vector = draw();
     for (var i = 0; i < 300; i++) {
@@ -156,7 +156,7 @@ class VectorIndexTest {
   /** Some that are near each other and far from the rest may have no link from these. */
   @Test
   void eachDocumentIsFoundByItsOwnVector() {
-    fill(Metric.EUCLIDEAN);
+    fill(DistanceMetric.EUCLIDEAN);
     for (var i = 0; i < 5; i++) {
       var far = draw();
       for (var j = 0; j < DIMENSION; j++) {
@@ -183,7 +183,7 @@ class VectorIndexTest {
 
   @Test
   void filtersThatMatchFewOrManyFindAsManyAsThereAre() {
-    fill(Metric.EUCLIDEAN, 10_000, _ -> draw());
+    fill(DistanceMetric.EUCLIDEAN, 10_000, _ -> draw());
     for (var matching : new int[] {1, 100, 1_000, 5_000, 9_900}) {
       assertTrue(
           recall(10, Filter.lt("n", matching)) * 10 >= Math.min(matching, 10) * 0.95,
@@ -224,7 +224,7 @@ class VectorIndexTest {
 
   @Test
   void filtersOfSeveralConditionsFindWhatAnotherEvaluatorWould() {
-    fill(Metric.EUCLIDEAN);
+    fill(DistanceMetric.EUCLIDEAN);
     var found = 0;
     var wanted = 0;
     for (var i = 0; i < 300; i++) {
@@ -246,7 +246,7 @@ class VectorIndexTest {
   @Test
   void lengthsDoNotMatterToCosine() {
     fill(
-        Metric.COSINE,
+        DistanceMetric.COSINE,
         DOCUMENTS,
         i -> {
           var vector = draw();
@@ -260,7 +260,7 @@ class VectorIndexTest {
 
   @Test
   void deletedNeighboursCostNoHits() {
-    fill(Metric.COSINE, 10_000, _ -> draw());
+    fill(DistanceMetric.COSINE, 10_000, _ -> draw());
     var vector = draw();
     var nearest = exact(vector, 90, Filter.all());
     documents.delete(nearest.subList(0, 87));
@@ -274,7 +274,7 @@ class VectorIndexTest {
   void documentsBesideManyEqualOnesAreFoundByTheirOwnVectors(int equal) {
     var common = draw();
     var all = Stream.generate(this::draw).limit(5_000).toList();
-    fill(Metric.COSINE, all.size(), i -> i < equal ? common : all.get(i));
+    fill(DistanceMetric.COSINE, all.size(), i -> i < equal ? common : all.get(i));
     for (var i = equal; i < all.size(); i++) {
       assertEquals(List.of("d" + i), ids(documents.search(all.get(i), 1)));
     }
@@ -283,7 +283,7 @@ class VectorIndexTest {
   /** Of graphs of vectors it is known that many equal ones make all others unreachable. */
   @Test
   void manyEqualVectorsHideNoOthers() {
-    fill(Metric.DOT);
+    fill(DistanceMetric.DOT);
     var common = draw();
     for (var from = 0; from < 2_500; from += 500) {
       var copies = new ArrayList<Document>();
@@ -300,7 +300,7 @@ class VectorIndexTest {
 
   @Test
   void itIsThereAgainAfterARestartAndMadeAnewWhenItIsDamaged() throws IOException {
-    fill(Metric.COSINE);
+    fill(DistanceMetric.COSINE);
     node.close();
     node = start();
     documents = node.client().collection("documents");

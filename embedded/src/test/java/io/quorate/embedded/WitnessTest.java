@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.client.RefusedException;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -76,10 +76,10 @@ class WitnessTest {
     soon() // for a moment it does not know that it is alone
         .untilAsserted(
             () -> {
-              var refusal = assertThrows(RefusedException.class, admin::planRecovery);
+              var refusal = assertThrows(UnsafeOperationException.class, admin::planRecovery);
               assertTrue(refusal.toString().contains("only w answers"), refusal::toString);
             });
-    var refusal = assertThrows(RefusedException.class, () -> admin.recover(true));
+    var refusal = assertThrows(UnsafeOperationException.class, () -> admin.recover(true));
     assertTrue(refusal.toString().contains("start n1, n2"), refusal::toString);
 
     stop(witness);

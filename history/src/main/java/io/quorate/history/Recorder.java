@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a history while it happens. For all threads: {@link #invoke} before an operation is sent,
- * {@link Recorded#ok} or the like when its outcome is known.
+ * {@link RecordedOperation#ok} or the like when its outcome is known.
  *
  * <p>Callers never wait: they put lines in a bounded queue, which a thread of the recorder writes.
  * When the queue is full, a completion that does not fit leaves its operation open, which is a
@@ -109,7 +109,7 @@ public final class Recorder implements AutoCloseable {
    * @param key null when it is not on one key; then it is always recorded
    * @param value what the operation writes, already as {@link #value} gives it
    */
-  public Recorded invoke(String f, @Nullable String key, @Nullable Object value) {
+  public RecordedOperation invoke(String f, @Nullable String key, @Nullable Object value) {
     return invoke(f, key, value, null);
   }
 
@@ -117,15 +117,15 @@ public final class Recorder implements AutoCloseable {
    * The same of a write that takes effect only if its key has the version {@code expected}, in
    * which a part that is 0 is not asked for.
    */
-  public Recorded invoke(
+  public RecordedOperation invoke(
       String f, @Nullable String key, @Nullable Object value, @Nullable Version expected) {
     if (key != null && !samples(key)) {
       unsampled.increment();
-      return Recorded.NOT;
+      return RecordedOperation.NOT;
     }
     if (closed.get() || allGiven.get() || (key != null && given.contains(key))) {
       dropped.increment();
-      return Recorded.NOT;
+      return RecordedOperation.NOT;
     }
     var free = idle.poll();
     var process = free == null ? processes.getAndIncrement() : free;
@@ -136,12 +136,12 @@ public final class Recorder implements AutoCloseable {
     }
     if (offer(line)) {
       recorded.increment();
-      return new Recorded(this, process, f, key);
+      return new RecordedOperation(this, process, f, key);
     }
     dropped.increment();
     giveUp(key);
     idle.add(process);
-    return Recorded.NOT;
+    return RecordedOperation.NOT;
   }
 
   /** Appends the completion; the process may then be used again, unless it stays open. */

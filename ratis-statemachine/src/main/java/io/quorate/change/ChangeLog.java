@@ -15,11 +15,11 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.WriteTarget;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
 import io.quorate.store.RocksStore;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -82,9 +82,9 @@ public final class ChangeLog {
   private ChangeLog() {}
 
   /** Reads the counters alone, enough for a reader. */
-  static ChangeLog load(Reader state) {
+  static ChangeLog load(StateReader state) {
     var log = new ChangeLog();
-    Bytes stored = state.get(Space.META, Keyspace.CHANGE_LOG_KEY);
+    Bytes stored = state.get(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY);
     if (stored != null) {
       ByteBuffer buffer = ByteBuffer.wrap(stored.array());
       log.first = buffer.getLong();
@@ -99,10 +99,10 @@ public final class ChangeLog {
   }
 
   /** Ready to be written to. */
-  public static ChangeLog open(Reader state) {
+  public static ChangeLog open(StateReader state) {
     ChangeLog log = load(state);
     state.scanPrefix(
-        Space.META,
+        ColumnFamily.META,
         Keyspace.CHANGE_SEGMENTS,
         (key, value) -> log.segments.add(Segment.decode(Keyspace.first(key), value.bytes())));
     return log;
@@ -259,7 +259,7 @@ public final class ChangeLog {
 
   private void endSegment(Batch batch) {
     var segment = new Segment(openFirst, next - openFirst, openBytes, openLastMs);
-    batch.put(Space.META, Keyspace.changeSegment(segment.first), segment.encode());
+    batch.put(ColumnFamily.META, Keyspace.changeSegment(segment.first), segment.encode());
     segments.add(segment);
     openFirst = next;
     openBytes = 0;
@@ -270,7 +270,8 @@ public final class ChangeLog {
   public void endEntry(Batch batch, ChangeLimits limits) {
     if (!ofEntry.isEmpty()) {
       Changes record = Changes.newBuilder().addAllChanges(ofEntry).build();
-      batch.append(Space.CHANGE, Keyspace.change(next - 1), Bytes.wrap(record.toByteArray()));
+      batch.append(
+          ColumnFamily.CHANGE, Keyspace.change(next - 1), Bytes.wrap(record.toByteArray()));
       ofEntry.clear();
     }
     long full = Math.min(SEGMENT_RECORDS, Math.max(1, limits.operations() / PARTS));
@@ -283,13 +284,13 @@ public final class ChangeLog {
         && !segments.isEmpty()
         && mustGo(segments.getFirst(), batch.timeMs(), limits)) {
       Segment oldest = segments.removeFirst();
-      batch.delete(Space.META, Keyspace.changeSegment(oldest.first));
+      batch.delete(ColumnFamily.META, Keyspace.changeSegment(oldest.first));
       bytes -= oldest.bytes;
       first = oldest.first + oldest.count;
       allowed--;
     }
     if (dirty || first > before) {
-      batch.put(Space.META, Keyspace.CHANGE_LOG_KEY, counters());
+      batch.put(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY, counters());
       dirty = false;
     }
   }
@@ -301,14 +302,14 @@ public final class ChangeLog {
    */
   public long forget(Batch batch) {
     for (Segment segment : segments) {
-      batch.delete(Space.META, Keyspace.changeSegment(segment.first));
+      batch.delete(ColumnFamily.META, Keyspace.changeSegment(segment.first));
     }
     segments.clear();
     first = next;
     openFirst = next;
     bytes = 0;
     openBytes = 0;
-    batch.put(Space.META, Keyspace.CHANGE_LOG_KEY, counters());
+    batch.put(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY, counters());
     return next;
   }
 

@@ -10,10 +10,10 @@ import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.internal.v1.ChangeSummaries;
 import io.quorate.proto.internal.v1.ChangeSummary;
 import io.quorate.proto.internal.v1.Changes;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -30,12 +30,13 @@ public final class ChangeQuery {
    *
    * @param byteBudget stops after the record that reaches it
    */
-  public static List<ChangeRecord> from(Reader state, long counter, int limit, long byteBudget) {
+  public static List<ChangeRecord> from(
+      StateReader state, long counter, int limit, long byteBudget) {
     return read(state, counter, limit, byteBudget, Changes.parser(), Changes::getChangesList);
   }
 
   /** Like {@link #from}, but decodes only the fields of {@link ChangeSummary}. */
-  public static List<ChangeRecord> summaries(Reader state, long counter, int limit) {
+  public static List<ChangeRecord> summaries(StateReader state, long counter, int limit) {
     return read(
         state,
         counter,
@@ -62,7 +63,7 @@ public final class ChangeQuery {
   }
 
   private static <T> List<ChangeRecord> read(
-      Reader state,
+      StateReader state,
       long counter,
       int limit,
       long byteBudget,
@@ -76,7 +77,7 @@ public final class ChangeQuery {
       // A record's key is the counter of the last change in it, so the first one found holds
       // `start`.
       state.scan(
-          Space.CHANGE,
+          ColumnFamily.CHANGE,
           Keyspace.change(start),
           Bytes.EMPTY,
           (key, value) -> {

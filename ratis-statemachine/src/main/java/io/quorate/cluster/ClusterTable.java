@@ -11,10 +11,10 @@ import io.quorate.proto.internal.v1.RecordElection;
 import io.quorate.proto.internal.v1.RegisterNode;
 import io.quorate.proto.internal.v1.SetReplicas;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,13 +34,13 @@ public final class ClusterTable {
 
   public static void register(Command.RegisterNode node, Batch batch) {
     batch.put(
-        Space.CLUSTER,
+        ColumnFamily.CLUSTER,
         Keyspace.node(node.id()),
         Bytes.wrap(ClusterCodec.encode(node).toByteArray()));
   }
 
   public static void forget(Command.ForgetNode node, Batch batch) {
-    batch.delete(Space.CLUSTER, Keyspace.node(node.id()));
+    batch.delete(ColumnFamily.CLUSTER, Keyspace.node(node.id()));
     if (node.removed()) {
       remember(Keyspace.removed(node.id()), batch);
     }
@@ -48,17 +48,17 @@ public final class ClusterTable {
 
   private static void remember(Bytes removed, Batch batch) {
     byte[] at = ByteBuffer.allocate(8).putLong(batch.index()).array();
-    batch.put(Space.CLUSTER, removed, Bytes.wrap(at));
+    batch.put(ColumnFamily.CLUSTER, removed, Bytes.wrap(at));
     record Removal(long index, Bytes key) {}
     var removals = new ArrayList<Removal>();
     batch.scanPrefix(
-        Space.CLUSTER,
+        ColumnFamily.CLUSTER,
         Keyspace.REMOVED,
         (key, value) ->
             removals.add(new Removal(ByteBuffer.wrap(value.bytes().array()).getLong(), key)));
     removals.sort(Comparator.comparingLong(Removal::index));
     for (Removal old : removals.subList(0, Math.max(0, removals.size() - REMOVED))) {
-      batch.delete(Space.CLUSTER, old.key());
+      batch.delete(ColumnFamily.CLUSTER, old.key());
     }
   }
 
@@ -72,21 +72,21 @@ public final class ClusterTable {
             Keyspace.ELECTIONS,
             Keyspace.TERMS,
             Keyspace.REPLICAS_KEY)) {
-      batch.scanPrefix(Space.CLUSTER, kind, (key, value) -> keys.add(key));
+      batch.scanPrefix(ColumnFamily.CLUSTER, kind, (key, value) -> keys.add(key));
     }
-    keys.forEach(key -> batch.delete(Space.CLUSTER, key));
+    keys.forEach(key -> batch.delete(ColumnFamily.CLUSTER, key));
   }
 
   /** Whether a node with this id was a member and was removed or replaced. */
-  public static boolean isRemoved(String id, Reader state) {
-    return state.get(Space.CLUSTER, Keyspace.removed(id)) != null;
+  public static boolean isRemoved(String id, StateReader state) {
+    return state.get(ColumnFamily.CLUSTER, Keyspace.removed(id)) != null;
   }
 
   /** Every node that is known, by id. */
-  public static List<Command.RegisterNode> nodes(Reader state) {
+  public static List<Command.RegisterNode> nodes(StateReader state) {
     var nodes = new ArrayList<Command.RegisterNode>();
     state.scanPrefix(
-        Space.CLUSTER,
+        ColumnFamily.CLUSTER,
         Keyspace.NODES,
         (key, value) ->
             nodes.add(ClusterCodec.decode(parse(RegisterNode.parser(), value.bytes()))));
@@ -101,19 +101,19 @@ public final class ClusterTable {
    */
   public static void recordElection(Command.RecordElection election, int ordinal, Batch batch) {
     Bytes record = Bytes.wrap(ClusterCodec.encode(election).toByteArray());
-    batch.put(Space.CLUSTER, Keyspace.election(batch.index(), ordinal), record);
+    batch.put(ColumnFamily.CLUSTER, Keyspace.election(batch.index(), ordinal), record);
     var keys = new ArrayList<Bytes>();
-    batch.scanPrefix(Space.CLUSTER, Keyspace.ELECTIONS, (key, value) -> keys.add(key));
+    batch.scanPrefix(ColumnFamily.CLUSTER, Keyspace.ELECTIONS, (key, value) -> keys.add(key));
     for (Bytes old : keys.subList(0, Math.max(0, keys.size() - ELECTIONS))) {
-      batch.delete(Space.CLUSTER, old);
+      batch.delete(ColumnFamily.CLUSTER, old);
     }
   }
 
   /** The last elections, newest first; of each term the last record. */
-  public static List<Command.RecordElection> elections(Reader state, int limit) {
+  public static List<Command.RecordElection> elections(StateReader state, int limit) {
     var byTerm = new TreeMap<Long, Command.RecordElection>();
     state.scanPrefix(
-        Space.CLUSTER,
+        ColumnFamily.CLUSTER,
         Keyspace.ELECTIONS,
         (key, value) -> {
           var election = ClusterCodec.decode(parse(RecordElection.parser(), value.bytes()));
@@ -126,12 +126,12 @@ public final class ClusterTable {
   public static Settings configure(Command.Configure change, Settings present, Batch batch) {
     Settings settings = present.with(change);
     Bytes stored = Bytes.wrap(ClusterCodec.encode(settings.asCommand()).toByteArray());
-    batch.put(Space.CLUSTER, Keyspace.SETTINGS_KEY, stored);
+    batch.put(ColumnFamily.CLUSTER, Keyspace.SETTINGS_KEY, stored);
     return settings;
   }
 
-  public static Settings settings(Reader state) {
-    Bytes stored = state.get(Space.CLUSTER, Keyspace.SETTINGS_KEY);
+  public static Settings settings(StateReader state) {
+    Bytes stored = state.get(ColumnFamily.CLUSTER, Keyspace.SETTINGS_KEY);
     return stored == null
         ? Settings.DEFAULT
         : Settings.DEFAULT.with(ClusterCodec.decode(parse(Configure.parser(), stored)));
@@ -139,15 +139,15 @@ public final class ClusterTable {
 
   public static ReplicaSet setReplicas(ReplicaSet replicas, Batch batch) {
     batch.put(
-        Space.CLUSTER,
+        ColumnFamily.CLUSTER,
         Keyspace.REPLICAS_KEY,
         Bytes.wrap(ClusterCodec.encode(replicas).toByteArray()));
     return replicas;
   }
 
   /** Null = the group has no primary with replicas: it decides by majority. */
-  public static @Nullable ReplicaSet replicas(Reader state) {
-    Bytes stored = state.get(Space.CLUSTER, Keyspace.REPLICAS_KEY);
+  public static @Nullable ReplicaSet replicas(StateReader state) {
+    Bytes stored = state.get(ColumnFamily.CLUSTER, Keyspace.REPLICAS_KEY);
     return stored == null ? null : ClusterCodec.decode(parse(SetReplicas.parser(), stored));
   }
 

@@ -3,9 +3,9 @@ package io.quorate.cluster;
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import io.quorate.text.Terms;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,10 +33,10 @@ public final class TermHistory {
     this.starts = starts;
   }
 
-  public static TermHistory load(Reader state) {
+  public static TermHistory load(StateReader state) {
     var starts = new ArrayList<Start>();
     state.scanPrefix(
-        Space.CLUSTER,
+        ColumnFamily.CLUSTER,
         Keyspace.TERMS,
         (key, value) ->
             starts.add(
@@ -108,14 +108,14 @@ public final class TermHistory {
     for (Start start : starts) {
       if (stored.starts.isEmpty() || start.index > stored.starts.getLast().index) {
         Bytes first = Bytes.wrap(ByteBuffer.allocate(8).putLong(start.index).array());
-        batch.put(Space.CLUSTER, Keyspace.term(start.epoch, start.term), first);
+        batch.put(ColumnFamily.CLUSTER, Keyspace.term(start.epoch, start.term), first);
       }
     }
     for (Start start : stored.starts) {
       if (start.index >= starts.getFirst().index) {
         break;
       }
-      batch.delete(Space.CLUSTER, Keyspace.term(start.epoch, start.term));
+      batch.delete(ColumnFamily.CLUSTER, Keyspace.term(start.epoch, start.term));
     }
   }
 

@@ -36,7 +36,7 @@ public final class ClusterCodec {
 
   public static io.quorate.proto.internal.v1.RecordElection encode(
       Command.RecordElection election) {
-    ElectionAccount account = election.account();
+    ElectionDetails account = election.account();
     var wire = io.quorate.proto.internal.v1.RecordElection.newBuilder();
     if (account.inheritedEntries() >= 0) {
       wire.setInheritedEntries(account.inheritedEntries());
@@ -70,7 +70,7 @@ public final class ClusterCodec {
         wire.getDetectedMs(),
         wire.getElectedMs(),
         wire.getUnavailableMs(),
-        new ElectionAccount(
+        new ElectionDetails(
             wire.getKind(),
             wire.getVotes(),
             wire.hasInheritedEntries() ? wire.getInheritedEntries() : -1,

@@ -76,7 +76,7 @@ public sealed interface Command {
       long detectedMs,
       long electedMs,
       long unavailableMs,
-      ElectionAccount account)
+      ElectionDetails account)
       implements Command {}
 
   /** Every node records its digest root when it applies this. */

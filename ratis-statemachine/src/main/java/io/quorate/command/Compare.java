@@ -43,7 +43,7 @@ public record Compare(
   public Compare {
     Limits.key(key);
     if (!collection.isEmpty()) {
-      DocumentForm.collectionName(collection);
+      DocumentValidator.collectionName(collection);
       if (target == Target.VALUE || target == Target.LEASE) {
         throw new InvalidCommandException("a document has no " + target + " to compare");
       }

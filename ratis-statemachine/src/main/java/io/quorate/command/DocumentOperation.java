@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a client does to collections and their documents, which are messages of document.proto in
- * the one form that {@link DocumentForm} gives them.
+ * the one form that {@link DocumentValidator} gives them.
  */
 public sealed interface DocumentOperation extends Command.Operation {
   /** The collection has neither create index nor document count. */
   record CreateCollection(Collection collection) implements DocumentOperation {
     public CreateCollection {
-      collection = DocumentForm.of(collection);
+      collection = DocumentValidator.of(collection);
     }
 
     @Override
@@ -27,7 +27,7 @@ public sealed interface DocumentOperation extends Command.Operation {
 
   record DropCollection(String name) implements DocumentOperation {
     public DropCollection {
-      DocumentForm.collectionName(name);
+      DocumentValidator.collectionName(name);
     }
   }
 
@@ -38,8 +38,8 @@ public sealed interface DocumentOperation extends Command.Operation {
   record Put(String collection, List<Document> documents, Precondition precondition)
       implements DocumentOperation, KvOperation.Step {
     public Put {
-      DocumentForm.collectionName(collection);
-      documents = documents.stream().map(DocumentForm::of).toList();
+      DocumentValidator.collectionName(collection);
+      documents = documents.stream().map(DocumentValidator::of).toList();
       count(documents.size());
       String repeated = precondition.isNone() ? null : repeatedId(documents);
       if (repeated != null) {
@@ -101,11 +101,11 @@ public sealed interface DocumentOperation extends Command.Operation {
     }
 
     public Delete {
-      DocumentForm.collectionName(collection);
+      DocumentValidator.collectionName(collection);
       ids = ids.stream().distinct().toList();
-      ids.forEach(DocumentForm::documentId);
+      ids.forEach(DocumentValidator::documentId);
       count(ids.size());
-      filter = DocumentForm.of(filter, true);
+      filter = DocumentValidator.of(filter, true);
       Filter.of(filter);
       size(bytes(ids, filter));
     }

@@ -13,7 +13,7 @@ import java.util.List;
  *     budget must not defer them
  */
 public record Entry(
-    int version, long timeMs, long wallMs, List<Proposed> commands, boolean tentative) {
+    int version, long timeMs, long wallMs, List<ProposedCommand> commands, boolean tentative) {
   /**
    * The newest version; raised when an older program would compute another state from an entry.
    * What entries of an older one mean never changes: nodes must agree on it.
@@ -63,7 +63,7 @@ public record Entry(
               + Limits.ENTRY_COMMANDS
               + " are allowed");
     }
-    for (Proposed proposed : commands) {
+    for (ProposedCommand proposed : commands) {
       if (version < proposed.command().since()) {
         throw new InvalidCommandException(
             "an entry of version %d cannot hold %s"
@@ -77,7 +77,7 @@ public record Entry(
    * same where there is nothing else.
    */
   public Entry withoutData() {
-    List<Proposed> rest =
+    List<ProposedCommand> rest =
         commands.stream().filter(proposed -> !proposed.command().isOfData()).toList();
     return rest.size() == commands.size()
         ? this
@@ -85,12 +85,12 @@ public record Entry(
   }
 
   /** An entry of today, where everybody who applies it is of today. */
-  public Entry(long timeMs, long wallMs, List<Proposed> commands) {
+  public Entry(long timeMs, long wallMs, List<ProposedCommand> commands) {
     this(VERSION, timeMs, wallMs, commands);
   }
 
   /** Creates an entry of which no command is acknowledged before it is applied. */
-  public Entry(int version, long timeMs, long wallMs, List<Proposed> commands) {
+  public Entry(int version, long timeMs, long wallMs, List<ProposedCommand> commands) {
     this(version, timeMs, wallMs, commands, false);
   }
 }

@@ -18,7 +18,7 @@ public final class EntryCodec {
             .setTimeMs(entry.timeMs())
             .setWallMs(entry.wallMs())
             .setTentative(entry.tentative());
-    for (Proposed proposed : entry.commands()) {
+    for (ProposedCommand proposed : entry.commands()) {
       wire.addCommands(encode(proposed));
     }
     return wire.build().toByteArray();
@@ -50,10 +50,10 @@ public final class EntryCodec {
     if (wire.getVersion() < 1 || wire.getVersion() > Entry.VERSION) {
       throw new UnknownEntryVersionException(wire.getVersion());
     }
-    var commands = new ArrayList<Proposed>(wire.getCommandsCount());
+    var commands = new ArrayList<ProposedCommand>(wire.getCommandsCount());
     for (LogCommand command : wire.getCommandsList()) {
       commands.add(
-          new Proposed(
+          new ProposedCommand(
               command.getSessionId(),
               command.getSequence(),
               command.getAcknowledged(),
@@ -63,7 +63,7 @@ public final class EntryCodec {
         wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative());
   }
 
-  private static LogCommand encode(Proposed proposed) {
+  private static LogCommand encode(ProposedCommand proposed) {
     var wire =
         LogCommand.newBuilder()
             .setSessionId(proposed.sessionId())

@@ -45,7 +45,7 @@ public sealed interface Filter {
    * @throws InvalidCommandException it is none
    */
   static Filter of(Fields filter) {
-    return new FilterParser().all(DocumentForm.of(filter, true), 0);
+    return new FilterParser().all(DocumentValidator.of(filter, true), 0);
   }
 
   /** What a field is asked. */

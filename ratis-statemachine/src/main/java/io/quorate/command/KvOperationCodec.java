@@ -169,7 +169,7 @@ final class KvOperationCodec {
     if (!wire.hasDocument()) {
       return compare("", wire);
     }
-    DocumentForm.collectionName(wire.getDocument().getCollection());
+    DocumentValidator.collectionName(wire.getDocument().getCollection());
     return compare(wire.getDocument().getCollection(), wire.getDocument().getCompare());
   }
 

@@ -2,11 +2,11 @@ package io.quorate.digest;
 
 import io.quorate.command.Bytes;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -31,10 +31,10 @@ public final class Digest {
 
   private Digest() {}
 
-  public static Digest load(Reader state) {
+  public static Digest load(StateReader state) {
     var digest = new Digest();
     for (int row = 0; row < ROWS; row++) {
-      Bytes stored = state.get(Space.DIGEST, Keyspace.digestRow(row));
+      Bytes stored = state.get(ColumnFamily.DIGEST, Keyspace.digestRow(row));
       if (stored != null) {
         System.arraycopy(stored.array(), 0, digest.sums, row * ROW_BYTES, ROW_BYTES);
       }
@@ -48,7 +48,7 @@ public final class Digest {
     batch.digested((key, before, after) -> replace(RecordHasher.bucket(key), before, after, dirty));
     for (int row = dirty.nextSetBit(0); row >= 0; row = dirty.nextSetBit(row + 1)) {
       byte[] stored = Arrays.copyOfRange(sums, row * ROW_BYTES, (row + 1) * ROW_BYTES);
-      batch.put(Space.DIGEST, Keyspace.digestRow(row), Bytes.wrap(stored));
+      batch.put(ColumnFamily.DIGEST, Keyspace.digestRow(row), Bytes.wrap(stored));
     }
   }
 
@@ -79,18 +79,18 @@ public final class Digest {
    * #update}.
    */
   public void mark(Batch batch) {
-    batch.put(Space.META, Keyspace.digestMark(batch.index()), Bytes.wrap(root().bytes()));
+    batch.put(ColumnFamily.META, Keyspace.digestMark(batch.index()), Bytes.wrap(root().bytes()));
     List<DigestMark> marks = marks(batch);
     for (DigestMark old : marks.subList(0, Math.max(0, marks.size() - MARKS))) {
-      batch.delete(Space.META, Keyspace.digestMark(old.index()));
+      batch.delete(ColumnFamily.META, Keyspace.digestMark(old.index()));
     }
   }
 
   /** Roots that were recorded, oldest first. */
-  public static List<DigestMark> marks(Reader state) {
+  public static List<DigestMark> marks(StateReader state) {
     var marks = new ArrayList<DigestMark>();
     state.scanPrefix(
-        Space.META,
+        ColumnFamily.META,
         Keyspace.DIGEST_MARKS,
         (key, value) ->
             marks.add(new DigestMark(Keyspace.first(key), Hash128.read(value.bytes().array(), 0))));

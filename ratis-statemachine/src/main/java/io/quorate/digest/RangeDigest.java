@@ -1,11 +1,11 @@
 package io.quorate.digest;
 
 import io.quorate.command.Bytes;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
-import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.Snapshot;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -37,17 +37,17 @@ public record RangeDigest(
    * @param list whether to name the records
    */
   public static RangeDigest of(
-      Snapshot state, Space space, Bytes start, Bytes end, long mostBytes, boolean list) {
+      Snapshot state, ColumnFamily space, Bytes start, Bytes end, long mostBytes, boolean list) {
     var reading = new Reading(space, end, mostBytes, list);
     state.scanOnce(space, start, end, reading);
     return new RangeDigest(
         reading.reached, reading.records, reading.bytes, reading.sum, reading.listed);
   }
 
-  private static final class Reading implements Reader.Visitor {
+  private static final class Reading implements StateReader.Visitor {
     private final RecordHasher hasher = new RecordHasher();
     private final List<ReadRecord> listed = new ArrayList<>();
-    private final Space space;
+    private final ColumnFamily space;
     private final long mostBytes;
     private final boolean list;
     private Bytes reached;
@@ -55,7 +55,7 @@ public record RangeDigest(
     private long bytes;
     private Hash128 sum = Hash128.ZERO;
 
-    Reading(Space space, Bytes end, long mostBytes, boolean list) {
+    Reading(ColumnFamily space, Bytes end, long mostBytes, boolean list) {
       this.space = space;
       this.reached = end;
       this.mostBytes = mostBytes;
@@ -63,10 +63,10 @@ public record RangeDigest(
     }
 
     @Override
-    public boolean visit(Bytes key, Reader.Value value) {
+    public boolean visit(Bytes key, StateReader.Value value) {
       byte[] record = value.bytes().array();
       Hash128 content = hasher.compute(space, key, record);
-      Hash128 carried = space == Space.KV ? Hash128.read(record, 0) : content;
+      Hash128 carried = space == ColumnFamily.KV ? Hash128.read(record, 0) : content;
       Hash128 hash = content.plus(carried); // what it carries may be wrong, too
       records++;
       bytes += key.size() + record.length;

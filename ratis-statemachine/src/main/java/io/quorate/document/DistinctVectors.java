@@ -2,11 +2,11 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.proto.v1.Metric;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * @param documents of the collection, with vectors and without
  */
 public record DistinctVectors(
-    long collection, String name, int dimension, Metric metric, long documents) implements Indexed {
+    long collection, String name, int dimension, Metric metric, long documents)
+    implements IndexedContent {
 
-  static DistinctVectors of(StoredCollection collection, Reader state) {
+  static DistinctVectors of(StoredCollection collection, StateReader state) {
     return new DistinctVectors(
         collection.number(),
         collection.options().getName(),
@@ -50,9 +51,11 @@ public record DistinctVectors(
   }
 
   /** Shows the ids of those who have the vector, in their order, until the visitor says false. */
-  static void holders(Reader state, long collection, Hash128 vector, Predicate<Bytes> visitor) {
+  static void holders(
+      StateReader state, long collection, Hash128 vector, Predicate<Bytes> visitor) {
     Bytes prefix = Keyspace.vectorHolders(collection, vector);
-    state.scanPrefix(Space.DOCUMENT, prefix, (key, value) -> visitor.test(key.from(prefix.size())));
+    state.scanPrefix(
+        ColumnFamily.DOCUMENT, prefix, (key, value) -> visitor.test(key.from(prefix.size())));
   }
 
   /**
@@ -60,7 +63,7 @@ public record DistinctVectors(
    *
    * @param most ids that are answered
    */
-  public List<Bytes> holders(Reader state, Hash128 vector, int most) {
+  public List<Bytes> holders(StateReader state, Hash128 vector, int most) {
     var found = new ArrayList<Bytes>();
     holders(
         state,
@@ -74,23 +77,23 @@ public record DistinctVectors(
   }
 
   /** The vector of a document that has one; for cosine with length 1. */
-  public float[] vector(Reader state, Bytes id) {
+  public float[] vector(StateReader state, Bytes id) {
     Bytes stored =
         Objects.requireNonNull(
-            state.get(Space.VECTOR, Keyspace.vectors(collection).plus(id)),
+            state.get(ColumnFamily.VECTOR, Keyspace.vectors(collection).plus(id)),
             "a holder without its vector");
     return Similarity.essence(metric, Similarity.numbers(stored));
   }
 
   /** The hashes of the first vectors, in their order. */
-  public List<Hash128> list(Reader state, @Nullable Hash128 after, int most) {
+  public List<Hash128> list(StateReader state, @Nullable Hash128 after, int most) {
     Bytes all = Keyspace.vectorHolders(collection);
     var found = new ArrayList<Hash128>();
     while (found.size() < most) {
       int before = found.size();
       Hash128 last = found.isEmpty() ? after : found.getLast();
       state.scan(
-          Space.DOCUMENT,
+          ColumnFamily.DOCUMENT,
           last == null ? all : Keyspace.vectorHolders(collection, last).prefixEnd(),
           all.prefixEnd(),
           (key, value) -> {

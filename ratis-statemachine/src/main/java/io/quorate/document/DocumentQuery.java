@@ -17,10 +17,10 @@ import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.Value;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -52,10 +52,10 @@ public final class DocumentQuery {
   }
 
   /** Whether a dropped collection has documents left. */
-  public static boolean hasDropped(Reader state) {
+  public static boolean hasDropped(StateReader state) {
     boolean[] found = {false};
     state.scanPrefix(
-        Space.DOCUMENT,
+        ColumnFamily.DOCUMENT,
         Keyspace.DROPPED,
         (key, value) -> {
           found[0] = true;
@@ -68,7 +68,7 @@ public final class DocumentQuery {
    * The collections from a name on, or one; a request for one that is not there is answered empty.
    */
   public static CollectionList collections(
-      Reader state, ListCollections request, SearchIndex indexes) {
+      StateReader state, ListCollections request, SearchIndex indexes) {
     var list = CollectionList.newBuilder();
     if (!request.getName().isEmpty()) {
       StoredCollection one = StoredCollection.find(state, request.getName());
@@ -76,7 +76,7 @@ public final class DocumentQuery {
     }
     var found = new ArrayList<StoredCollection>();
     state.scan(
-        Space.DOCUMENT,
+        ColumnFamily.DOCUMENT,
         Keyspace.collection(request.getFrom()),
         Keyspace.COLLECTIONS.prefixEnd(),
         (key, value) -> {
@@ -95,10 +95,10 @@ public final class DocumentQuery {
   }
 
   /** Of the collection with this number; the number itself when there is none. */
-  public static String nameOf(Reader state, long number) {
+  public static String nameOf(StateReader state, long number) {
     String[] name = {Long.toUnsignedString(number)};
     state.scanPrefix(
-        Space.DOCUMENT,
+        ColumnFamily.DOCUMENT,
         Keyspace.COLLECTIONS,
         (key, value) -> {
           StoredCollection each = StoredCollection.decode(value.bytes());
@@ -110,7 +110,7 @@ public final class DocumentQuery {
     return name[0];
   }
 
-  static StoredCollection collection(Reader state, String name) {
+  static StoredCollection collection(StateReader state, String name) {
     StoredCollection collection = StoredCollection.find(state, name);
     if (collection == null) {
       throw new NoSuchCollectionException(name);
@@ -119,7 +119,7 @@ public final class DocumentQuery {
   }
 
   /** Those that exist, in the order asked for. */
-  public static DocumentList get(Reader state, GetDocuments request) {
+  public static DocumentList get(StateReader state, GetDocuments request) {
     if (request.getIdsCount() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
           "a read takes at most %d documents; found %d"
@@ -157,12 +157,16 @@ public final class DocumentQuery {
   }
 
   static Document full(
-      Reader state, StoredCollection collection, String id, DocumentRecord record, boolean vector) {
+      StateReader state,
+      StoredCollection collection,
+      String id,
+      DocumentRecord record,
+      boolean vector) {
     state.retain(record.heapBytes());
     Document.Builder document = record.describe(id).setMetadata(record.fields());
     document.setVectorOmitted(!vector && record.hasVector());
     if (vector && record.hasVector()) {
-      Bytes stored = state.get(Space.VECTOR, collection.vectorKeyOf(id));
+      Bytes stored = state.get(ColumnFamily.VECTOR, collection.vectorKeyOf(id));
       if (stored != null) {
         state.retain((long) COMPONENT_BYTES * collection.options().getDimension());
         for (float number : Similarity.numbers(stored)) {
@@ -178,7 +182,7 @@ public final class DocumentQuery {
    *
    * @param pause called now and then; what it throws ends the query
    */
-  public static DocumentList query(Reader state, QueryDocuments request, Runnable pause) {
+  public static DocumentList query(StateReader state, QueryDocuments request, Runnable pause) {
     int limit = limit(request.getLimit(), USUAL_LIMIT);
     Filter filter = Filter.of(request.getFilter());
     StoredCollection collection = collection(state, request.getCollection());
@@ -199,7 +203,7 @@ public final class DocumentQuery {
       String id = each.getName();
       DocumentRecord record =
           DocumentRecord.decode(
-              Objects.requireNonNull(state.get(Space.DOCUMENT, collection.keyOf(id))));
+              Objects.requireNonNull(state.get(ColumnFamily.DOCUMENT, collection.keyOf(id))));
       Document document =
           request.getIdsOnly()
               ? idOnly(id, record)
@@ -243,7 +247,7 @@ public final class DocumentQuery {
 
   /** One more than the limit, in the order of their ids. */
   private static List<Field> first(
-      Reader state,
+      StateReader state,
       StoredCollection collection,
       Filter filter,
       @Nullable Field after,
@@ -265,7 +269,7 @@ public final class DocumentQuery {
 
   /** One more than the limit, in this order. */
   private static List<Field> first(
-      Reader state,
+      StateReader state,
       StoredCollection collection,
       Filter filter,
       Order order,
@@ -337,7 +341,7 @@ public final class DocumentQuery {
 
   /** Documents that match, in the order of their ids, from this id on. */
   private static void visit(
-      Reader state,
+      StateReader state,
       StoredCollection collection,
       Filter filter,
       Bytes from,
@@ -358,7 +362,7 @@ public final class DocumentQuery {
     }
     int[] seen = {0};
     state.scan(
-        Space.DOCUMENT,
+        ColumnFamily.DOCUMENT,
         prefix.plus(from),
         prefix.prefixEnd(),
         (key, value) -> {
@@ -379,7 +383,7 @@ public final class DocumentQuery {
   }
 
   private static boolean visitIfMatching(
-      Reader state, Bytes id, DocumentRecord document, Filter filter, Visitor visitor) {
+      StateReader state, Bytes id, DocumentRecord document, Filter filter, Visitor visitor) {
     Fields metadata = document.fields(state);
     return !filter.matches(metadata) || visitor.visit(id, document, metadata);
   }

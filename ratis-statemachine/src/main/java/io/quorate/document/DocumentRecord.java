@@ -8,11 +8,11 @@ import io.quorate.command.Values;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Hash128;
 import io.quorate.store.Longs;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import io.quorate.store.WorkBudget;
 import java.io.IOException;
 import java.util.Set;
@@ -37,8 +37,8 @@ record DocumentRecord(
   /** Up to this size, decoding needs too little memory to be worth estimating. */
   private static final int SMALL_METADATA = 8 << 10;
 
-  static @Nullable DocumentRecord find(Reader state, Bytes key) {
-    Bytes stored = state.get(Space.DOCUMENT, key);
+  static @Nullable DocumentRecord find(StateReader state, Bytes key) {
+    Bytes stored = state.get(ColumnFamily.DOCUMENT, key);
     return stored == null ? null : decode(stored);
   }
 
@@ -80,7 +80,7 @@ record DocumentRecord(
   }
 
   /** Decodes the metadata for a caller that drops it before reading the next document. */
-  Fields fields(Reader state) {
+  Fields fields(StateReader state) {
     if (metadata.size() > SMALL_METADATA) {
       state.useBriefly(heapBytes());
     }

@@ -8,7 +8,7 @@ import io.quorate.proto.v1.Excerpt;
 import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
-import io.quorate.store.Reader;
+import io.quorate.store.StateReader;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
@@ -28,11 +28,11 @@ public final class DocumentSearch {
   /** What the first ranks have in common: without it they would outweigh all others. */
   private static final int DAMPING = 60;
 
-  private final Reader state;
+  private final StateReader state;
   private final StoredCollection collection;
   private final SearchDocuments request;
 
-  private DocumentSearch(Reader state, SearchDocuments request) {
+  private DocumentSearch(StateReader state, SearchDocuments request) {
     if (request.getK() < 1 || request.getK() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
           "k must be 1 to %d; found %s"
@@ -56,7 +56,7 @@ public final class DocumentSearch {
    * @throws IndexBehindException it can be answered later
    */
   public static SearchResult search(
-      Reader state, SearchDocuments request, Indexes indexes, Runnable pause) {
+      StateReader state, SearchDocuments request, Indexes indexes, Runnable pause) {
     var search = new DocumentSearch(state, request);
     if (request.getText().isEmpty()) {
       var vectors = search.vectors(indexes, pause);
@@ -67,7 +67,7 @@ public final class DocumentSearch {
           vectors::record,
           null);
     }
-    try (var words = new WordSearch(state, search.collection, request, indexes, pause)) {
+    try (var words = new TextSearch(state, search.collection, request, indexes, pause)) {
       if (request.getVectorCount() == 0) {
         return search.answer(
             words.find(request.getK()),
@@ -81,19 +81,20 @@ public final class DocumentSearch {
       var ranks = new TreeMap<Bytes, Double>();
       join(ranks, vectors.find(most), 1);
       join(ranks, words.find(most), request.getTextWeight() == 0 ? 1 : request.getTextWeight());
-      List<Found> best =
+      List<SearchHit> best =
           ranks.entrySet().stream()
-              .map(each -> new Found(each.getValue(), each.getKey()))
-              .sorted(Found.ORDER)
+              .map(each -> new SearchHit(each.getValue(), each.getKey()))
+              .sorted(SearchHit.ORDER)
               .limit(request.getK())
               .toList();
       return search.answer(best, vectors.isExact(), each -> -each.score(), vectors::record, words);
     }
   }
 
-  private static void join(SortedMap<Bytes, Double> ranks, Collection<Found> list, double weight) {
+  private static void join(
+      SortedMap<Bytes, Double> ranks, Collection<SearchHit> list, double weight) {
     int rank = 0;
-    for (Found each : list) {
+    for (SearchHit each : list) {
       ranks.merge(each.id(), weight / (DAMPING + ++rank), Double::sum);
     }
   }
@@ -103,14 +104,14 @@ public final class DocumentSearch {
   }
 
   private SearchResult answer(
-      Collection<Found> found,
+      Collection<SearchHit> found,
       boolean exact,
-      ToDoubleFunction<Found> distance,
+      ToDoubleFunction<SearchHit> distance,
       Function<Bytes, DocumentRecord> records,
-      @Nullable WordSearch words) {
+      @Nullable TextSearch words) {
     var result = SearchResult.newBuilder().setExact(exact);
     var size = new ReplySize();
-    for (Found each : found) {
+    for (SearchHit each : found) {
       List<Excerpt> excerpts =
           words == null || request.getIdsOnly() ? List.of() : words.excerpts(each.id());
       Hit hit =

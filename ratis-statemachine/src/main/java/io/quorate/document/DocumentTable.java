@@ -12,11 +12,11 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.DeletedVersions;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Longs;
-import io.quorate.store.Space;
 import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,7 +76,9 @@ public final class DocumentTable {
       options = options.toBuilder().setAnalyzer(2).build();
     }
     batch.put(
-        Space.DOCUMENT, Keyspace.collection(name), new StoredCollection(number, options).encode());
+        ColumnFamily.DOCUMENT,
+        Keyspace.collection(name),
+        new StoredCollection(number, options).encode());
     effects.created(options);
     return new Result.CollectionDone(options);
   }
@@ -87,9 +89,9 @@ public final class DocumentTable {
     if (collection == null) {
       return unknown(drop.name());
     }
-    batch.delete(Space.DOCUMENT, Keyspace.collection(drop.name()));
+    batch.delete(ColumnFamily.DOCUMENT, Keyspace.collection(drop.name()));
     droppedNames.add(drop.name());
-    batch.put(Space.DOCUMENT, Keyspace.dropped(collection.number()), Bytes.EMPTY);
+    batch.put(ColumnFamily.DOCUMENT, Keyspace.dropped(collection.number()), Bytes.EMPTY);
     Collection dropped = collection.describe(batch);
     effects.dropped(dropped);
     return new Result.CollectionDone(dropped);
@@ -101,7 +103,7 @@ public final class DocumentTable {
    */
   public Result deleteDropped(Command.DeleteDropped command) {
     batch.scanPrefix(
-        Space.DOCUMENT,
+        ColumnFamily.DOCUMENT,
         Keyspace.DROPPED,
         (key, value) -> {
           deleteDropped(key, value.bytes(), command.limit());
@@ -118,13 +120,13 @@ public final class DocumentTable {
     long number = Keyspace.first(dropped);
     var prefixes =
         List.of(
-            Map.entry(Space.DOCUMENT, Keyspace.documents(number)),
-            Map.entry(Space.DOCUMENT, Keyspace.fieldIndexes(number)),
-            Map.entry(Space.DOCUMENT, Keyspace.vectorHolders(number)),
-            Map.entry(Space.VECTOR, Keyspace.vectors(number)));
+            Map.entry(ColumnFamily.DOCUMENT, Keyspace.documents(number)),
+            Map.entry(ColumnFamily.DOCUMENT, Keyspace.fieldIndexes(number)),
+            Map.entry(ColumnFamily.DOCUMENT, Keyspace.vectorHolders(number)),
+            Map.entry(ColumnFamily.VECTOR, Keyspace.vectors(number)));
     int left = limit;
     for (int i = stopped.isEmpty() ? 0 : stopped.array()[0]; i < prefixes.size(); i++) {
-      Space space = prefixes.get(i).getKey();
+      ColumnFamily space = prefixes.get(i).getKey();
       Bytes prefix = prefixes.get(i).getValue();
       boolean isStart = stopped.isEmpty() || stopped.array()[0] < i;
       SortedMap<Bytes, Hash128> keys =
@@ -132,16 +134,17 @@ public final class DocumentTable {
       keys.forEach((key, hash) -> batch.delete(space, key, hash));
       left -= keys.size();
       if (left == 0 || (!keys.isEmpty() && budget.isExhausted())) {
-        batch.put(Space.DOCUMENT, dropped, Bytes.wrap(new byte[] {(byte) i}).plus(keys.lastKey()));
+        batch.put(
+            ColumnFamily.DOCUMENT, dropped, Bytes.wrap(new byte[] {(byte) i}).plus(keys.lastKey()));
         return;
       }
     }
-    batch.delete(Space.DOCUMENT, Keyspace.documentCount(number));
-    batch.delete(Space.DOCUMENT, dropped);
+    batch.delete(ColumnFamily.DOCUMENT, Keyspace.documentCount(number));
+    batch.delete(ColumnFamily.DOCUMENT, dropped);
   }
 
   /** The first keys, with the hashes of their records. */
-  private SortedMap<Bytes, Hash128> keys(Space space, Bytes start, Bytes end, int most) {
+  private SortedMap<Bytes, Hash128> keys(ColumnFamily space, Bytes start, Bytes end, int most) {
     var keys = new TreeMap<Bytes, Hash128>();
     batch.scan(
         space,
@@ -230,7 +233,7 @@ public final class DocumentTable {
             writeVector(collection, document, old),
             vector,
             Bytes.wrap(document.getMetadata().toByteArray()));
-    batch.put(Space.DOCUMENT, key, record.encode());
+    batch.put(ColumnFamily.DOCUMENT, key, record.encode());
     index(collection, document.getId(), old, document.getMetadata());
     hold(collection, document.getId(), vectorBefore, vector);
     effects.put(
@@ -254,11 +257,13 @@ public final class DocumentTable {
     if (!before.equals(Hash128.ZERO)) {
       Bytes key = Keyspace.vectorHolders(collection.number(), before).plus(Bytes.utf8(id));
       batch.delete(
-          Space.DOCUMENT, key, batch.hasher().compute(Space.DOCUMENT, key, Bytes.EMPTY.array()));
+          ColumnFamily.DOCUMENT,
+          key,
+          batch.hasher().compute(ColumnFamily.DOCUMENT, key, Bytes.EMPTY.array()));
     }
     if (!now.equals(Hash128.ZERO)) {
       batch.putNew(
-          Space.DOCUMENT,
+          ColumnFamily.DOCUMENT,
           Keyspace.vectorHolders(collection.number(), now).plus(Bytes.utf8(id)),
           Bytes.EMPTY);
     }
@@ -269,17 +274,17 @@ public final class DocumentTable {
       StoredCollection collection, Document document, @Nullable DocumentRecord old) {
     Bytes key = collection.vectorKeyOf(document.getId());
     if (old != null && old.hasVector()) {
-      batch.setBase(Space.VECTOR, key, old.vectorHash());
+      batch.setBase(ColumnFamily.VECTOR, key, old.vectorHash());
     }
     if (document.getVectorCount() == 0) {
       if (old != null && old.hasVector()) {
-        batch.delete(Space.VECTOR, key);
+        batch.delete(ColumnFamily.VECTOR, key);
       }
       return Hash128.ZERO;
     }
     Bytes vector = Similarity.store(Similarity.numbers(document.getVectorList()));
-    Hash128 hash = batch.hasher().compute(Space.VECTOR, key, vector.array());
-    batch.putNew(Space.VECTOR, key, vector, hash);
+    Hash128 hash = batch.hasher().compute(ColumnFamily.VECTOR, key, vector.array());
+    batch.putNew(ColumnFamily.VECTOR, key, vector, hash);
     return hash;
   }
 
@@ -306,12 +311,14 @@ public final class DocumentTable {
     for (Bytes key : before) {
       if (!now.contains(key)) {
         batch.delete(
-            Space.DOCUMENT, key, batch.hasher().compute(Space.DOCUMENT, key, value.array()));
+            ColumnFamily.DOCUMENT,
+            key,
+            batch.hasher().compute(ColumnFamily.DOCUMENT, key, value.array()));
       }
     }
     for (Bytes key : now) {
       if (!before.contains(key)) {
-        batch.putNew(Space.DOCUMENT, key, value);
+        batch.putNew(ColumnFamily.DOCUMENT, key, value);
       }
     }
   }
@@ -361,9 +368,9 @@ public final class DocumentTable {
 
   private void remove(StoredCollection collection, String id, DocumentRecord old) {
     Bytes key = collection.keyOf(id);
-    batch.delete(Space.DOCUMENT, key);
+    batch.delete(ColumnFamily.DOCUMENT, key);
     if (old.hasVector()) {
-      batch.delete(Space.VECTOR, collection.vectorKeyOf(id), old.vectorHash());
+      batch.delete(ColumnFamily.VECTOR, collection.vectorKeyOf(id), old.vectorHash());
     }
     index(collection, id, old, null);
     hold(collection, id, old.vector(), Hash128.ZERO);
@@ -374,7 +381,7 @@ public final class DocumentTable {
   private void count(StoredCollection collection, int change) {
     if (change != 0) {
       batch.put(
-          Space.DOCUMENT,
+          ColumnFamily.DOCUMENT,
           Keyspace.documentCount(collection.number()),
           Bytes.wrap(Longs.bytes(collection.documents(batch) + change)));
     }

@@ -7,10 +7,10 @@ import io.quorate.command.Filter.Comparison;
 import io.quorate.command.Values;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Longs;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.SortedSet;
@@ -50,7 +50,7 @@ final class FieldIndex {
   }
 
   /** Ids of all documents that may match; null = the indexes do not tell, or far too many. */
-  @Nullable SortedSet<Bytes> find(Reader state, Filter filter) {
+  @Nullable SortedSet<Bytes> find(StateReader state, Filter filter) {
     for (Comparison comparison : filter.required()) {
       int field = collection.options().getIndexesList().indexOf(comparison.field());
       if (field >= 0) {
@@ -63,7 +63,7 @@ final class FieldIndex {
     return null;
   }
 
-  private @Nullable SortedSet<Bytes> find(Reader state, int field, Comparison comparison) {
+  private @Nullable SortedSet<Bytes> find(StateReader state, int field, Comparison comparison) {
     var found = new TreeSet<Bytes>();
     boolean isUseful =
         switch (comparison.operator()) {
@@ -85,15 +85,15 @@ final class FieldIndex {
     return isUseful ? found : null;
   }
 
-  private boolean equal(Reader state, int field, Value value, SortedSet<Bytes> found) {
+  private boolean equal(StateReader state, int field, Value value, SortedSet<Bytes> found) {
     Bytes start = prefix(field, value);
     return read(state, start, start.prefixEnd(), found);
   }
 
   /** False when there are too many. */
-  private static boolean read(Reader state, Bytes start, Bytes end, SortedSet<Bytes> found) {
+  private static boolean read(StateReader state, Bytes start, Bytes end, SortedSet<Bytes> found) {
     state.scan(
-        Space.DOCUMENT,
+        ColumnFamily.DOCUMENT,
         start,
         end,
         (key, value) -> {

@@ -9,10 +9,10 @@ public interface Indexes {
    *
    * @return null = there is none, or too much has changed since
    */
-  @Nullable Updated<SearchIndex.Vectors> vectors(String collection, long number);
+  @Nullable IndexWithChanges<SearchIndex.Vectors> vectors(String collection, long number);
 
   /** As above. */
-  @Nullable Updated<SearchIndex.Words> words(String collection, long number);
+  @Nullable IndexWithChanges<SearchIndex.Words> words(String collection, long number);
 
   /** See {@link SearchIndex#noWords}. */
   SearchIndex.Words noWords();

@@ -105,8 +105,8 @@ public interface SearchIndex {
      * @return best first, equally good ones by id
      * @throws IndexBehindException the texts are too large for that, or the index is damaged
      */
-    List<Found> search(
-        Wording wanted,
+    List<SearchHit> search(
+        TextQuery wanted,
         SortedSet<String> changed,
         Function<String, SortedMap<String, List<String>>> texts,
         int most,
@@ -114,7 +114,7 @@ public interface SearchIndex {
         Runnable pause);
 
     /** Where the words are; one excerpt at most of each field. */
-    List<Excerpt> excerpts(Wording wanted, SortedMap<String, List<String>> texts);
+    List<Excerpt> excerpts(TextQuery wanted, SortedMap<String, List<String>> texts);
   }
 
   /**

@@ -7,11 +7,11 @@ import io.quorate.command.Values;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Metric;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Longs;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * created again under the same name has another number, so it never sees records of the old one.
  */
 record StoredCollection(long number, Collection options) {
-  static @Nullable StoredCollection find(Reader state, String name) {
-    Bytes stored = state.get(Space.DOCUMENT, Keyspace.collection(name));
+  static @Nullable StoredCollection find(StateReader state, String name) {
+    Bytes stored = state.get(ColumnFamily.DOCUMENT, Keyspace.collection(name));
     return stored == null ? null : decode(stored);
   }
 
@@ -43,7 +43,7 @@ record StoredCollection(long number, Collection options) {
   }
 
   /** Of a document that is known to be there. */
-  DocumentRecord record(Reader state, Bytes id) {
+  DocumentRecord record(StateReader state, Bytes id) {
     return Objects.requireNonNull(
         DocumentRecord.find(state, Keyspace.documents(number).plus(id)), "a document is gone");
   }
@@ -52,17 +52,17 @@ record StoredCollection(long number, Collection options) {
     return Keyspace.vectors(number).plus(Bytes.utf8(id));
   }
 
-  long documents(Reader state) {
-    Bytes stored = state.get(Space.DOCUMENT, Keyspace.documentCount(number));
+  long documents(StateReader state) {
+    Bytes stored = state.get(ColumnFamily.DOCUMENT, Keyspace.documentCount(number));
     return stored == null ? 0 : Longs.get(stored.array(), 0);
   }
 
   /** As clients see it. */
-  Collection describe(Reader state) {
+  Collection describe(StateReader state) {
     return options.toBuilder().setDocuments(documents(state)).build();
   }
 
-  Collection describe(Reader state, SearchIndex indexes) {
+  Collection describe(StateReader state, SearchIndex indexes) {
     return describe(state).toBuilder().addAllIndexing(indexes.progress(number)).build();
   }
 

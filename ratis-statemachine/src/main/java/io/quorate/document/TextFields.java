@@ -5,11 +5,11 @@ import io.quorate.command.Values;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import io.quorate.store.WorkBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record TextFields(
     long collection, String name, List<String> fields, int analyzer, long documents)
-    implements Indexed {
-  static TextFields of(StoredCollection collection, Reader state) {
+    implements IndexedContent {
+  static TextFields of(StoredCollection collection, StateReader state) {
     return new TextFields(
         collection.number(),
         collection.options().getName(),
@@ -52,7 +52,7 @@ public record TextFields(
   }
 
   /** Of a document, by field; a field without text is not there. Empty also without document. */
-  public SortedMap<String, List<String>> texts(Reader state, String id) {
+  public SortedMap<String, List<String>> texts(StateReader state, String id) {
     DocumentRecord found =
         DocumentRecord.find(state, Keyspace.documents(collection).plus(Bytes.utf8(id)));
     return found == null
@@ -76,11 +76,11 @@ public record TextFields(
   }
 
   /** The first documents after an id, in their order. */
-  public List<String> ids(Reader state, @Nullable String after, int most) {
+  public List<String> ids(StateReader state, @Nullable String after, int most) {
     Bytes all = Keyspace.documents(collection);
     var ids = new ArrayList<String>();
     state.scan(
-        Space.DOCUMENT,
+        ColumnFamily.DOCUMENT,
         after == null ? all : all.plus(Bytes.utf8(after + "\0")),
         all.prefixEnd(),
         (key, value) -> {

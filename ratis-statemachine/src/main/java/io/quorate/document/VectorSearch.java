@@ -5,10 +5,10 @@ import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +35,7 @@ final class VectorSearch {
   /** Bytes of a document that is kept until it is asked for again. */
   private static final int SMALL = 4 << 10;
 
-  private final Reader state;
+  private final StateReader state;
   private final StoredCollection collection;
   private final Similarity similarity;
   private final Filter filter;
@@ -43,7 +43,7 @@ final class VectorSearch {
   private final boolean mustBeExact;
   private final Runnable pause;
   private final Indexes indexes;
-  private final TreeSet<Found> nearest = new TreeSet<>(Found.ORDER);
+  private final TreeSet<SearchHit> nearest = new TreeSet<>(SearchHit.ORDER);
 
   /** Small ones that have been read together. */
   private final SortedMap<Bytes, DocumentRecord> records = new TreeMap<>();
@@ -53,7 +53,7 @@ final class VectorSearch {
   private boolean isExact = true;
 
   VectorSearch(
-      Reader state,
+      StateReader state,
       StoredCollection collection,
       SearchDocuments request,
       Indexes indexes,
@@ -94,7 +94,7 @@ final class VectorSearch {
   }
 
   /** Once; nearest first. */
-  SortedSet<Found> find(int wanted) {
+  SortedSet<SearchHit> find(int wanted) {
     most = wanted;
     SortedSet<Bytes> indexed = new FieldIndex(collection).find(state, filter);
     if (indexed != null) {
@@ -104,7 +104,7 @@ final class VectorSearch {
     } else {
       Bytes prefix = Keyspace.vectors(collection.number());
       state.scanPrefix(
-          Space.VECTOR,
+          ColumnFamily.VECTOR,
           prefix,
           (key, value) -> {
             consider(key.from(prefix.size()), value.bytes());
@@ -119,13 +119,13 @@ final class VectorSearch {
     return isExact;
   }
 
-  double distance(Found found) {
+  double distance(SearchHit found) {
     return similarity.distance(found.score());
   }
 
   /** False when there may be more than the index tells; then nothing is found. */
   private boolean findNearby() {
-    try (Updated<SearchIndex.Vectors> nearby =
+    try (IndexWithChanges<SearchIndex.Vectors> nearby =
         indexes.vectors(collection.options().getName(), collection.number())) {
       if (nearby != null) {
         find(nearby);
@@ -139,7 +139,7 @@ final class VectorSearch {
     return !nearest.isEmpty();
   }
 
-  private void find(Updated<SearchIndex.Vectors> nearby) {
+  private void find(IndexWithChanges<SearchIndex.Vectors> nearby) {
     List<SearchIndex.Near> all =
         nearby
             .index()
@@ -158,8 +158,8 @@ final class VectorSearch {
   private void compare(List<SearchIndex.Near> found) {
     List<Bytes> holders =
         found.stream().map(SearchIndex.Near::holder).filter(Objects::nonNull).toList();
-    List<@Nullable Bytes> documents = getAll(Space.DOCUMENT, Keyspace::documents, holders);
-    List<@Nullable Bytes> vectors = getAll(Space.VECTOR, Keyspace::vectors, holders);
+    List<@Nullable Bytes> documents = getAll(ColumnFamily.DOCUMENT, Keyspace::documents, holders);
+    List<@Nullable Bytes> vectors = getAll(ColumnFamily.VECTOR, Keyspace::vectors, holders);
     int next = 0;
     for (SearchIndex.Near each : found) {
       Bytes holder = each.holder();
@@ -180,7 +180,7 @@ final class VectorSearch {
   }
 
   private List<@Nullable Bytes> getAll(
-      Space space, LongFunction<Bytes> prefix, List<Bytes> documents) {
+      ColumnFamily space, LongFunction<Bytes> prefix, List<Bytes> documents) {
     Bytes all = prefix.apply(collection.number());
     return state.getAll(space, documents.stream().map(all::plus).toList());
   }
@@ -225,7 +225,7 @@ final class VectorSearch {
   }
 
   private boolean consider(Bytes id) {
-    Bytes vector = state.get(Space.VECTOR, Keyspace.vectors(collection.number()).plus(id));
+    Bytes vector = state.get(ColumnFamily.VECTOR, Keyspace.vectors(collection.number()).plus(id));
     return vector == null || consider(id, vector);
   }
 
@@ -236,8 +236,8 @@ final class VectorSearch {
    */
   private boolean consider(Bytes id, Bytes vector) {
     DocumentQuery.pauseAt(++seen, pause);
-    var candidate = new Found(similarity.score(vector), id);
-    if (nearest.size() == most && Found.ORDER.compare(candidate, nearest.last()) >= 0) {
+    var candidate = new SearchHit(similarity.score(vector), id);
+    if (nearest.size() == most && SearchHit.ORDER.compare(candidate, nearest.last()) >= 0) {
       return false;
     }
     if (!isFiltered || filter.matches(record(id).fields(state))) {

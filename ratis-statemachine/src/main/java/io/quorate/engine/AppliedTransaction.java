@@ -8,7 +8,7 @@ import io.quorate.command.KvOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.Result;
 import io.quorate.document.DocumentTable;
-import io.quorate.kv.KvSpace;
+import io.quorate.kv.KvTable;
 import io.quorate.proto.v1.Document;
 import io.quorate.store.Batch;
 import io.quorate.store.WorkBudget;
@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppliedTransaction {
   private final Batch batch;
-  private final KvSpace kv;
+  private final KvTable kv;
   private final DocumentTable documents;
   private int deletesLeft = Limits.KEYS_PER_CHUNK;
   private long resultBytesLeft = Limits.TRANSACTION_BYTES;
 
-  private AppliedTransaction(Batch batch, KvSpace kv, DocumentTable documents) {
+  private AppliedTransaction(Batch batch, KvTable kv, DocumentTable documents) {
     this.batch = batch;
     this.kv = kv;
     this.documents = documents;
@@ -38,7 +38,7 @@ final class AppliedTransaction {
    * batch back.
    */
   static Result apply(
-      KvOperation.Transaction transaction, Batch batch, KvSpace kv, DocumentTable documents) {
+      KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {
     return new AppliedTransaction(batch, kv, documents).apply(transaction);
   }
 

@@ -5,7 +5,7 @@ import io.quorate.change.ChangeLog;
 import io.quorate.change.DeleteTargets;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.Settings;
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
@@ -14,7 +14,7 @@ import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.Result;
 import io.quorate.command.ResultCodec;
@@ -24,18 +24,18 @@ import io.quorate.document.DocumentEffects;
 import io.quorate.document.DocumentTable;
 import io.quorate.kv.KvEffects;
 import io.quorate.kv.KvHeaders;
-import io.quorate.kv.KvSpace;
+import io.quorate.kv.KvTable;
 import io.quorate.lease.LeaseEffects;
 import io.quorate.lease.LeaseTable;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionLimits;
-import io.quorate.session.SessionRoom;
 import io.quorate.session.SessionTable;
 import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
-import io.quorate.store.Reader;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,7 +57,7 @@ final class Applier {
   private Settings settings;
   private @Nullable ReplicaSet replicas;
 
-  Applier(Reader state) {
+  Applier(StateReader state) {
     changes = ChangeLog.open(state);
     sessions = new SessionTable(changes::session);
     digest = Digest.load(state);
@@ -66,11 +66,11 @@ final class Applier {
   }
 
   /** Evaluates the entry on the batch, which is complete then but for the applied position. */
-  synchronized List<Applied> apply(Entry entry, Batch batch) {
+  synchronized List<AppliedCommand> apply(Entry entry, Batch batch) {
     return new Turn(batch).apply(entry);
   }
 
-  synchronized SessionRoom room(long sessionId, long timeMs) {
+  synchronized SessionCapacity room(long sessionId, long timeMs) {
     return sessions.room(sessionId, timeMs, sessionLimits());
   }
 
@@ -98,7 +98,7 @@ final class Applier {
   /** One entry's application. */
   private final class Turn implements KvEffects, LeaseEffects, DocumentEffects {
     private final Batch batch;
-    private final KvSpace kv;
+    private final KvTable kv;
     private final LeaseTable leases;
     private final DocumentTable documents;
     private boolean digestMarked;
@@ -106,31 +106,31 @@ final class Applier {
 
     Turn(Batch batch) {
       this.batch = batch;
-      this.kv = new KvSpace(batch, headers, this);
+      this.kv = new KvTable(batch, headers, this);
       this.leases = new LeaseTable(batch, this);
       this.documents = new DocumentTable(batch, this);
     }
 
-    List<Applied> apply(Entry entry) {
+    List<AppliedCommand> apply(Entry entry) {
       if (entry.version() >= Entry.BOUNDED_WORK) {
         batch.budget().enforce();
       }
       changes.beginEntry(batch, changeLimits());
       sessions.beginEntry(entry.version());
       entryVersion = entry.version();
-      for (Proposed proposed : entry.commands()) {
+      for (ProposedCommand proposed : entry.commands()) {
         if (proposed.command() instanceof KvOperation.Put put) {
           headers.fetch(put.key());
         }
       }
-      var results = new ArrayList<Applied>(entry.commands().size());
+      var results = new ArrayList<AppliedCommand>(entry.commands().size());
       for (int ordinal = 0; ordinal < entry.commands().size(); ordinal++) {
-        Proposed proposed = entry.commands().get(ordinal);
+        ProposedCommand proposed = entry.commands().get(ordinal);
         boolean deferred =
             ordinal > 0 && batch.budget().isEntryFull() && isDeferrable(entry, proposed.command());
-        Applied applied =
+        AppliedCommand applied =
             deferred
-                ? new Applied(Result.Rejected.DEFERRED, batch.index(), false)
+                ? new AppliedCommand(Result.Rejected.DEFERRED, batch.index(), false)
                 : apply(proposed, ordinal);
         batch.budget().result(AppliedTransaction.valueBytes(applied.result()));
         results.add(applied);
@@ -154,34 +154,34 @@ final class Applier {
       };
     }
 
-    private Applied apply(Proposed proposed, int ordinal) {
+    private AppliedCommand apply(ProposedCommand proposed, int ordinal) {
       if (proposed.sessionId() == 0) {
         Result result = executeWithinBudget(proposed, ordinal);
         recordDeleteTargets(proposed, result);
         changes.endOperation(batch, ordinal, 0, 0, null);
-        return new Applied(result, batch.index(), false);
+        return new AppliedCommand(result, batch.index(), false);
       }
-      Optional<Applied> answer = sessions.answer(proposed, batch, sessionLimits());
+      Optional<AppliedCommand> answer = sessions.answer(proposed, batch, sessionLimits());
       if (answer.isPresent()) {
         return answer.get();
       }
       Result result = executeWithinBudget(proposed, ordinal);
       if (result.equals(Result.Rejected.DEFERRED)) {
         sessions.defer(proposed, batch);
-        return new Applied(result, batch.index(), false);
+        return new AppliedCommand(result, batch.index(), false);
       }
       OperationResult recorded = ResultCodec.encode(result);
       sessions.record(proposed, recorded, batch);
       recordDeleteTargets(proposed, result);
       changes.endOperation(batch, ordinal, proposed.sessionId(), proposed.sequence(), recorded);
-      return new Applied(result, batch.index(), false);
+      return new AppliedCommand(result, batch.index(), false);
     }
 
     /**
      * Earlier operations of an entry can add to the cost of a later one, for example by deleting
      * keys that its scan must skip. So only the first operation is rejected for good.
      */
-    private Result executeWithinBudget(Proposed proposed, int ordinal) {
+    private Result executeWithinBudget(ProposedCommand proposed, int ordinal) {
       batch.budget().beginOperation();
       Result result = execute(proposed, ordinal);
       return ordinal > 0
@@ -204,7 +204,7 @@ final class Applier {
     }
 
     // No default: a new command does not compile until it is handled.
-    private Result execute(Proposed proposed, int ordinal) {
+    private Result execute(ProposedCommand proposed, int ordinal) {
       return switch (proposed.command()) {
         case KvOperation.Put put -> kv.put(put);
         case KvOperation.Delete delete -> kv.delete(delete);
@@ -242,7 +242,7 @@ final class Applier {
       };
     }
 
-    private void recordDeleteTargets(Proposed proposed, Result result) {
+    private void recordDeleteTargets(ProposedCommand proposed, Result result) {
       if (entryVersion >= Entry.DELETE_TARGETS) {
         changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
       }

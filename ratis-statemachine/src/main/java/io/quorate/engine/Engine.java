@@ -3,7 +3,7 @@ package io.quorate.engine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.Settings;
 import io.quorate.cluster.TermHistory;
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
@@ -14,16 +14,16 @@ import io.quorate.digest.DigestMark;
 import io.quorate.document.DocumentQuery;
 import io.quorate.kv.KvCache;
 import io.quorate.lease.LeaseQuery;
+import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionQuery;
-import io.quorate.session.SessionRoom;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Position;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
 import io.quorate.store.Snapshot;
-import io.quorate.store.Space;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StateReplacedException;
 import io.quorate.store.StorageException;
@@ -74,10 +74,11 @@ public final class Engine implements AutoCloseable {
   /** Held while a batch is written and its head published. */
   private final Object commit = new Object();
 
-  private volatile Head head;
+  private volatile StateSummary head;
 
   @GuardedBy("commit")
-  private Head stored; // what the database holds of the position; behind head after an advance
+  private StateSummary
+      stored; // what the database holds of the position; behind head after an advance
 
   @GuardedBy("commit")
   private long writtenBytes; // since it was opened
@@ -126,7 +127,7 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  private static int entryVersion(RocksStore store, Head head) {
+  private static int entryVersion(RocksStore store, StateSummary head) {
     return entryVersion(store, head.replicas() == null ? 1 : Entry.REPLICA_SETS);
   }
 
@@ -136,13 +137,13 @@ public final class Engine implements AutoCloseable {
    * @param older where an older program has written it, which did not say
    */
   static int entryVersion(RocksStore store, int older) {
-    Bytes stored = store.get(Space.META, Keyspace.ENTRY_VERSION_KEY);
+    Bytes stored = store.get(ColumnFamily.META, Keyspace.ENTRY_VERSION_KEY);
     return stored == null ? older : ByteBuffer.wrap(stored.array()).getInt();
   }
 
-  private Head load(Applier loaded) {
-    Position position = Position.read(store.get(Space.META, Keyspace.APPLIED_KEY));
-    return new Head(
+  private StateSummary load(Applier loaded) {
+    Position position = Position.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
+    return new StateSummary(
         position.applied(),
         position.timeMs(),
         TermHistory.load(store),
@@ -216,7 +217,7 @@ public final class Engine implements AutoCloseable {
    * @throws StorageFullException there is no space; the same entry can be applied again later
    * @throws StorageException another one: every later call fails the same way
    */
-  public List<Applied> apply(long term, long index, Entry entry) {
+  public List<AppliedCommand> apply(long term, long index, Entry entry) {
     return apply(term, index, entry, results -> {});
   }
 
@@ -227,9 +228,10 @@ public final class Engine implements AutoCloseable {
    *
    * @param decided must not block; is not called when the entry cannot be evaluated
    */
-  public List<Applied> apply(long term, long index, Entry entry, Consumer<List<Applied>> decided) {
+  public List<AppliedCommand> apply(
+      long term, long index, Entry entry, Consumer<List<AppliedCommand>> decided) {
     checkUsable();
-    Head before = head;
+    StateSummary before = head;
     if (index <= before.applied().index()) {
       throw new IllegalStateException(
           "entry "
@@ -244,7 +246,7 @@ public final class Engine implements AutoCloseable {
     }
     boolean written = false;
     try {
-      List<Applied> results = apply(before, term, index, entry, decided);
+      List<AppliedCommand> results = apply(before, term, index, entry, decided);
       written = true;
       if (entry.version() > entryVersion) {
         entryVersion = entry.version();
@@ -263,8 +265,12 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  private List<Applied> apply(
-      Head before, long term, long index, Entry entry, Consumer<List<Applied>> decided) {
+  private List<AppliedCommand> apply(
+      StateSummary before,
+      long term,
+      long index,
+      Entry entry,
+      Consumer<List<AppliedCommand>> decided) {
     if (applier == null) {
       applier = new Applier(store);
     }
@@ -272,15 +278,15 @@ public final class Engine implements AutoCloseable {
     var applied = new TermIndex(term, index);
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
     var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher);
-    List<Applied> results = loaded.apply(entry, batch);
+    List<AppliedCommand> results = loaded.apply(entry, batch);
     if (entry.version() > entryVersion) {
       batch.put(
-          Space.META,
+          ColumnFamily.META,
           Keyspace.ENTRY_VERSION_KEY,
           Bytes.wrap(ByteBuffer.allocate(4).putInt(entry.version()).array()));
     }
     var after =
-        new Head(
+        new StateSummary(
             applied,
             timeMs,
             before.history().with(term, index),
@@ -292,17 +298,17 @@ public final class Engine implements AutoCloseable {
             loaded.changes().bytes(),
             nextLeaseExpiryMs(before, batch),
             nextSessionExpiryMs(before, batch),
-            batch.wrote(Space.DOCUMENT, Keyspace.DROPPED)
+            batch.wrote(ColumnFamily.DOCUMENT, Keyspace.DROPPED)
                 ? DocumentQuery.hasDropped(batch)
                 : before.hasDropped(),
-            batch.wrote(Space.CLUSTER, Keyspace.NODES) ? index : before.nodesIndex());
+            batch.wrote(ColumnFamily.CLUSTER, Keyspace.NODES) ? index : before.nodesIndex());
     synchronized (commit) {
       decided.accept(results);
       cache.written(batch); // before: when either fails, the cache knows less and nothing wrong
       write(after, batch);
       head = after;
     }
-    if (batch.wrote(Space.META, Keyspace.DIGEST_MARKS)) {
+    if (batch.wrote(ColumnFamily.META, Keyspace.DIGEST_MARKS)) {
       lastMark = new DigestMark(index, after.digestRoot());
       Consumer<View> viewer = markViewer;
       if (viewer != null) {
@@ -313,23 +319,25 @@ public final class Engine implements AutoCloseable {
   }
 
   @GuardedBy("commit")
-  private void write(Head after, Batch batch) {
+  private void write(StateSummary after, Batch batch) {
     after.history().store(stored.history(), batch);
     batch.put(
-        Space.META, Keyspace.APPLIED_KEY, new Position(after.applied(), after.timeMs()).write());
+        ColumnFamily.META,
+        Keyspace.APPLIED_KEY,
+        new Position(after.applied(), after.timeMs()).write());
     writtenBytes += store.write(batch);
     stored = after;
   }
 
   // Nothing is due before what was due first, but what this entry added.
-  private static long nextLeaseExpiryMs(Head before, Batch batch) {
-    return batch.wrote(Space.LEASE, Keyspace.LEASE_EXPIRIES)
+  private static long nextLeaseExpiryMs(StateSummary before, Batch batch) {
+    return batch.wrote(ColumnFamily.LEASE, Keyspace.LEASE_EXPIRIES)
         ? LeaseQuery.nextExpiryMs(batch, Math.min(before.nextLeaseExpiryMs(), batch.timeMs()))
         : before.nextLeaseExpiryMs();
   }
 
-  private static long nextSessionExpiryMs(Head before, Batch batch) {
-    return batch.wrote(Space.SESSION, Keyspace.SESSION_EXPIRIES)
+  private static long nextSessionExpiryMs(StateSummary before, Batch batch) {
+    return batch.wrote(ColumnFamily.SESSION, Keyspace.SESSION_EXPIRIES)
         ? SessionQuery.nextExpiryMs(batch, Math.min(before.nextSessionExpiryMs(), batch.timeMs()))
         : before.nextSessionExpiryMs();
   }
@@ -360,11 +368,11 @@ public final class Engine implements AutoCloseable {
    * @throws StorageFullException there is no space; try again later
    */
   public TermIndex flush() {
-    Head target;
+    StateSummary target;
     long flushing;
     synchronized (commit) {
       if (!stored.applied().equals(head.applied())) {
-        Head advanced = head;
+        StateSummary advanced = head;
         var batch =
             new Batch(
                 store,
@@ -391,7 +399,7 @@ public final class Engine implements AutoCloseable {
       reached = durable;
     }
     trimmedTo = target.firstChange();
-    store.dropFiles(Space.CHANGE, Keyspace.change(trimmedTo));
+    store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     return reached;
   }
 
@@ -402,15 +410,17 @@ public final class Engine implements AutoCloseable {
    * @param spareBytes of the disk: no more is taken meanwhile
    */
   public void compact(LongSupplier spareBytes) {
-    store.moveDown(Space.CHANGE, Keyspace.change(trimmedTo));
-    store.dropFiles(Space.CHANGE, Keyspace.change(trimmedTo));
-    store.compact(Space.KV, spareBytes);
-    store.compact(Space.DOCUMENT, spareBytes);
-    store.compact(Space.VECTOR, spareBytes);
+    store.moveDown(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
+    store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
+    store.compact(ColumnFamily.KV, spareBytes);
+    store.compact(ColumnFamily.DOCUMENT, spareBytes);
+    store.compact(ColumnFamily.VECTOR, spareBytes);
   }
 
   private long flushedIndex() {
-    return Position.read(store.getFlushed(Space.META, Keyspace.APPLIED_KEY)).applied().index();
+    return Position.read(store.getFlushed(ColumnFamily.META, Keyspace.APPLIED_KEY))
+        .applied()
+        .index();
   }
 
   /**
@@ -427,10 +437,10 @@ public final class Engine implements AutoCloseable {
    * What the session would take in an entry of this cluster time, after all entries whose outcome
    * has been told. Reads no disk; waits while an entry is evaluated.
    */
-  public SessionRoom sessionRoom(long sessionId, long timeMs) {
+  public SessionCapacity sessionRoom(long sessionId, long timeMs) {
     Applier loaded = applier;
     return loaded == null
-        ? SessionRoom.NONE
+        ? SessionCapacity.NONE
         : loaded.room(sessionId, Math.max(timeMs, head.timeMs()));
   }
 
@@ -441,7 +451,7 @@ public final class Engine implements AutoCloseable {
 
   /** The digest root with the position that it is of. */
   public DigestRoot digest() {
-    Head now = head;
+    StateSummary now = head;
     return new DigestRoot(now.applied(), now.digestRoot().toString());
   }
 
@@ -486,7 +496,7 @@ public final class Engine implements AutoCloseable {
     Path scratch = directory.resolveSibling(directory.getFileName() + ".whole");
     try (RocksStore copy = new StateDirectory(scratch).open(StoreOptions.SMALL);
         Snapshot now = store.snapshot()) {
-      Position last = Position.read(now.get(Space.META, Keyspace.APPLIED_KEY));
+      Position last = Position.read(now.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       var batch =
           new Batch(
               copy,
@@ -496,17 +506,17 @@ public final class Engine implements AutoCloseable {
               0,
               new RecordHasher());
       now.scan(
-          Space.CLUSTER,
+          ColumnFamily.CLUSTER,
           Bytes.EMPTY,
           Bytes.EMPTY,
           (key, value) -> {
-            batch.put(Space.CLUSTER, key, value.bytes());
+            batch.put(ColumnFamily.CLUSTER, key, value.bytes());
             return true;
           });
       for (Bytes key : List.of(Keyspace.APPLIED_KEY, Keyspace.ENTRY_VERSION_KEY)) {
-        Bytes value = now.get(Space.META, key);
+        Bytes value = now.get(ColumnFamily.META, key);
         if (value != null) {
-          batch.put(Space.META, key, value);
+          batch.put(ColumnFamily.META, key, value);
         }
       }
       copy.write(batch);
@@ -554,12 +564,12 @@ public final class Engine implements AutoCloseable {
 
   /** May wait for the store, where that is busy. */
   public EngineStats stats() {
-    Head now = head;
+    StateSummary now = head;
     return new EngineStats(
         now.applied(),
         durable,
         unflushedBytes(),
-        store.estimateRecords(Space.KV),
+        store.estimateRecords(ColumnFamily.KV),
         store.property("rocksdb.cur-size-all-mem-tables"),
         store.diskBytes(),
         now.firstChange(),

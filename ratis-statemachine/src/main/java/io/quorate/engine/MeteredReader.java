@@ -1,37 +1,37 @@
 package io.quorate.engine;
 
 import io.quorate.command.Bytes;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.StateReader;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the heap that one read request needs to a memory limit. Not thread-safe. */
-final class MeteredReader implements Reader {
-  private final Reader state;
+final class MeteredReader implements StateReader {
+  private final StateReader state;
   private final LongConsumer reserve;
   private long peak;
 
-  MeteredReader(Reader state, LongConsumer reserve) {
+  MeteredReader(StateReader state, LongConsumer reserve) {
     this.state = state;
     this.reserve = reserve;
   }
 
   @Override
-  public @Nullable Bytes get(Space space, Bytes key) {
+  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
     return state.get(space, key);
   }
 
   @Override
-  public List<@Nullable Bytes> getAll(Space space, List<Bytes> keys) {
+  public List<@Nullable Bytes> getAll(ColumnFamily space, List<Bytes> keys) {
     List<@Nullable Bytes> values = state.getAll(space, keys);
     useBriefly(values.stream().mapToLong(value -> value == null ? 0 : value.size()).sum());
     return values;
   }
 
   @Override
-  public void scan(Space space, Bytes start, Bytes end, Visitor visitor) {
+  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
     state.scan(space, start, end, visitor);
   }
 

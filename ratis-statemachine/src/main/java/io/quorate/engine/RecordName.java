@@ -2,10 +2,10 @@ package io.quorate.engine;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.DocumentQuery;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.Longs;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 
 /**
  * What users know a record by.
@@ -15,7 +15,7 @@ import io.quorate.store.Space;
  * @param key the key, or the id of the document, lease or session
  */
 public record RecordName(String kind, String collection, Bytes key) {
-  static RecordName of(Reader state, Space space, Bytes key) {
+  static RecordName of(StateReader state, ColumnFamily space, Bytes key) {
     return switch (space) {
       case KV -> new RecordName("key", "", key);
       case LEASE -> new RecordName("lease", "", id(key));
@@ -33,7 +33,7 @@ public record RecordName(String kind, String collection, Bytes key) {
     };
   }
 
-  private static RecordName ofDocument(Reader state, String kind, long collection, Bytes id) {
+  private static RecordName ofDocument(StateReader state, String kind, long collection, Bytes id) {
     return new RecordName(kind, DocumentQuery.nameOf(state, collection), id);
   }
 

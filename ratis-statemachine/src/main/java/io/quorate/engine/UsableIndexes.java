@@ -1,10 +1,10 @@
 package io.quorate.engine;
 
 import io.quorate.change.ChangeRecord;
+import io.quorate.document.IndexWithChanges;
 import io.quorate.document.Indexes;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.Touched;
-import io.quorate.document.Updated;
 import io.quorate.store.Hash128;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,12 +20,12 @@ record UsableIndexes(View view, SearchIndex index) implements Indexes {
   private static final int MOST_TOUCHED = 10_000;
 
   @Override
-  public @Nullable Updated<SearchIndex.Vectors> vectors(String collection, long number) {
+  public @Nullable IndexWithChanges<SearchIndex.Vectors> vectors(String collection, long number) {
     return updated(collection, index.vectors(number, view.operations()));
   }
 
   @Override
-  public @Nullable Updated<SearchIndex.Words> words(String collection, long number) {
+  public @Nullable IndexWithChanges<SearchIndex.Words> words(String collection, long number) {
     return updated(collection, index.words(number, view.operations()));
   }
 
@@ -34,9 +34,9 @@ record UsableIndexes(View view, SearchIndex index) implements Indexes {
     return index.noWords();
   }
 
-  private <P extends SearchIndex.Part> @Nullable Updated<P> updated(
+  private <P extends SearchIndex.Part> @Nullable IndexWithChanges<P> updated(
       String collection, @Nullable P part) {
-    Updated<P> updated = null;
+    IndexWithChanges<P> updated = null;
     try {
       updated = part == null ? null : since(part, collection);
       return updated;
@@ -47,7 +47,8 @@ record UsableIndexes(View view, SearchIndex index) implements Indexes {
     }
   }
 
-  private <P extends SearchIndex.Part> @Nullable Updated<P> since(P part, String collection) {
+  private <P extends SearchIndex.Part> @Nullable IndexWithChanges<P> since(
+      P part, String collection) {
     var touched = new ArrayList<>(part.touched());
     touched.removeIf(each -> each.change() > view.operations());
     long read = part.changes();
@@ -76,6 +77,6 @@ record UsableIndexes(View view, SearchIndex index) implements Indexes {
         left.add(each.before());
       }
     }
-    return new Updated<>(part, ids, left);
+    return new IndexWithChanges<>(part, ids, left);
   }
 }

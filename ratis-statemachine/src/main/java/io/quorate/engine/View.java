@@ -6,13 +6,13 @@ import io.quorate.change.ChangeRecord;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.Settings;
 import io.quorate.cluster.TermHistory;
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.KeyValue;
 import io.quorate.command.TermIndex;
+import io.quorate.digest.DigestVerification;
 import io.quorate.digest.RangeDigest;
-import io.quorate.digest.Scrub;
 import io.quorate.document.DocumentQuery;
 import io.quorate.document.DocumentSearch;
 import io.quorate.document.SearchIndex;
@@ -34,9 +34,9 @@ import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.session.SessionInfo;
 import io.quorate.session.SessionQuery;
-import io.quorate.store.Reader;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Snapshot;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -57,17 +57,18 @@ public final class View implements AutoCloseable {
   private final Snapshot state;
 
   /** The snapshot, possibly with a memory limit. */
-  private final Reader reader;
+  private final StateReader reader;
 
-  private final Head head;
+  private final StateSummary head;
   private final KvCache cache;
   private final long generation;
 
-  View(Snapshot state, Head head, KvCache cache, long generation) {
+  View(Snapshot state, StateSummary head, KvCache cache, long generation) {
     this(state, state, head, cache, generation);
   }
 
-  private View(Snapshot state, Reader reader, Head head, KvCache cache, long generation) {
+  private View(
+      Snapshot state, StateReader reader, StateSummary head, KvCache cache, long generation) {
     this.state = state;
     this.reader = reader;
     this.head = head;
@@ -181,7 +182,7 @@ public final class View implements AutoCloseable {
   }
 
   /** For indexes, which know best what they need. */
-  public <T> T read(Function<Reader, T> reading) {
+  public <T> T read(Function<StateReader, T> reading) {
     return reading.apply(state);
   }
 
@@ -191,7 +192,7 @@ public final class View implements AutoCloseable {
   }
 
   /** What the operation would be answered if it came again; empty when nothing is known of it. */
-  public Optional<Applied> recordedResult(long sessionId, long sequence) {
+  public Optional<AppliedCommand> recordedResult(long sessionId, long sequence) {
     return SessionQuery.recorded(state, sessionId, sequence);
   }
 
@@ -292,18 +293,19 @@ public final class View implements AutoCloseable {
   }
 
   /** See {@link RangeDigest#of}. */
-  public RangeDigest digest(Space space, Bytes start, Bytes end, long mostBytes, boolean list) {
+  public RangeDigest digest(
+      ColumnFamily space, Bytes start, Bytes end, long mostBytes, boolean list) {
     return RangeDigest.of(state, space, start, end, mostBytes, list);
   }
 
   /** What users know the record by. */
-  public RecordName name(Space space, Bytes key) {
+  public RecordName name(ColumnFamily space, Bytes key) {
     return RecordName.of(state, space, key);
   }
 
   /** Recomputes the digest from all records and compares. Long: it reads the whole state. */
-  public Scrub scrub() {
-    return Scrub.of(state);
+  public DigestVerification scrub() {
+    return DigestVerification.of(state);
   }
 
   @Override

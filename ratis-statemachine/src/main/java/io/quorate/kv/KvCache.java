@@ -3,8 +3,8 @@ package io.quorate.kv;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.Bytes;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
 import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ public final class KvCache {
   /** Forgets what the entry writes. */
   public void written(Batch batch) {
     batch.written(
-        Space.KV,
+        ColumnFamily.KV,
         (key, record) -> {
           long hash = RecordHasher.hash64(key);
           stripe(hash).written(key, hash, batch.index());

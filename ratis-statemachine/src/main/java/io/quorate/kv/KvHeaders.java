@@ -2,8 +2,8 @@ package io.quorate.kv;
 
 import io.quorate.command.Bytes;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +83,7 @@ public final class KvHeaders {
 
   /** Takes in what the entry does to keys. Call it at its end. */
   public void learn(Batch batch) {
-    batch.written(Space.KV, this::learn);
+    batch.written(ColumnFamily.KV, this::learn);
   }
 
   private void learn(Bytes key, @Nullable Bytes record) {

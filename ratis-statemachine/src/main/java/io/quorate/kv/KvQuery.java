@@ -2,9 +2,9 @@ package io.quorate.kv;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
-import io.quorate.store.Reader;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Snapshot;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,8 +17,8 @@ public final class KvQuery {
 
   private KvQuery() {}
 
-  public static Optional<KeyValue> get(Reader state, Bytes key) {
-    return found(key, state.get(Space.KV, key));
+  public static Optional<KeyValue> get(StateReader state, Bytes key) {
+    return found(key, state.get(ColumnFamily.KV, key));
   }
 
   /**
@@ -42,7 +42,7 @@ public final class KvQuery {
     for (int from = 0; from < unknown.size(); from += AT_ONCE) {
       List<Integer> places = unknown.subList(from, Math.min(unknown.size(), from + AT_ONCE));
       List<@Nullable Bytes> stored =
-          state.getAll(Space.KV, places.stream().map(keys::get).toList());
+          state.getAll(ColumnFamily.KV, places.stream().map(keys::get).toList());
       for (int i = 0; i < places.size(); i++) {
         Bytes key = keys.get(places.get(i));
         // Each stored value is let go of once it is copied: there may be a mebibyte in each.
@@ -61,7 +61,7 @@ public final class KvQuery {
     state.checkOpen();
     Bytes record = cache.find(key, index);
     if (record == null) {
-      record = state.get(Space.KV, key);
+      record = state.get(ColumnFamily.KV, key);
       if (record != null) {
         cache.learn(key, record, index);
       }
@@ -74,8 +74,8 @@ public final class KvQuery {
   }
 
   /** The record without its value, which comes empty. */
-  static Optional<KeyValue> header(Reader state, Bytes key) {
-    Bytes stored = state.get(Space.KV, key);
+  static Optional<KeyValue> header(StateReader state, Bytes key) {
+    Bytes stored = state.get(ColumnFamily.KV, key);
     return stored == null ? Optional.empty() : Optional.of(KvRecord.withoutValue(key, stored));
   }
 
@@ -87,24 +87,24 @@ public final class KvQuery {
    * @param keysOnly records come with an empty value
    */
   public static ScanSlice scan(
-      Reader state, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
+      StateReader state, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
     var slice = new Slice(state, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
-    state.scan(Space.KV, start, end, slice);
+    state.scan(ColumnFamily.KV, start, end, slice);
     return new ScanSlice(slice.records, slice.resume);
   }
 
-  private static final class Slice implements Reader.Visitor {
+  private static final class Slice implements StateReader.Visitor {
     /** Heap for the objects of a record and of its wire form. */
     private static final int RECORD_OVERHEAD = 256;
 
-    private final Reader state;
+    private final StateReader state;
     private final int limit;
     private final boolean keysOnly;
     private long bytesLeft;
     private final ArrayList<KeyValue> records = new ArrayList<>();
     private Bytes resume = Bytes.EMPTY;
 
-    Slice(Reader state, int limit, long byteBudget, boolean keysOnly) {
+    Slice(StateReader state, int limit, long byteBudget, boolean keysOnly) {
       this.state = state;
       this.limit = limit;
       this.bytesLeft = byteBudget;
@@ -112,7 +112,7 @@ public final class KvQuery {
     }
 
     @Override
-    public boolean visit(Bytes key, Reader.Value value) {
+    public boolean visit(Bytes key, StateReader.Value value) {
       if (records.size() >= limit || (bytesLeft <= 0 && !records.isEmpty())) {
         resume = key;
         return false;

@@ -2,10 +2,10 @@ package io.quorate.kv;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Longs;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
 import java.util.Arrays;
 
 /**
@@ -30,7 +30,7 @@ final class KvRecord {
     Longs.put(array, MODIFY_INDEX, record.modifyIndex());
     Longs.put(array, LEASE_ID, record.leaseId());
     System.arraycopy(record.value().array(), 0, array, HEADER, record.value().size());
-    hasher.compute(Space.KV, record.key(), array).write(array, 0);
+    hasher.compute(ColumnFamily.KV, record.key(), array).write(array, 0);
     return Bytes.wrap(array);
   }
 

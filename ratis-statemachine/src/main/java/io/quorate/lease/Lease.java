@@ -1,9 +1,9 @@
 package io.quorate.lease;
 
 import io.quorate.command.Bytes;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param ending its keys are being deleted; it cannot be kept alive
  */
 record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys) {
-  static @Nullable Lease read(Reader state, long id) {
-    Bytes stored = state.get(Space.LEASE, Keyspace.leaseHeader(id));
+  static @Nullable Lease read(StateReader state, long id) {
+    Bytes stored = state.get(ColumnFamily.LEASE, Keyspace.leaseHeader(id));
     return stored == null ? null : decode(id, stored);
   }
 

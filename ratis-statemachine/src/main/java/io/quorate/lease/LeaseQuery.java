@@ -1,9 +1,9 @@
 package io.quorate.lease;
 
 import io.quorate.command.Bytes;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,16 +15,16 @@ public final class LeaseQuery {
 
   private LeaseQuery() {}
 
-  public static Optional<LeaseInfo> get(Reader state, long leaseId, long timeMs) {
+  public static Optional<LeaseInfo> get(StateReader state, long leaseId, long timeMs) {
     return Optional.ofNullable(Lease.read(state, leaseId)).map(lease -> lease.infoAt(timeMs));
   }
 
   /** The first leases from that id on, in the order of their ids, unsigned. */
-  public static List<LeaseInfo> list(Reader state, long from, int limit, long timeMs) {
+  public static List<LeaseInfo> list(StateReader state, long from, int limit, long timeMs) {
     var leases = new ArrayList<LeaseInfo>();
     if (limit > 0) {
       state.scan(
-          Space.LEASE,
+          ColumnFamily.LEASE,
           Keyspace.leaseHeader(from),
           Keyspace.LEASE_HEADERS.prefixEnd(),
           (key, value) -> {
@@ -40,11 +40,11 @@ public final class LeaseQuery {
    *
    * @param from no lease is due before: spares stepping over what was deleted
    */
-  public static long nextExpiryMs(Reader state, long from) {
+  public static long nextExpiryMs(StateReader state, long from) {
     long[] next = {NEVER};
     Bytes start = Keyspace.leaseExpiry(from, 0);
     state.scan(
-        Space.LEASE,
+        ColumnFamily.LEASE,
         start,
         Keyspace.LEASE_EXPIRIES.prefixEnd(),
         (key, value) -> {

@@ -6,9 +6,9 @@ import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.Result;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +35,7 @@ public final class LeaseTable {
           Result.Reason.ALREADY_EXISTS, "lease " + id + " exists already", 0);
     }
     var lease = new Lease(id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), false, 0);
-    batch.putNew(Space.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), id), Bytes.EMPTY);
+    batch.putNew(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), id), Bytes.EMPTY);
     write(lease);
     effects.changed(id, grant.ttlMs(), "granted");
     return done(lease, 0, false);
@@ -90,7 +90,7 @@ public final class LeaseTable {
   private List<Long> due(int limit) {
     var ids = new ArrayList<Long>();
     batch.scanPrefix(
-        Space.LEASE,
+        ColumnFamily.LEASE,
         Keyspace.LEASE_EXPIRIES,
         (key, value) -> {
           if (Keyspace.first(key) <= batch.timeMs() && ids.size() < limit) {
@@ -116,19 +116,19 @@ public final class LeaseTable {
     if (lease.keys() > 0) {
       return done(lease, deleted, true);
     }
-    batch.delete(Space.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));
-    batch.delete(Space.LEASE, Keyspace.leaseHeader(lease.id()));
+    batch.delete(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));
+    batch.delete(ColumnFamily.LEASE, Keyspace.leaseHeader(lease.id()));
     return done(lease, deleted, false);
   }
 
   private List<Bytes> keys(long leaseId, int most) {
     var keys = new ArrayList<Bytes>();
-    Reader.Visitor collect =
+    StateReader.Visitor collect =
         (key, value) -> {
           keys.add(Keyspace.userKey(key));
           return keys.size() < most;
         };
-    batch.scanPrefix(Space.LEASE, Keyspace.leaseKeys(leaseId), collect);
+    batch.scanPrefix(ColumnFamily.LEASE, Keyspace.leaseKeys(leaseId), collect);
     return keys;
   }
 
@@ -141,7 +141,7 @@ public final class LeaseTable {
   /** The lease is alive and the key is not attached to it. */
   public void attach(long leaseId, Bytes key) {
     Lease lease = Objects.requireNonNull(Lease.read(batch, leaseId));
-    batch.put(Space.LEASE, Keyspace.leaseKey(leaseId, key), Bytes.EMPTY);
+    batch.put(ColumnFamily.LEASE, Keyspace.leaseKey(leaseId, key), Bytes.EMPTY);
     write(lease.withKeys(lease.keys() + 1));
   }
 
@@ -149,22 +149,22 @@ public final class LeaseTable {
   public void detach(long leaseId, Bytes key) {
     Lease lease =
         Objects.requireNonNull(Lease.read(batch, leaseId), "a key of a lease that is gone");
-    batch.delete(Space.LEASE, Keyspace.leaseKey(leaseId, key));
+    batch.delete(ColumnFamily.LEASE, Keyspace.leaseKey(leaseId, key));
     write(lease.withKeys(lease.keys() - 1));
   }
 
   private Lease moveExpiry(Lease lease, long expiresMs) {
     Lease moved = lease.withExpiry(expiresMs);
     if (expiresMs != lease.expiresMs()) {
-      batch.delete(Space.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));
-      batch.put(Space.LEASE, Keyspace.leaseExpiry(expiresMs, lease.id()), Bytes.EMPTY);
+      batch.delete(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));
+      batch.put(ColumnFamily.LEASE, Keyspace.leaseExpiry(expiresMs, lease.id()), Bytes.EMPTY);
       write(moved);
     }
     return moved;
   }
 
   private void write(Lease lease) {
-    batch.put(Space.LEASE, Keyspace.leaseHeader(lease.id()), lease.encode());
+    batch.put(ColumnFamily.LEASE, Keyspace.leaseHeader(lease.id()), lease.encode());
   }
 
   private Result.LeaseDone done(Lease lease, long keysDeleted, boolean more) {

@@ -3,7 +3,7 @@ package io.quorate.ratis;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
@@ -144,7 +144,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   private static boolean isVisibleToClients(Entry entry) {
-    for (Proposed proposed : entry.commands()) {
+    for (ProposedCommand proposed : entry.commands()) {
       if (proposed.command() instanceof Command.Operation
           || proposed.command() instanceof Command.ExpireLeases) {
         return true;

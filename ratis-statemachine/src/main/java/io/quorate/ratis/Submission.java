@@ -1,6 +1,6 @@
 package io.quorate.ratis;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 public final class Submission implements Message {
   private final Entry entry;
   private final ByteString content;
-  private final BiConsumer<TermIndex, List<Applied>> whenApplied;
+  private final BiConsumer<TermIndex, List<AppliedCommand>> whenApplied;
   private volatile @Nullable TransactionContextImpl context;
 
   /**
    * {@code whenApplied} runs on the apply thread, as soon as the results are certain, and must not
    * block, nor read the state, which does not have them yet.
    */
-  public Submission(Entry entry, BiConsumer<TermIndex, List<Applied>> whenApplied) {
+  public Submission(Entry entry, BiConsumer<TermIndex, List<AppliedCommand>> whenApplied) {
     this.entry = entry;
     this.content = RatisBytes.wrap(EntryCodec.encode(entry));
     this.whenApplied = whenApplied;
@@ -63,7 +63,7 @@ public final class Submission implements Message {
     this.context = (TransactionContextImpl) context;
   }
 
-  void applied(TermIndex position, List<Applied> results) {
+  void applied(TermIndex position, List<AppliedCommand> results) {
     whenApplied.accept(position, results);
   }
 

@@ -77,7 +77,7 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
   }
 
   /** The result of one operation. */
-  static Bytes encodeSingle(long acknowledged, Recorded recorded) {
+  static Bytes encodeSingle(long acknowledged, RecordedResult recorded) {
     OperationResult result = recorded.result();
     byte[] tail = result == null ? new byte[0] : result.toByteArray();
     return Bytes.wrap(
@@ -115,7 +115,7 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
   }
 
   /** The result in this record's stored form. */
-  Recorded find(long sequence, Bytes stored) {
+  RecordedResult find(long sequence, Bytes stored) {
     ByteBuffer buffer = ByteBuffer.wrap(stored.array());
     if (Keyspace.isSessionResult(key)) {
       boolean tombstone = buffer.get() != 0;
@@ -134,9 +134,9 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     throw new CorruptStateException("a session's results lack one: sequence " + sequence);
   }
 
-  private static Recorded recorded(long index, boolean tombstone, ByteBuffer result) {
+  private static RecordedResult recorded(long index, boolean tombstone, ByteBuffer result) {
     try {
-      return new Recorded(index, tombstone ? null : OperationResult.parseFrom(result));
+      return new RecordedResult(index, tombstone ? null : OperationResult.parseFrom(result));
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException("a session's result cannot be read: " + e.getMessage());
     }

@@ -2,11 +2,11 @@ package io.quorate.session;
 
 import io.quorate.command.Bytes;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Session {
   final long id;
-  Header header;
+  SessionHeader header;
 
   /** The client has received every result at or below this. */
   long acknowledged;
@@ -38,29 +38,29 @@ final class Session {
   /** Results of the entry that is being applied; they are one record at its end. */
   private final Map<Long, OperationResult> pending = new LinkedHashMap<>();
 
-  private Session(long id, Header header) {
+  private Session(long id, SessionHeader header) {
     this.id = id;
     this.header = header;
   }
 
-  static @Nullable Session load(Reader state, long id, RecordHasher hasher) {
-    Bytes stored = state.get(Space.SESSION, Keyspace.sessionHeader(id));
+  static @Nullable Session load(StateReader state, long id, RecordHasher hasher) {
+    Bytes stored = state.get(ColumnFamily.SESSION, Keyspace.sessionHeader(id));
     if (stored == null) {
       return null;
     }
-    var session = new Session(id, Header.decode(stored));
+    var session = new Session(id, SessionHeader.decode(stored));
     session.acknowledged = session.header.acknowledged();
-    Reader.Visitor results =
+    StateReader.Visitor results =
         (key, value) -> {
           Bytes record = value.bytes();
-          Hash128 hash = hasher.compute(Space.SESSION, key, record.array());
+          Hash128 hash = hasher.compute(ColumnFamily.SESSION, key, record.array());
           session.add(ResultRecord.of(key, record, hash));
           session.acknowledged =
               Math.max(session.acknowledged, ResultRecord.acknowledged(key, record));
           return true;
         };
-    state.scanPrefix(Space.SESSION, Keyspace.sessionResults(id), results);
-    state.scanPrefix(Space.SESSION, Keyspace.sessionEntries(id), results);
+    state.scanPrefix(ColumnFamily.SESSION, Keyspace.sessionResults(id), results);
+    state.scanPrefix(ColumnFamily.SESSION, Keyspace.sessionEntries(id), results);
     session.storedAcknowledged = session.acknowledged;
     return session;
   }
@@ -89,10 +89,10 @@ final class Session {
    * @param index of the entry that is being applied
    * @param stored answers what a key of the space holds
    */
-  Recorded result(long sequence, long index, UnaryOperator<Bytes> stored) {
+  RecordedResult result(long sequence, long index, UnaryOperator<Bytes> stored) {
     OperationResult fresh = pending.get(sequence);
     if (fresh != null) {
-      return new Recorded(index, fresh);
+      return new RecordedResult(index, fresh);
     }
     ResultRecord record = Objects.requireNonNull(bySequence.get(sequence));
     return record.find(sequence, stored.apply(record.key()));

@@ -1,10 +1,10 @@
 package io.quorate.session;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Reader;
 import io.quorate.store.RecordHasher;
-import io.quorate.store.Space;
+import io.quorate.store.StateReader;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -13,7 +13,7 @@ public final class SessionQuery {
   private SessionQuery() {}
 
   /** Empty when it is unknown, closed, or expired at the time. */
-  public static Optional<SessionInfo> get(Reader state, long sessionId, long timeMs) {
+  public static Optional<SessionInfo> get(StateReader state, long sessionId, long timeMs) {
     Session session = Session.load(state, sessionId, new RecordHasher());
     if (session == null || !session.aliveAt(timeMs)) {
       return Optional.empty();
@@ -30,21 +30,25 @@ public final class SessionQuery {
   }
 
   /** What the operation would be answered if it came now; empty when it is not known. */
-  public static Optional<Applied> recorded(Reader state, long sessionId, long sequence) {
+  public static Optional<AppliedCommand> recorded(
+      StateReader state, long sessionId, long sequence) {
     Session session = Session.load(state, sessionId, new RecordHasher());
     return session == null || sequence <= session.acknowledged || !session.holds(sequence)
         ? Optional.empty()
         : Optional.of(
             session
-                .result(sequence, 0, key -> Objects.requireNonNull(state.get(Space.SESSION, key)))
+                .result(
+                    sequence,
+                    0,
+                    key -> Objects.requireNonNull(state.get(ColumnFamily.SESSION, key)))
                 .answer());
   }
 
   /** The time at which the first session is due, or {@code Long.MAX_VALUE}. */
-  public static long nextExpiryMs(Reader state, long from) {
+  public static long nextExpiryMs(StateReader state, long from) {
     long[] next = {Long.MAX_VALUE};
     state.scan(
-        Space.SESSION,
+        ColumnFamily.SESSION,
         Keyspace.sessionExpiry(from, 0),
         Keyspace.SESSION_EXPIRIES.prefixEnd(),
         (key, value) -> {

@@ -1,18 +1,18 @@
 package io.quorate.session;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.Limits;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Space;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -67,14 +67,15 @@ public final class SessionTable {
    * What a session's operation is answered without being applied: a duplicate its result, others a
    * refusal. Empty = apply it, then call {@link #record} or {@link #defer}.
    */
-  public Optional<Applied> answer(Proposed proposed, Batch batch, SessionLimits limits) {
+  public Optional<AppliedCommand> answer(
+      ProposedCommand proposed, Batch batch, SessionLimits limits) {
     Session session = find(proposed.sessionId(), batch);
     if (session == null || !session.aliveAt(batch.timeMs())) {
       return Optional.of(refused(batch, expired(proposed.sessionId())));
     }
     touch(session, batch, limits);
     acknowledge(session, proposed.acknowledged(), batch);
-    Optional<Applied> answer = answer(session, proposed.sequence(), batch, limits);
+    Optional<AppliedCommand> answer = answer(session, proposed.sequence(), batch, limits);
     if (answer.isPresent()) {
       storeAcknowledged(session, batch);
     }
@@ -85,7 +86,7 @@ public final class SessionTable {
    * Ends an operation that {@link #answer} let pass without recording a result. The results that it
    * acknowledged are already deleted, so the mark that rejects their duplicates must be stored.
    */
-  public void defer(Proposed proposed, Batch batch) {
+  public void defer(ProposedCommand proposed, Batch batch) {
     storeAcknowledged(Objects.requireNonNull(find(proposed.sessionId(), batch)), batch);
   }
 
@@ -95,7 +96,7 @@ public final class SessionTable {
     }
   }
 
-  private Optional<Applied> answer(
+  private Optional<AppliedCommand> answer(
       Session session, long sequence, Batch batch, SessionLimits limits) {
     if (sequence <= session.acknowledged) {
       return Optional.of(refused(batch, stale(session, sequence)));
@@ -126,27 +127,27 @@ public final class SessionTable {
   }
 
   /** Between entries: when {@link #answer} lets a put pass. None for a session not in memory. */
-  public SessionRoom room(long sessionId, long timeMs, SessionLimits limits) {
+  public SessionCapacity room(long sessionId, long timeMs, SessionLimits limits) {
     Session session = cache.get(sessionId);
     if (session == null || !session.aliveAt(timeMs)) {
-      return SessionRoom.NONE;
+      return SessionCapacity.NONE;
     }
-    return new SessionRoom(
+    return new SessionCapacity(
         session.lastSequence(),
         Math.min(
             limits.maxResults() - session.results(),
             (limits.maxBytes() - session.bytes) / PUT_BYTES));
   }
 
-  private static Applied refused(Batch batch, Result.Rejected refusal) {
-    return new Applied(refusal, batch.index(), false);
+  private static AppliedCommand refused(Batch batch, Result.Rejected refusal) {
+    return new AppliedCommand(refusal, batch.index(), false);
   }
 
   /**
    * Remembers the result of an operation that {@link #answer} let pass; not if it closed its own
    * session.
    */
-  public void record(Proposed proposed, OperationResult result, Batch batch) {
+  public void record(ProposedCommand proposed, OperationResult result, Batch batch) {
     Session session = find(proposed.sessionId(), batch);
     if (session != null && !session.header.ended()) {
       keep(session, proposed.sequence(), result, batch);
@@ -160,14 +161,15 @@ public final class SessionTable {
     } else {
       Bytes key = Keyspace.sessionResult(session.id, sequence);
       Bytes record =
-          ResultRecord.encodeSingle(session.acknowledged, new Recorded(batch.index(), result));
+          ResultRecord.encodeSingle(
+              session.acknowledged, new RecordedResult(batch.index(), result));
       session.add(ResultRecord.of(key, record, store(key, record, batch)));
     }
     session.storedAcknowledged = session.acknowledged;
     cachedResults++;
   }
 
-  private Recorded result(Session session, long sequence, Batch batch) {
+  private RecordedResult result(Session session, long sequence, Batch batch) {
     return session.result(sequence, batch.index(), key -> stored(key, batch));
   }
 
@@ -175,7 +177,7 @@ public final class SessionTable {
   private Bytes stored(Bytes key, Batch batch) {
     Bytes value = lastRead;
     if (value == null || !Objects.equals(key, lastReadKey)) {
-      value = Objects.requireNonNull(batch.get(Space.SESSION, key));
+      value = Objects.requireNonNull(batch.get(ColumnFamily.SESSION, key));
       batch.budget().read(value.size());
       lastReadKey = key;
       lastRead = value;
@@ -185,8 +187,8 @@ public final class SessionTable {
 
   /** Returns the hash of the record. */
   private static Hash128 store(Bytes key, Bytes record, Batch batch) {
-    Hash128 hash = batch.hasher().compute(Space.SESSION, key, record.array());
-    batch.putNew(Space.SESSION, key, record, hash);
+    Hash128 hash = batch.hasher().compute(ColumnFamily.SESSION, key, record.array());
+    batch.putNew(ColumnFamily.SESSION, key, record, hash);
     return hash;
   }
 
@@ -198,9 +200,10 @@ public final class SessionTable {
       return new Result.Rejected(
           Result.Reason.OVERLOADED, "session " + sessionId + " exists already; open another", 0);
     }
-    var header = new Header(expiry(batch, limits), batch.timeMs(), 0, false, open.client());
-    batch.putNew(Space.SESSION, Keyspace.sessionHeader(sessionId), header.encode());
-    batch.putNew(Space.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
+    var header = new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, open.client());
+    batch.putNew(ColumnFamily.SESSION, Keyspace.sessionHeader(sessionId), header.encode());
+    batch.putNew(
+        ColumnFamily.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
     effects.changed(sessionId, "opened", 0, batch);
     var _ = find(sessionId, batch); // into memory: its first operation follows
     return new Result.SessionOpened(sessionId, limits.ttlMs());
@@ -222,7 +225,7 @@ public final class SessionTable {
    * @param by the operation that the command itself is; it cannot settle itself
    */
   public Result resolve(
-      SessionOperation.Resolve resolve, Proposed by, Batch batch, SessionLimits limits) {
+      SessionOperation.Resolve resolve, ProposedCommand by, Batch batch, SessionLimits limits) {
     if (resolve.sessionId() == by.sessionId() && resolve.sequence() == by.sequence()) {
       return new Result.Rejected(Result.Reason.INVALID, "an operation cannot resolve itself", 0);
     }
@@ -270,7 +273,7 @@ public final class SessionTable {
   private static List<Long> due(Batch batch, int limit) {
     var ids = new ArrayList<Long>();
     batch.scanPrefix(
-        Space.SESSION,
+        ColumnFamily.SESSION,
         Keyspace.SESSION_EXPIRIES,
         (key, value) -> {
           if (Keyspace.first(key) <= batch.timeMs() && ids.size() < limit) {
@@ -283,10 +286,13 @@ public final class SessionTable {
   }
 
   private void end(Session session, String kind, Batch batch) {
-    batch.delete(Space.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
+    batch.delete(
+        ColumnFamily.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
     session.header = session.header.endedAt(Math.min(session.header.expiresMs(), batch.timeMs()));
     batch.put(
-        Space.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id), Bytes.EMPTY);
+        ColumnFamily.SESSION,
+        Keyspace.sessionExpiry(session.header.expiresMs(), session.id),
+        Bytes.EMPTY);
     writeHeader(session, batch);
     effects.changed(session.id, kind, 0, batch);
   }
@@ -295,8 +301,9 @@ public final class SessionTable {
   private int drop(Session session, int most, Batch batch) {
     int dropped = dropResults(session, Long.MAX_VALUE, most, batch);
     if (session.results() == 0) {
-      batch.delete(Space.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
-      batch.delete(Space.SESSION, Keyspace.sessionHeader(session.id));
+      batch.delete(
+          ColumnFamily.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
+      batch.delete(ColumnFamily.SESSION, Keyspace.sessionHeader(session.id));
       cache.remove(session.id);
     }
     return dropped;
@@ -314,7 +321,7 @@ public final class SessionTable {
       if (record == null) {
         break;
       }
-      batch.delete(Space.SESSION, record.key(), record.hash());
+      batch.delete(ColumnFamily.SESSION, record.key(), record.hash());
       dropped += record.sequences().size();
     }
     cachedResults -= dropped;
@@ -324,10 +331,11 @@ public final class SessionTable {
   /** Rewritten only when a 16th of its time has passed, not with every operation. */
   private static void touch(Session session, Batch batch, SessionLimits limits) {
     if (session.header.expiresMs() - batch.timeMs() < limits.ttlMs()) {
-      batch.delete(Space.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
+      batch.delete(
+          ColumnFamily.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
       session.header = session.header.withExpiry(expiry(batch, limits));
       batch.put(
-          Space.SESSION,
+          ColumnFamily.SESSION,
           Keyspace.sessionExpiry(session.header.expiresMs(), session.id),
           Bytes.EMPTY);
       writeHeader(session, batch);
@@ -341,7 +349,7 @@ public final class SessionTable {
   private static void writeHeader(Session session, Batch batch) {
     session.header = session.header.withAcknowledged(session.acknowledged);
     session.storedAcknowledged = session.acknowledged;
-    batch.put(Space.SESSION, Keyspace.sessionHeader(session.id), session.header.encode());
+    batch.put(ColumnFamily.SESSION, Keyspace.sessionHeader(session.id), session.header.encode());
   }
 
   private @Nullable Session find(long id, Batch batch) {

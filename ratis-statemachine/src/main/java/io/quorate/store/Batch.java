@@ -1,7 +1,7 @@
 package io.quorate.store;
 
 import io.quorate.command.Bytes;
-import io.quorate.store.Slots.Slot;
+import io.quorate.store.BatchIndex.Slot;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only touched by the thread that applies.
  */
-public final class Batch implements Reader {
-  private static final List<Space> SPACES = List.of(Space.values());
+public final class Batch implements StateReader {
+  private static final List<ColumnFamily> SPACES = List.of(ColumnFamily.values());
 
   private final RocksStore store;
   private final long term;
@@ -31,12 +31,12 @@ public final class Batch implements Reader {
   private final long timeMs;
   private final long wallMs;
   private final RecordHasher hasher;
-  private final Map<Space, Slots> slots = new EnumMap<>(Space.class);
+  private final Map<ColumnFamily, BatchIndex> slots = new EnumMap<>(ColumnFamily.class);
   private final List<Appended> appended = new ArrayList<>();
   private final WorkBudget budget = new WorkBudget();
   private @Nullable Deque<Runnable> undo;
 
-  private record Appended(Space space, Bytes key, Bytes value) {}
+  private record Appended(ColumnFamily space, Bytes key, Bytes value) {}
 
   /**
    * An empty batch for the entry at (term, index).
@@ -53,7 +53,7 @@ public final class Batch implements Reader {
     this.timeMs = timeMs;
     this.wallMs = wallMs;
     this.hasher = hasher;
-    SPACES.forEach(space -> slots.put(space, new Slots()));
+    SPACES.forEach(space -> slots.put(space, new BatchIndex()));
   }
 
   public long term() {
@@ -82,20 +82,20 @@ public final class Batch implements Reader {
   }
 
   /** Sessions are read only on a cache miss, which differs between nodes and so must not count. */
-  private void countRead(Space space, Bytes key, int valueBytes) {
-    if (space != Space.SESSION) {
+  private void countRead(ColumnFamily space, Bytes key, int valueBytes) {
+    if (space != ColumnFamily.SESSION) {
       budget.read(key.size() + valueBytes);
     }
   }
 
   @Override
-  public @Nullable Bytes get(Space space, Bytes key) {
+  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
     Bytes value = find(space, key);
     countRead(space, key, value == null ? 0 : value.size());
     return value;
   }
 
-  private @Nullable Bytes find(Space space, Bytes key) {
+  private @Nullable Bytes find(ColumnFamily space, Bytes key) {
     Slot slot = slots(space).find(key);
     if (slot != null && slot.written) {
       return slot.value;
@@ -108,7 +108,7 @@ public final class Batch implements Reader {
   }
 
   @Override
-  public void scan(Space space, Bytes start, Bytes end, Visitor visitor) {
+  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
     var all = slots(space).inOrder();
     var mine =
         (end.isEmpty() ? all.tailMap(start, true) : all.subMap(start, true, end, false))
@@ -121,13 +121,13 @@ public final class Batch implements Reader {
 
   /** Sees the records on disk and puts the batch's own before, instead of and between them. */
   private final class Merge implements Visitor {
-    private final Space space;
+    private final ColumnFamily space;
     private final Iterator<Map.Entry<Bytes, Slot>> mine;
     private final Visitor visitor;
     private Map.@Nullable Entry<Bytes, Slot> next;
     private boolean stopped;
 
-    Merge(Space space, Iterator<Map.Entry<Bytes, Slot>> mine, Visitor visitor) {
+    Merge(ColumnFamily space, Iterator<Map.Entry<Bytes, Slot>> mine, Visitor visitor) {
       this.space = space;
       this.mine = mine;
       this.visitor = visitor;
@@ -186,17 +186,17 @@ public final class Batch implements Reader {
     }
   }
 
-  public void put(Space space, Bytes key, Bytes value) {
+  public void put(ColumnFamily space, Bytes key, Bytes value) {
     write(slot(space, key), value, null);
   }
 
   /** Of a key that is known not to exist before this entry. */
-  public void putNew(Space space, Bytes key, Bytes value) {
+  public void putNew(ColumnFamily space, Bytes key, Bytes value) {
     write(slotWithBase(space, key, null), value, null);
   }
 
   /** The same of a record whose hash is known. */
-  public void putNew(Space space, Bytes key, Bytes value, Hash128 hash) {
+  public void putNew(ColumnFamily space, Bytes key, Bytes value, Hash128 hash) {
     write(slotWithBase(space, key, null), value, hash);
   }
 
@@ -204,7 +204,7 @@ public final class Batch implements Reader {
    * Of a key that is new, and that the entry neither reads nor writes again. Not in digested spaces
    * and never taken back; does not show in this batch's own reads.
    */
-  public void append(Space space, Bytes key, Bytes value) {
+  public void append(ColumnFamily space, Bytes key, Bytes value) {
     if (space.digested()) {
       throw new IllegalArgumentException(space + ": the digest needs every record");
     }
@@ -212,26 +212,26 @@ public final class Batch implements Reader {
   }
 
   /** Tells the hash that the record had before this entry, which need not be read then. */
-  public void setBase(Space space, Bytes key, Hash128 hash) {
+  public void setBase(ColumnFamily space, Bytes key, Hash128 hash) {
     slotWithBase(space, key, hash);
   }
 
   /** True when {@link #get} answers what the entry itself wrote. */
-  public boolean hasWritten(Space space, Bytes key) {
+  public boolean hasWritten(ColumnFamily space, Bytes key) {
     Slot slot = slots(space).find(key);
     return slot != null && slot.written;
   }
 
-  public void delete(Space space, Bytes key) {
+  public void delete(ColumnFamily space, Bytes key) {
     write(slot(space, key), null, null);
   }
 
   /** Of a record whose hash is known, unless this entry has changed it already. */
-  public void delete(Space space, Bytes key, Hash128 hash) {
+  public void delete(ColumnFamily space, Bytes key, Hash128 hash) {
     write(slotWithBase(space, key, hash), null, null);
   }
 
-  private Slot slot(Space space, Bytes key) {
+  private Slot slot(ColumnFamily space, Bytes key) {
     Slot slot = slots(space).of(key);
     if (space.digested() && !slot.baseKnown) {
       setBase(slot, space, key, store.get(space, key));
@@ -239,7 +239,7 @@ public final class Batch implements Reader {
     return slot;
   }
 
-  private Slot slotWithBase(Space space, Bytes key, @Nullable Hash128 base) {
+  private Slot slotWithBase(ColumnFamily space, Bytes key, @Nullable Hash128 base) {
     Slot slot = slots(space).of(key);
     if (!slot.baseKnown) {
       slot.baseKnown = true;
@@ -248,7 +248,7 @@ public final class Batch implements Reader {
     return slot;
   }
 
-  private void setBase(Slot slot, Space space, Bytes key, @Nullable Bytes value) {
+  private void setBase(Slot slot, ColumnFamily space, Bytes key, @Nullable Bytes value) {
     if (!slot.baseKnown) {
       slot.baseKnown = true;
       slot.base = value == null ? null : hasher.of(space, key, value);
@@ -311,7 +311,7 @@ public final class Batch implements Reader {
   }
 
   /** Visits every record of the space that the entry wrote. */
-  public void written(Space space, WriteVisitor visitor) {
+  public void written(ColumnFamily space, WriteVisitor visitor) {
     for (Slot slot : slots(space).all()) {
       if (slot.written) {
         visitor.visit(slot.key, slot.value);
@@ -327,7 +327,7 @@ public final class Batch implements Reader {
 
   /** Visits every digested record that the entry wrote. */
   public void digested(DigestVisitor visitor) {
-    for (Space space : SPACES) {
+    for (ColumnFamily space : SPACES) {
       if (!space.digested()) {
         continue;
       }
@@ -339,7 +339,7 @@ public final class Batch implements Reader {
     }
   }
 
-  private @Nullable Hash128 hash(Space space, Slot slot) {
+  private @Nullable Hash128 hash(ColumnFamily space, Slot slot) {
     Bytes value = slot.value;
     if (value == null || slot.hash != null) {
       return slot.hash;
@@ -348,7 +348,7 @@ public final class Batch implements Reader {
   }
 
   /** True when the entry wrote a key with this prefix. */
-  public boolean wrote(Space space, Bytes prefix) {
+  public boolean wrote(ColumnFamily space, Bytes prefix) {
     for (Slot slot : slots(space).all()) {
       if (slot.written && slot.key.startsWith(prefix)) {
         return true;
@@ -360,10 +360,10 @@ public final class Batch implements Reader {
   /** So many records that it is better written alone. */
   boolean isLarge() {
     int records = appended.size();
-    for (Slots each : slots.values()) {
+    for (BatchIndex each : slots.values()) {
       records += each.all().size();
     }
-    return records > Backlog.MOST_RECORDS;
+    return records > WriteBuffer.MOST_RECORDS;
   }
 
   /**
@@ -371,9 +371,9 @@ public final class Batch implements Reader {
    *
    * @return bytes of keys and values
    */
-  long moveTo(Backlog backlog) {
+  long moveTo(WriteBuffer backlog) {
     long before = backlog.bytes();
-    for (Space space : SPACES) {
+    for (ColumnFamily space : SPACES) {
       for (Slot slot : slots(space).all()) {
         if (slot.written && !slot.isNothing()) {
           Bytes value = slot.value;
@@ -391,7 +391,7 @@ public final class Batch implements Reader {
     return backlog.bytes() - before;
   }
 
-  private Slots slots(Space space) {
+  private BatchIndex slots(ColumnFamily space) {
     return Objects.requireNonNull(slots.get(space));
   }
 }

@@ -66,7 +66,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
     // Asked of the copy itself: the store may have gone on meanwhile.
     TermIndex applied;
     try (RocksStore copy = RocksStore.openReadOnly(directory)) {
-      applied = Position.read(copy.get(Space.META, Keyspace.APPLIED_KEY)).applied();
+      applied = Position.read(copy.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();
     }
     try {
       var checkpoint = new Checkpoint(directory, applied, filesIn(directory));
@@ -74,7 +74,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
       DurableFiles.syncAll(directory);
       return checkpoint;
     } catch (IOException e) {
-      throw Failures.of("writing " + directory.resolve(MANIFEST), e);
+      throw StorageErrors.of("writing " + directory.resolve(MANIFEST), e);
     }
   }
 
@@ -122,7 +122,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
       }
       text = Files.readString(manifest);
     } catch (IOException e) {
-      throw Failures.of("reading " + manifest, e);
+      throw StorageErrors.of("reading " + manifest, e);
     }
     String first = text.substring(0, Math.max(0, text.indexOf('\n')));
     if (first.matches("quorate-checkpoint \\d{1,9}")) {
@@ -175,7 +175,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
         }
         file.requireSame(path, crc32c(path));
       } catch (IOException e) {
-        throw Failures.of("reading " + path, e);
+        throw StorageErrors.of("reading " + path, e);
       }
     }
   }

@@ -16,8 +16,8 @@ public final class RecordHasher {
   private final HashStream128 stream = Hashing.xxh3_128().hashStream();
 
   /** Computed from the content alone. */
-  public Hash128 compute(Space space, Bytes key, byte[] record) {
-    int from = space == Space.KV ? Hash128.BYTES : 0;
+  public Hash128 compute(ColumnFamily space, Bytes key, byte[] record) {
+    int from = space == ColumnFamily.KV ? Hash128.BYTES : 0;
     HashValue128 hash =
         stream
             .reset()
@@ -30,8 +30,8 @@ public final class RecordHasher {
   }
 
   /** The hash that the record carries, or else computed. */
-  Hash128 of(Space space, Bytes key, Bytes record) {
-    return space == Space.KV
+  Hash128 of(ColumnFamily space, Bytes key, Bytes record) {
+    return space == ColumnFamily.KV
         ? Hash128.read(record.array(), 0)
         : compute(space, key, record.array());
   }

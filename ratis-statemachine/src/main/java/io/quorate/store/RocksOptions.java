@@ -42,7 +42,7 @@ final class RocksOptions implements AutoCloseable {
   private final DBOptions db;
   private final ColumnFamilyOptions other;
   private final BlockBasedTableConfig table;
-  private final Map<Space, ColumnFamilyOptions> families = new EnumMap<>(Space.class);
+  private final Map<ColumnFamily, ColumnFamilyOptions> families = new EnumMap<>(ColumnFamily.class);
 
   RocksOptions(StoreOptions options) {
     // Without a lock, unlike the LRU cache: reads spent a seventh of their time there.
@@ -87,7 +87,7 @@ final class RocksOptions implements AutoCloseable {
                 .setAllowFAllocate(false)
                 // What is not flushed comes again from the Raft log: a quick stop is worth more.
                 .setAvoidFlushDuringShutdown(true));
-    for (Space space : Space.values()) {
+    for (ColumnFamily space : ColumnFamily.values()) {
       boolean busy =
           switch (space) {
             case KV, SESSION, CHANGE, DOCUMENT, VECTOR -> true;
@@ -95,7 +95,7 @@ final class RocksOptions implements AutoCloseable {
           };
       ColumnFamilyOptions family =
           family(busy ? options.writeBufferBytes() : options.writeBufferBytes() / 4);
-      if (space == Space.CHANGE) {
+      if (space == ColumnFamily.CHANGE) {
         // Its files are dropped as they were flushed: it takes as much room as it is allowed.
         family.setCompressionType(CompressionType.NO_COMPRESSION);
       } else {
@@ -131,7 +131,7 @@ final class RocksOptions implements AutoCloseable {
     return other;
   }
 
-  ColumnFamilyOptions family(Space space) {
+  ColumnFamilyOptions family(ColumnFamily space) {
     return Objects.requireNonNull(families.get(space));
   }
 

@@ -40,14 +40,14 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * One RocksDB database with a column family for each {@link Space}, no write-ahead log, and flushes
- * that are atomic over all of them: after a crash it is as some batch left it.
+ * One RocksDB database with a column family for each {@link ColumnFamily}, no write-ahead log, and
+ * flushes that are atomic over all of them: after a crash it is as some batch left it.
  *
  * <p>Every use of native memory happens inside {@link #use}, which {@link #close} waits for and
  * then refuses. So closing while others still read is safe; they get {@link
  * StateReplacedException}.
  */
-public final class RocksStore implements Reader, AutoCloseable {
+public final class RocksStore implements StateReader, AutoCloseable {
   /** Of a long scan, which would otherwise ask the kernel for each block of 4 KiB. */
   private static final long READ_AHEAD_BYTES = 256 << 10;
 
@@ -55,13 +55,13 @@ public final class RocksStore implements Reader, AutoCloseable {
   private final RocksOptions options;
   private final RocksDB db;
   private final ColumnFamilyHandle unused;
-  private final Map<Space, ColumnFamilyHandle> families;
+  private final Map<ColumnFamily, ColumnFamilyHandle> families;
 
   /**
    * Guarded by itself, taken inside {@link #use}. Everything that reads more than single records
    * has it written first.
    */
-  private final Backlog backlog;
+  private final WriteBuffer backlog;
 
   /**
    * The next batch is written as it comes: somebody looks at the state, or writing has failed.
@@ -101,15 +101,15 @@ public final class RocksStore implements Reader, AutoCloseable {
       RocksOptions options,
       RocksDB db,
       ColumnFamilyHandle unused,
-      Map<Space, ColumnFamilyHandle> families) {
+      Map<ColumnFamily, ColumnFamilyHandle> families) {
     this.directory = directory;
     this.options = options;
     this.db = db;
     this.unused = unused;
     this.families = families;
-    var familyIds = new EnumMap<Space, Integer>(Space.class);
+    var familyIds = new EnumMap<ColumnFamily, Integer>(ColumnFamily.class);
     families.forEach((space, family) -> familyIds.put(space, family.getID()));
-    this.backlog = new Backlog(familyIds);
+    this.backlog = new WriteBuffer(familyIds);
   }
 
   /** Makes an empty database in a directory that does not exist. */
@@ -163,8 +163,9 @@ public final class RocksStore implements Reader, AutoCloseable {
           .setErrorIfExists(create);
       var descriptors = new ArrayList<ColumnFamilyDescriptor>();
       descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, options.unused()));
-      Set<Space> there = mode == Mode.READ ? spacesOf(directory) : EnumSet.allOf(Space.class);
-      for (Space space : there) {
+      Set<ColumnFamily> there =
+          mode == Mode.READ ? spacesOf(directory) : EnumSet.allOf(ColumnFamily.class);
+      for (ColumnFamily space : there) {
         descriptors.add(new ColumnFamilyDescriptor(space.familyName(), options.family(space)));
       }
       var handles = new ArrayList<ColumnFamilyHandle>();
@@ -172,29 +173,30 @@ public final class RocksStore implements Reader, AutoCloseable {
           mode == Mode.READ
               ? RocksDB.openReadOnly(options.db(), directory.toString(), descriptors, handles)
               : RocksDB.open(options.db(), directory.toString(), descriptors, handles);
-      var families = new EnumMap<Space, ColumnFamilyHandle>(Space.class);
+      var families = new EnumMap<ColumnFamily, ColumnFamilyHandle>(ColumnFamily.class);
       var opened = handles.iterator();
       ColumnFamilyHandle unused = opened.next();
-      for (Space space : Space.values()) { // the unused one is empty, as is what is not there
+      for (ColumnFamily space :
+          ColumnFamily.values()) { // the unused one is empty, as is what is not there
         families.put(space, there.contains(space) ? opened.next() : unused);
       }
       return new RocksStore(directory, options, db, unused, families);
     } catch (RocksDBException e) {
       options.close();
-      throw Failures.of("opening " + directory, e);
+      throw StorageErrors.of("opening " + directory, e);
     }
   }
 
-  private static Set<Space> spacesOf(Path directory) throws RocksDBException {
+  private static Set<ColumnFamily> spacesOf(Path directory) throws RocksDBException {
     try (var options = new Options()) {
       var names =
           RocksDB.listColumnFamilies(options, directory.toString()).stream()
               .map(name -> new String(name, StandardCharsets.US_ASCII))
               .toList();
-      return Arrays.stream(Space.values())
+      return Arrays.stream(ColumnFamily.values())
           .filter(
               space -> names.contains(new String(space.familyName(), StandardCharsets.US_ASCII)))
-          .collect(Collectors.toCollection(() -> EnumSet.noneOf(Space.class)));
+          .collect(Collectors.toCollection(() -> EnumSet.noneOf(ColumnFamily.class)));
     }
   }
 
@@ -222,7 +224,7 @@ public final class RocksStore implements Reader, AutoCloseable {
   }
 
   private int format() {
-    Bytes stored = get(Space.META, Keyspace.FORMAT_KEY);
+    Bytes stored = get(ColumnFamily.META, Keyspace.FORMAT_KEY);
     if (stored == null) {
       throw new CorruptStateException(directory + " has no format version");
     }
@@ -234,7 +236,7 @@ public final class RocksStore implements Reader, AutoCloseable {
         "writing the format version to " + directory,
         open -> {
           byte[] format = ByteBuffer.allocate(4).putInt(Keyspace.FORMAT).array();
-          open.put(family(Space.META), withoutLog, Keyspace.FORMAT_KEY.array(), format);
+          open.put(family(ColumnFamily.META), withoutLog, Keyspace.FORMAT_KEY.array(), format);
           return null;
         });
     flush();
@@ -259,7 +261,7 @@ public final class RocksStore implements Reader, AutoCloseable {
       }
       return use.in(db);
     } catch (RocksDBException e) {
-      throw Failures.of(doing, e);
+      throw StorageErrors.of(doing, e);
     } finally {
       lock.unlock();
     }
@@ -270,19 +272,19 @@ public final class RocksStore implements Reader, AutoCloseable {
         "the state in " + directory.getFileName() + " has been closed");
   }
 
-  ColumnFamilyHandle family(Space space) {
+  ColumnFamilyHandle family(ColumnFamily space) {
     return Objects.requireNonNull(families.get(space));
   }
 
   /** The latest state, which only the thread that writes batches may rely on. */
   @Override
-  public @Nullable Bytes get(Space space, Bytes key) {
+  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
     return use(
         "reading",
         open -> {
           synchronized (backlog) {
             if (space.digested()) {
-              Backlog.Found found = backlog.find(space, key);
+              WriteBuffer.Found found = backlog.find(space, key);
               if (found != null) {
                 return found.value();
               }
@@ -295,24 +297,24 @@ public final class RocksStore implements Reader, AutoCloseable {
   }
 
   /** What a crash now would leave of the record. */
-  public @Nullable Bytes getFlushed(Space space, Bytes key) {
+  public @Nullable Bytes getFlushed(ColumnFamily space, Bytes key) {
     return get(space, key, readFlushed);
   }
 
   /** The latest state. */
   @Override
-  public void scan(Space space, Bytes start, Bytes end, Visitor visitor) {
+  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
     use("scanning", this::writeBacklog);
     scan(space, start, end, null, true, visitor);
   }
 
   /** The same for a long scan, which leaves in the cache what others need. */
-  public void scanOnce(Space space, Bytes start, Bytes end, Visitor visitor) {
+  public void scanOnce(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
     use("scanning", this::writeBacklog);
     scan(space, start, end, null, false, visitor);
   }
 
-  @Nullable Bytes get(Space space, Bytes key, ReadOptions options) {
+  @Nullable Bytes get(ColumnFamily space, Bytes key, ReadOptions options) {
     return use(
         "reading",
         open -> {
@@ -321,7 +323,7 @@ public final class RocksStore implements Reader, AutoCloseable {
         });
   }
 
-  List<@Nullable Bytes> getAll(Space space, List<Bytes> keys, ReadOptions options) {
+  List<@Nullable Bytes> getAll(ColumnFamily space, List<Bytes> keys, ReadOptions options) {
     if (keys.isEmpty()) { // which multiGet asserts
       return new ArrayList<>();
     }
@@ -343,7 +345,7 @@ public final class RocksStore implements Reader, AutoCloseable {
   }
 
   void scan(
-      Space space,
+      ColumnFamily space,
       Bytes start,
       Bytes end,
       org.rocksdb.@Nullable Snapshot snapshot,
@@ -480,10 +482,10 @@ public final class RocksStore implements Reader, AutoCloseable {
 
   /**
    * Rewrites files of the space without what was deleted from them, a few at a time, as far as
-   * {@code spareBytes} allow it ({@link Clearance}).
+   * {@code spareBytes} allow it ({@link SpaceReclaimer}).
    */
-  public void compact(Space space, LongSupplier spareBytes) {
-    new Clearance(this, space, spareBytes).run();
+  public void compact(ColumnFamily space, LongSupplier spareBytes) {
+    new SpaceReclaimer(this, space, spareBytes).run();
   }
 
   /**
@@ -491,7 +493,7 @@ public final class RocksStore implements Reader, AutoCloseable {
    * it is touched; below it nothing may be read any more, not through a snapshot either, for some
    * of it is gone and some is not. Costs nothing where there is no such file.
    */
-  public void dropFiles(Space space, Bytes end) {
+  public void dropFiles(ColumnFamily space, Bytes end) {
     use(
         "dropping files",
         open -> {
@@ -506,7 +508,7 @@ public final class RocksStore implements Reader, AutoCloseable {
    * look and RocksDB leaves a few. Files of records that only ever grow do not overlap, and are not
    * written again for it.
    */
-  public void moveDown(Space space, Bytes end) {
+  public void moveDown(ColumnFamily space, Bytes end) {
     use(
         "moving files",
         open -> {
@@ -523,7 +525,7 @@ public final class RocksStore implements Reader, AutoCloseable {
    * for whose copy the disk has no room.
    */
   public void settle() {
-    for (Space space : Space.values()) {
+    for (ColumnFamily space : ColumnFamily.values()) {
       use("merging files", open -> settle(open, family(space)));
     }
   }
@@ -564,7 +566,7 @@ public final class RocksStore implements Reader, AutoCloseable {
     try {
       return Files.getFileStore(directory).getUsableSpace() > bytes;
     } catch (IOException e) {
-      throw Failures.of("measuring " + directory, e);
+      throw StorageErrors.of("measuring " + directory, e);
     }
   }
 
@@ -665,7 +667,7 @@ public final class RocksStore implements Reader, AutoCloseable {
   }
 
   /** Whether the file holds records of the space; false also when it cannot be read. */
-  public static boolean isTableOf(Space space, Path file) {
+  public static boolean isTableOf(ColumnFamily space, Path file) {
     RocksLibrary.load();
     try (var options = new Options();
         var reader = new SstFileReader(options)) {
@@ -682,7 +684,7 @@ public final class RocksStore implements Reader, AutoCloseable {
   }
 
   /** Roughly how many records there are. */
-  public long estimateRecords(Space space) {
+  public long estimateRecords(ColumnFamily space) {
     return use(
         "reading a property",
         open -> {
@@ -704,7 +706,7 @@ public final class RocksStore implements Reader, AutoCloseable {
               bytes += size(file);
             }
           } catch (IOException e) {
-            throw Failures.of("measuring " + directory, e);
+            throw StorageErrors.of("measuring " + directory, e);
           }
           return bytes;
         });

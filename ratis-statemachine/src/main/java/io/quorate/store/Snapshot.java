@@ -10,7 +10,7 @@ import org.rocksdb.RocksDB;
  * The state of one moment, whatever is written later. For one thread at a time, but any thread may
  * close it; used after its own closing or the database's it throws {@link StateReplacedException}.
  */
-public final class Snapshot implements Reader, AutoCloseable {
+public final class Snapshot implements StateReader, AutoCloseable {
   private final RocksStore store;
   private final org.rocksdb.Snapshot pinned;
   private final ReadOptions options;
@@ -25,7 +25,7 @@ public final class Snapshot implements Reader, AutoCloseable {
   }
 
   @Override
-  public @Nullable Bytes get(Space space, Bytes key) {
+  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
     return store.use(
         "reading",
         db -> {
@@ -43,7 +43,7 @@ public final class Snapshot implements Reader, AutoCloseable {
    * @return in the order of the keys; null = there is none. The caller may change it
    */
   @Override
-  public List<@Nullable Bytes> getAll(Space space, List<Bytes> keys) {
+  public List<@Nullable Bytes> getAll(ColumnFamily space, List<Bytes> keys) {
     return store.use(
         "reading",
         db -> {
@@ -55,16 +55,16 @@ public final class Snapshot implements Reader, AutoCloseable {
   }
 
   @Override
-  public void scan(Space space, Bytes start, Bytes end, Visitor visitor) {
+  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
     scan(space, start, end, true, visitor);
   }
 
   /** The same, and leaves in the cache what others need. */
-  public void scanOnce(Space space, Bytes start, Bytes end, Visitor visitor) {
+  public void scanOnce(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
     scan(space, start, end, false, visitor);
   }
 
-  private void scan(Space space, Bytes start, Bytes end, boolean cached, Visitor visitor) {
+  private void scan(ColumnFamily space, Bytes start, Bytes end, boolean cached, Visitor visitor) {
     store.use(
         "scanning",
         db -> {
@@ -81,7 +81,7 @@ public final class Snapshot implements Reader, AutoCloseable {
    * snapshot.
    */
   public long estimateRecords() {
-    return store.estimateRecords(Space.KV);
+    return store.estimateRecords(ColumnFamily.KV);
   }
 
   /**

@@ -46,7 +46,7 @@ public final class StateDirectory {
       use(current);
       return RocksStore.open(directory.resolve(current), options);
     } catch (IOException e) {
-      throw Failures.of("opening the state in " + directory, e);
+      throw StorageErrors.of("opening the state in " + directory, e);
     }
   }
 
@@ -131,7 +131,7 @@ public final class StateDirectory {
       DurableFiles.replace(
           directory.resolve(CURRENT), (next + "\n").getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
-      throw Failures.of("installing a checkpoint in " + directory, e);
+      throw StorageErrors.of("installing a checkpoint in " + directory, e);
     }
   }
 
@@ -232,7 +232,7 @@ public final class StateDirectory {
     try {
       DurableFiles.deleteTree(directory);
     } catch (IOException e) {
-      throw Failures.of("deleting " + directory, e);
+      throw StorageErrors.of("deleting " + directory, e);
     }
   }
 }

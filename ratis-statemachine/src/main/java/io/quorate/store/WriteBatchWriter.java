@@ -30,10 +30,10 @@ final class WriteBatchWriter {
   /** More memory than this is not kept for the next batch. */
   private static final int KEPT_BYTES = 8 << 20;
 
-  private final Map<Space, Byte> families = new EnumMap<>(Space.class);
+  private final Map<ColumnFamily, Byte> families = new EnumMap<>(ColumnFamily.class);
 
   /** By column family. */
-  private final @Nullable Space[] spaces = new Space[1 + Byte.MAX_VALUE];
+  private final @Nullable ColumnFamily[] spaces = new ColumnFamily[1 + Byte.MAX_VALUE];
 
   private byte[] bytes = new byte[KEPT_BYTES / 128];
   private int size;
@@ -44,7 +44,7 @@ final class WriteBatchWriter {
   /**
    * @param families RocksDB's id of each space's column family: up to 127, one byte as a varint
    */
-  WriteBatchWriter(Map<Space, Integer> families) {
+  WriteBatchWriter(Map<ColumnFamily, Integer> families) {
     families.forEach(
         (space, id) -> {
           this.families.put(space, id.byteValue());
@@ -53,14 +53,14 @@ final class WriteBatchWriter {
   }
 
   /** Returns its place. */
-  long put(Space space, Bytes key, Bytes value) {
+  long put(ColumnFamily space, Bytes key, Bytes value) {
     int begin = begin(PUT, space, key, value.size());
     string(value);
     return place(begin);
   }
 
   /** Returns its place. */
-  long delete(Space space, Bytes key) {
+  long delete(ColumnFamily space, Bytes key) {
     return place(begin(DELETE, space, key, 0));
   }
 
@@ -92,12 +92,12 @@ final class WriteBatchWriter {
     return batch;
   }
 
-  Space space(long place) {
+  ColumnFamily space(long place) {
     return Objects.requireNonNull(spaces[bytes[beginOf(place) + 1]]);
   }
 
   /** Whether the operation is of this key. */
-  boolean isOf(long place, Space space, Bytes key) {
+  boolean isOf(long place, ColumnFamily space, Bytes key) {
     int length = readVarint(beginOf(place) + 2);
     return space(place) == space
         && Arrays.equals(bytes, read, read + length, key.array(), 0, key.size());
@@ -132,7 +132,7 @@ final class WriteBatchWriter {
     return (int) (place >>> Integer.SIZE);
   }
 
-  private int begin(byte tag, Space space, Bytes key, int valueSize) {
+  private int begin(byte tag, ColumnFamily space, Bytes key, int valueSize) {
     int most = 2 + 2 * VARINT + key.size() + valueSize;
     if (bytes.length - size < most) {
       bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, Math.addExact(size, most)));

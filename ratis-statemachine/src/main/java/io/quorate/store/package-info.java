@@ -4,8 +4,8 @@
  * <p>{@link io.quorate.store.StateDirectory} says which generation of the files is current; {@link
  * io.quorate.store.RocksStore} is that database; {@link io.quorate.store.Keyspace} says what lies
  * where in it. A log entry is evaluated on a {@link io.quorate.store.Batch}, which reads its own
- * writes; a {@link io.quorate.store.Backlog} gathers those of several entries, which are written at
- * once, as one {@link io.quorate.store.WriteBatchWriter}; a reader has a {@link
+ * writes; a {@link io.quorate.store.WriteBuffer} gathers those of several entries, which are
+ * written at once, as one {@link io.quorate.store.WriteBatchWriter}; a reader has a {@link
  * io.quorate.store.Snapshot}.
  *
  * <p>Threads: one thread builds and writes batches; any number read snapshots, flush or take

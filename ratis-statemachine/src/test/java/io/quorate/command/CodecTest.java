@@ -85,9 +85,9 @@ class CodecTest {
           new Command.RegisterNode("id", "name", "g:1", "r:2", "h:3", "0.1.0", "learner", true),
           new Command.ForgetNode("id", true),
           new Command.RecordElection(
-              1, 2, "a", "b", "timeout", "why", -1, 5, 6, ElectionAccount.NONE),
+              1, 2, "a", "b", "timeout", "why", -1, 5, 6, ElectionDetails.NONE),
           new Command.RecordElection(
-              1, 2, "a", "b", "timeout", "why", -1, 5, 6, new ElectionAccount("gc", 2, 0, 3, true)),
+              1, 2, "a", "b", "timeout", "why", -1, 5, 6, new ElectionDetails("gc", 2, 0, 3, true)),
           new Command.DigestMark(),
           new Command.Configure(1, 2, 3, 4, 5, 6),
           new Command.Noop(),
@@ -114,7 +114,7 @@ class CodecTest {
 
   @Test
   void everyCommandComesBackAsItWas() {
-    var entry = new Entry(10, 20, COMMANDS.stream().map(Proposed::of).toList());
+    var entry = new Entry(10, 20, COMMANDS.stream().map(ProposedCommand::of).toList());
     assertEquals(entry, EntryCodec.decode(EntryCodec.encode(entry)));
     kinds(Command.class)
         .forEach(
@@ -131,7 +131,7 @@ class CodecTest {
 
   @Test
   void theSessionComesBackToo() {
-    var entry = new Entry(1, 2, List.of(new Proposed(7, 9, 8, new Command.Noop())));
+    var entry = new Entry(1, 2, List.of(new ProposedCommand(7, 9, 8, new Command.Noop())));
     assertEquals(entry, EntryCodec.decode(EntryCodec.encode(entry)));
   }
 
@@ -142,8 +142,10 @@ class CodecTest {
         Operation wire = OperationCodec.encode(operation);
         boolean plainPut = operation instanceof KvOperation.Put put && put.precondition().isNone();
         assertEquals(plainPut, OperationCodec.isCanonical(wire), wire + " is canonical");
-        var as = new Entry(1, 2, List.of(new Proposed(7, 9, 8, operation, plainPut ? wire : null)));
-        var plain = new Entry(1, 2, List.of(new Proposed(7, 9, 8, operation)));
+        var as =
+            new Entry(
+                1, 2, List.of(new ProposedCommand(7, 9, 8, operation, plainPut ? wire : null)));
+        var plain = new Entry(1, 2, List.of(new ProposedCommand(7, 9, 8, operation)));
         assertArrayEquals(EntryCodec.encode(plain), EntryCodec.encode(as));
       }
     }
@@ -177,7 +179,7 @@ class CodecTest {
 
   @Test
   void theSameEntryIsAlwaysTheSameBytes() {
-    var entry = new Entry(10, 20, COMMANDS.stream().map(Proposed::of).toList());
+    var entry = new Entry(10, 20, COMMANDS.stream().map(ProposedCommand::of).toList());
     assertArrayEquals(
         EntryCodec.encode(entry), EntryCodec.encode(EntryCodec.decode(EntryCodec.encode(entry))));
   }
@@ -225,7 +227,7 @@ class CodecTest {
 
   @Test
   void anEntryHoldsAtMost4096Commands() {
-    Proposed noop = Proposed.of(new Command.Noop());
+    ProposedCommand noop = ProposedCommand.of(new Command.Noop());
     assertEquals(4096, new Entry(1, 1, Collections.nCopies(4096, noop)).commands().size());
     assertThrows(TooLargeException.class, () -> new Entry(1, 1, Collections.nCopies(4097, noop)));
   }

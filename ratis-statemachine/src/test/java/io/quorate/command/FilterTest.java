@@ -167,7 +167,7 @@ class FilterTest {
     return String.valueOf(
         assertThrows(
                 InvalidCommandException.class,
-                () -> Filter.of(DocumentForm.of(fields((Map<?, ?>) filter), true)))
+                () -> Filter.of(DocumentValidator.of(fields((Map<?, ?>) filter), true)))
             .getMessage());
   }
 
@@ -208,7 +208,7 @@ class FilterTest {
 
   private static String misfit(Document document) {
     return String.valueOf(
-        assertThrows(RuntimeException.class, () -> DocumentForm.of(document)).getMessage());
+        assertThrows(RuntimeException.class, () -> DocumentValidator.of(document)).getMessage());
   }
 
   @Test
@@ -222,7 +222,7 @@ class FilterTest {
                     .addFields(Field.newBuilder().setName("b").setValue(value(-0.0)))
                     .addFields(Field.newBuilder().setName("a").setValue(value(1))))
             .build();
-    assertEquals(document(Map.of("a", 1, "b", 0.0)), DocumentForm.of(mixed));
+    assertEquals(document(Map.of("a", 1, "b", 0.0)), DocumentValidator.of(mixed));
   }
 
   @Test

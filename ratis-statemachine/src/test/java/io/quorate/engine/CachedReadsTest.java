@@ -7,7 +7,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +68,7 @@ class CachedReadsTest {
 
   private void write(Driver driver, Random random) {
     for (int i = 0; i < ENTRIES; i++) {
-      var commands = new ArrayList<Proposed>();
+      var commands = new ArrayList<ProposedCommand>();
       for (int j = random.nextInt(4); j >= 0; j--) {
         Bytes key = key(random);
         boolean deletes = random.nextInt(6) == 0;
@@ -78,12 +78,12 @@ class CachedReadsTest {
             .computeIfAbsent(key, _ -> new ConcurrentSkipListMap<>())
             .put(driver.index + 1, value);
         commands.add(
-            Proposed.of(
+            ProposedCommand.of(
                 deletes
                     ? new KvOperation.Delete(key, Precondition.NONE, false)
                     : new KvOperation.Put(key, Bytes.utf8(value), Precondition.NONE, 0, false)));
       }
-      driver.entry(commands.toArray(Proposed[]::new));
+      driver.entry(commands.toArray(ProposedCommand[]::new));
     }
   }
 

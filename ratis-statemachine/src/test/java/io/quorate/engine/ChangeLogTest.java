@@ -11,7 +11,7 @@ import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.proto.internal.v1.Change;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -40,8 +40,8 @@ class ChangeLogTest {
   @Test
   void everyEffectIsThereInOrderWithTheEndsOfOperations() {
     driver.entry(
-        Proposed.of(new Command.Noop()),
-        Proposed.of(
+        ProposedCommand.of(new Command.Noop()),
+        ProposedCommand.of(
             new KvOperation.Transaction(
                 List.of(),
                 List.of(
@@ -49,7 +49,7 @@ class ChangeLogTest {
                     new KvOperation.Delete(Bytes.utf8("a")),
                     new KvOperation.Delete(Bytes.utf8("absent"))),
                 List.of())),
-        Proposed.of(new LeaseOperation.Grant(3, 1_000)));
+        ProposedCommand.of(new LeaseOperation.Grant(3, 1_000)));
     List<ChangeRecord> changes = changes(0);
     assertEquals(List.of(1L, 2L, 3L), changes.stream().map(ChangeRecord::counter).toList());
     assertEquals(
@@ -83,7 +83,7 @@ class ChangeLogTest {
 
   @Test
   void aDeleteOfAnAbsentKeyIsRecordedFromEntryVersion7On() {
-    var delete = Proposed.of(new KvOperation.Delete(Bytes.utf8("absent")));
+    var delete = ProposedCommand.of(new KvOperation.Delete(Bytes.utf8("absent")));
     var old = new Entry(Entry.DELETE_TARGETS - 1, 1, 1, List.of(delete));
     var _ = driver.engine.apply(1, ++driver.index, old);
     assertEquals(List.of(), changes(0));
@@ -113,8 +113,8 @@ class ChangeLogTest {
   @Test
   void anEntryOverTheLimitDoesNotStay() {
     driver.run(new Command.Configure(10, 0, 0, 0, 0, 0));
-    Proposed put = Proposed.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.EMPTY));
-    driver.entry(Collections.nCopies(50, put).toArray(Proposed[]::new));
+    ProposedCommand put = ProposedCommand.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.EMPTY));
+    driver.entry(Collections.nCopies(50, put).toArray(ProposedCommand[]::new));
     assertEquals(List.of(), changes(0));
     driver.put("b", "1");
     assertEquals(List.of(51L), changes(0).stream().map(ChangeRecord::counter).toList());
@@ -145,7 +145,8 @@ class ChangeLogTest {
 
   @Test
   void aReaderMayBeginAndEndWithinAnEntry() {
-    Proposed put = Proposed.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1 << 20])));
+    ProposedCommand put =
+        ProposedCommand.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1 << 20])));
     applyWithoutWorkBudget(Collections.nCopies(7, put));
     driver.put("b", "1");
     applyWithoutWorkBudget(Collections.nCopies(3, put));
@@ -162,7 +163,7 @@ class ChangeLogTest {
   }
 
   /** Uses an older entry version, because the work budget would defer some of the commands. */
-  private void applyWithoutWorkBudget(List<Proposed> commands) {
+  private void applyWithoutWorkBudget(List<ProposedCommand> commands) {
     var entry = new Entry(Entry.BOUNDED_WORK - 1, driver.timeMs, driver.timeMs, commands);
     var _ = driver.engine.apply(1, ++driver.index, entry);
   }

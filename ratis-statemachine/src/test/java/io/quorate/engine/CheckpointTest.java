@@ -10,7 +10,7 @@ import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.StateDirectory;
@@ -85,7 +85,7 @@ class CheckpointTest {
     return new Entry(
         source.timeMs,
         source.timeMs,
-        List.of(Proposed.of(new KvOperation.Put(Bytes.utf8("later"), Bytes.utf8("write")))));
+        List.of(ProposedCommand.of(new KvOperation.Put(Bytes.utf8("later"), Bytes.utf8("write")))));
   }
 
   @Test

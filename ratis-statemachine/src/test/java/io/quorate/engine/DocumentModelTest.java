@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.quorate.Seeds;
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Compare;
@@ -15,7 +15,7 @@ import io.quorate.command.EntryCodec;
 import io.quorate.command.Filter;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.Values;
 import io.quorate.document.SearchIndex;
@@ -76,7 +76,7 @@ class DocumentModelTest {
             for (index = 1; index < 250; index++) {
               Entry entry = EntryCodec.decode(EntryCodec.encode(entry()));
               log.add(entry);
-              List<Applied> found = engine.apply(1, index, entry);
+              List<AppliedCommand> found = engine.apply(1, index, entry);
               deletedVersions.clear();
               dropped.clear();
               for (int i = 0; i < found.size(); i++) {
@@ -111,7 +111,7 @@ class DocumentModelTest {
   }
 
   private static Entry entry(List<Command> commands) {
-    return new Entry(1_000, 0, commands.stream().map(Proposed::of).toList());
+    return new Entry(1_000, 0, commands.stream().map(ProposedCommand::of).toList());
   }
 
   private Entry entry() {

@@ -1,12 +1,12 @@
 package io.quorate.engine;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.store.StoreOptions;
@@ -25,7 +25,7 @@ final class Driver implements AutoCloseable {
     index = Math.max(0, engine.applied().index());
   }
 
-  List<Applied> entry(Proposed... commands) {
+  List<AppliedCommand> entry(ProposedCommand... commands) {
     timeMs++;
     index++;
     return engine.apply(1, index, new Entry(timeMs, timeMs, Arrays.asList(commands)));
@@ -33,11 +33,11 @@ final class Driver implements AutoCloseable {
 
   /** The command alone in an entry, without session. */
   Result run(Command command) {
-    return entry(Proposed.of(command)).getFirst().result();
+    return entry(ProposedCommand.of(command)).getFirst().result();
   }
 
-  Applied run(long session, long sequence, long acknowledged, Command command) {
-    return entry(new Proposed(session, sequence, acknowledged, command)).getFirst();
+  AppliedCommand run(long session, long sequence, long acknowledged, Command command) {
+    return entry(new ProposedCommand(session, sequence, acknowledged, command)).getFirst();
   }
 
   long openSession() {

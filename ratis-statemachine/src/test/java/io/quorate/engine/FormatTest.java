@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.change.ChangeRecord;
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.KvOperation;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.store.StoreOptions;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -92,11 +92,12 @@ class FormatTest {
                   engine.timeMs(),
                   0,
                   List.of(
-                      new Proposed(SESSION, 3, 1, again),
-                      new Proposed(SESSION, 5, 3, put("kept/5")),
-                      new Proposed(SESSION, 4, 1, again))));
-      assertEquals(List.of(119L, 121L, 119L), results.stream().map(Applied::index).toList());
-      assertEquals(List.of(true, false, true), results.stream().map(Applied::duplicate).toList());
+                      new ProposedCommand(SESSION, 3, 1, again),
+                      new ProposedCommand(SESSION, 5, 3, put("kept/5")),
+                      new ProposedCommand(SESSION, 4, 1, again))));
+      assertEquals(List.of(119L, 121L, 119L), results.stream().map(AppliedCommand::index).toList());
+      assertEquals(
+          List.of(true, false, true), results.stream().map(AppliedCommand::duplicate).toList());
       assertWhole(engine, 212, 511);
       engine.flush();
     }

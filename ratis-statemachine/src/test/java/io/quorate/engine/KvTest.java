@@ -11,7 +11,7 @@ import io.quorate.command.Compare;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.digest.DigestMark;
 import java.nio.file.Path;
@@ -47,7 +47,11 @@ class KvTest {
     driver.run(DELETE);
     assertEquals(new Result.PutDone(1, 4, null), driver.run(PUT));
     var results =
-        driver.entry(Proposed.of(DELETE), Proposed.of(PUT), Proposed.of(DELETE), Proposed.of(PUT));
+        driver.entry(
+            ProposedCommand.of(DELETE),
+            ProposedCommand.of(PUT),
+            ProposedCommand.of(DELETE),
+            ProposedCommand.of(PUT));
     assertEquals(new Result.PutDone(2, 5, null), results.get(1).result());
     assertEquals(new Result.PutDone(3, 5, null), results.get(3).result());
   }
@@ -114,7 +118,7 @@ class KvTest {
   @Test
   void digestMarksRememberTheRootAfterTheirEntry() {
     for (int i = 0; i < 20; i++) {
-      driver.entry(Proposed.of(new Command.DigestMark()), Proposed.of(PUT));
+      driver.entry(ProposedCommand.of(new Command.DigestMark()), ProposedCommand.of(PUT));
     }
     List<DigestMark> marks = driver.engine.digestMarks();
     assertEquals(16, marks.size());

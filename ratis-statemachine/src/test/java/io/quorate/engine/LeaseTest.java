@@ -10,7 +10,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.lease.LeaseInfo;
 import java.nio.file.Path;
@@ -41,7 +41,10 @@ class LeaseTest {
   void idsAreDerivedFromTheEntryAndThePlaceInIt() {
     var grant = new LeaseOperation.Grant(0, 1_000);
     var results =
-        driver.entry(Proposed.of(new Command.Noop()), Proposed.of(grant), Proposed.of(grant));
+        driver.entry(
+            ProposedCommand.of(new Command.Noop()),
+            ProposedCommand.of(grant),
+            ProposedCommand.of(grant));
     assertEquals(4097, ((Result.LeaseDone) results.get(1).result()).leaseId());
     assertEquals(4098, ((Result.LeaseDone) results.get(2).result()).leaseId());
   }

@@ -1,6 +1,6 @@
 package io.quorate.engine;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Compare;
@@ -10,7 +10,7 @@ import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ final class Model {
     long expiresMs;
     long acknowledged;
     boolean ended;
-    final TreeMap<Long, Applied> results = new TreeMap<>();
+    final TreeMap<Long, AppliedCommand> results = new TreeMap<>();
     final TreeSet<Long> tombstones = new TreeSet<>();
 
     /** Sequences that are dropped together, by the index of their entry, or a negative number. */
@@ -83,26 +83,26 @@ final class Model {
     this.sessionMaxResults = sessionMaxResults;
   }
 
-  List<Applied> apply(long atIndex, Entry entry) {
+  List<AppliedCommand> apply(long atIndex, Entry entry) {
     index = atIndex;
     version = entry.version();
     together = version >= Entry.RESULTS_TOGETHER;
     timeMs = entry.timeMs();
     deletedInEntry.clear();
-    var results = new ArrayList<Applied>();
+    var results = new ArrayList<AppliedCommand>();
     for (int i = 0; i < entry.commands().size(); i++) {
       results.add(apply(entry.commands().get(i), i));
     }
     return results;
   }
 
-  private Applied apply(Proposed proposed, int ordinal) {
+  private AppliedCommand apply(ProposedCommand proposed, int ordinal) {
     Session session = sessions.get(proposed.sessionId());
     if (proposed.sessionId() == 0) {
-      return new Applied(execute(proposed, ordinal), index, false);
+      return new AppliedCommand(execute(proposed, ordinal), index, false);
     }
     if (session == null || !alive(session)) {
-      return new Applied(rejected(Result.Reason.SESSION_EXPIRED), index, false);
+      return new AppliedCommand(rejected(Result.Reason.SESSION_EXPIRED), index, false);
     }
     if (session.expiresMs - timeMs < sessionTtlMs) {
       session.expiresMs = timeMs + sessionTtlMs + sessionTtlMs / 16;
@@ -111,19 +111,19 @@ final class Model {
     session.drop(index);
     long sequence = proposed.sequence();
     if (sequence <= session.acknowledged) {
-      return new Applied(rejected(Result.Reason.STALE_SEQUENCE), index, false);
+      return new AppliedCommand(rejected(Result.Reason.STALE_SEQUENCE), index, false);
     }
-    Applied before = session.results.get(sequence);
+    AppliedCommand before = session.results.get(sequence);
     if (before != null) {
-      return new Applied(before.result(), before.index(), true);
+      return new AppliedCommand(before.result(), before.index(), true);
     }
     if (session.tombstones.contains(sequence)) {
-      return new Applied(rejected(Result.Reason.ABANDONED), -1, false);
+      return new AppliedCommand(rejected(Result.Reason.ABANDONED), -1, false);
     }
     if (session.held() >= sessionMaxResults) {
-      return new Applied(rejected(Result.Reason.OVERLOADED), index, false);
+      return new AppliedCommand(rejected(Result.Reason.OVERLOADED), index, false);
     }
-    var applied = new Applied(execute(proposed, ordinal), index, false);
+    var applied = new AppliedCommand(execute(proposed, ordinal), index, false);
     if (!session.ended) {
       session.results.put(sequence, applied);
       if (together) {
@@ -143,7 +143,7 @@ final class Model {
     return new Result.Rejected(reason, "", 0);
   }
 
-  private Result execute(Proposed proposed, int ordinal) {
+  private Result execute(ProposedCommand proposed, int ordinal) {
     long derived = index * 4096 + ordinal;
     return switch (proposed.command()) {
       case KvOperation.Put put -> put(put);
@@ -310,7 +310,7 @@ final class Model {
         && List.of(0L, old.createIndex()).contains(precondition.createIndex());
   }
 
-  private Result resolve(SessionOperation.Resolve resolve, Proposed by) {
+  private Result resolve(SessionOperation.Resolve resolve, ProposedCommand by) {
     if (by.sessionId() == resolve.sessionId() && by.sequence() == resolve.sequence()) {
       return rejected(Result.Reason.INVALID);
     }
@@ -321,7 +321,7 @@ final class Model {
     if (resolve.sequence() <= session.acknowledged) {
       return rejected(Result.Reason.STALE_SEQUENCE);
     }
-    Applied known = session.results.get(resolve.sequence());
+    AppliedCommand known = session.results.get(resolve.sequence());
     if (known != null) {
       return new Result.Resolved(true, known.result(), known.index());
     }

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.Seeds;
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -34,10 +34,10 @@ class ModelTest {
             engine.apply(1, 1, settings());
             for (int index = 2; index < 400; index++) {
               Entry entry = EntryCodec.decode(EntryCodec.encode(entries.next()));
-              List<Applied> expected = model.apply(index, entry);
-              List<Applied> found = engine.apply(1, index, entry);
+              List<AppliedCommand> expected = model.apply(index, entry);
+              List<AppliedCommand> found = engine.apply(1, index, entry);
               for (int i = 0; i < expected.size(); i++) {
-                Proposed proposed = entry.commands().get(i);
+                ProposedCommand proposed = entry.commands().get(i);
                 assertEquals(
                     plain(expected.get(i)), plain(found.get(i)), () -> "result of " + proposed);
               }
@@ -55,7 +55,7 @@ class ModelTest {
     return new Entry(
         1_000,
         1_000,
-        List.of(Proposed.of(new Command.Configure(500, 0, 0, TTL_MS, MAX_RESULTS, 0))));
+        List.of(ProposedCommand.of(new Command.Configure(500, 0, 0, TTL_MS, MAX_RESULTS, 0))));
   }
 
   private static void compare(Model model, Engine engine) {
@@ -87,11 +87,11 @@ class ModelTest {
   }
 
   /** Without texts, and without the index of a tombstone, which the model does not keep. */
-  private static Applied plain(Applied applied) {
+  private static AppliedCommand plain(AppliedCommand applied) {
     boolean abandoned =
         applied.result() instanceof Result.Rejected rejected
             && rejected.reason() == Result.Reason.ABANDONED;
-    return new Applied(
+    return new AppliedCommand(
         plain(applied.result()), abandoned ? -1 : applied.index(), applied.duplicate());
   }
 

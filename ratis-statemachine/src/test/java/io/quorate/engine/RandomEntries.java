@@ -1,6 +1,6 @@
 package io.quorate.engine;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Compare;
@@ -8,7 +8,7 @@ import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class RandomEntries {
     final long session;
     long next = 1;
     long acknowledged;
-    final List<Proposed> sent = new ArrayList<>();
+    final List<ProposedCommand> sent = new ArrayList<>();
 
     Client(long session) {
       this.session = session;
@@ -44,15 +44,15 @@ final class RandomEntries {
 
   Entry next() {
     timeMs += random.nextInt(10) == 0 ? random.nextInt(20_000) : random.nextInt(300);
-    var commands = new ArrayList<Proposed>();
+    var commands = new ArrayList<ProposedCommand>();
     for (int i = 1 + random.nextInt(12); i > 0; i--) {
       commands.add(proposed());
     }
     return new Entry(1 + random.nextInt(Entry.VERSION), timeMs, timeMs + 5, commands);
   }
 
-  void learn(List<Applied> results) {
-    for (Applied applied : results) {
+  void learn(List<AppliedCommand> results) {
+    for (AppliedCommand applied : results) {
       if (applied.result() instanceof Result.SessionOpened opened
           && clients.stream().noneMatch(known -> known.session == opened.sessionId())) {
         clients.add(new Client(opened.sessionId()));
@@ -63,9 +63,9 @@ final class RandomEntries {
     }
   }
 
-  private Proposed proposed() {
+  private ProposedCommand proposed() {
     if (clients.isEmpty() || random.nextInt(3) == 0) {
-      return Proposed.of(random.nextInt(8) == 0 ? internal() : operation());
+      return ProposedCommand.of(random.nextInt(8) == 0 ? internal() : operation());
     }
     Client client = clients.get(random.nextInt(clients.size()));
     if (!client.sent.isEmpty() && random.nextInt(4) == 0) {
@@ -78,7 +78,7 @@ final class RandomEntries {
     if (random.nextInt(6) == 0) {
       client.next += random.nextInt(3);
     }
-    var proposed = new Proposed(client.session, sequence, client.acknowledged, operation());
+    var proposed = new ProposedCommand(client.session, sequence, client.acknowledged, operation());
     client.sent.add(proposed);
     return proposed;
   }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.Seeds;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -92,7 +92,7 @@ class ReplayTest {
   void anEntryIsAppliedOnce() {
     try (var driver = new Driver(folder.resolve("once"))) {
       driver.put("a", "1");
-      var again = new Entry(1, 1, List.of(Proposed.of(new Command.Noop())));
+      var again = new Entry(1, 1, List.of(ProposedCommand.of(new Command.Noop())));
       var refused =
           assertThrows(IllegalStateException.class, () -> driver.engine.apply(1, 1, again));
       assertTrue(
@@ -159,7 +159,7 @@ class ReplayTest {
     try (var driver = new Driver(folder.resolve("time"))) {
       driver.put("a", "1");
       long before = driver.engine.timeMs();
-      driver.engine.apply(1, 2, new Entry(5, 5, List.of(Proposed.of(new Command.Noop()))));
+      driver.engine.apply(1, 2, new Entry(5, 5, List.of(ProposedCommand.of(new Command.Noop()))));
       assertEquals(before, driver.engine.timeMs());
     }
   }

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import java.nio.file.Path;
@@ -48,19 +48,21 @@ class SessionTest {
     var command =
         new KvOperation.Put(KEY, Bytes.wrap(new byte[100_000]), Precondition.NONE, 0, true);
     driver.run(PUT);
-    Applied first = driver.run(session, 1, 0, command);
+    AppliedCommand first = driver.run(session, 1, 0, command);
     assertFalse(first.duplicate());
     driver.run(new KvOperation.Delete(KEY));
     assertEquals(
-        new Applied(first.result(), first.index(), true), driver.run(session, 1, 0, command));
+        new AppliedCommand(first.result(), first.index(), true),
+        driver.run(session, 1, 0, command));
     driver.engine.flush();
     driver.close();
     driver = new Driver(folder);
     assertEquals(
-        new Applied(first.result(), first.index(), true), driver.run(session, 1, 0, command));
+        new AppliedCommand(first.result(), first.index(), true),
+        driver.run(session, 1, 0, command));
     try (View view = driver.engine.view()) {
       assertEquals(
-          new Applied(first.result(), first.index(), true),
+          new AppliedCommand(first.result(), first.index(), true),
           view.recordedResult(session, 1).orElseThrow());
       assertTrue(view.get(KEY).isEmpty(), "no further effect");
     }
@@ -69,9 +71,11 @@ class SessionTest {
   @Test
   void aRetryInTheSameEntryIsADuplicateToo() {
     long session = driver.openSession();
-    var results = driver.entry(new Proposed(session, 1, 0, PUT), new Proposed(session, 1, 0, PUT));
+    var results =
+        driver.entry(
+            new ProposedCommand(session, 1, 0, PUT), new ProposedCommand(session, 1, 0, PUT));
     assertEquals(
-        new Applied(results.get(0).result(), results.get(0).index(), true), results.get(1));
+        new AppliedCommand(results.get(0).result(), results.get(0).index(), true), results.get(1));
   }
 
   @Test
@@ -82,7 +86,7 @@ class SessionTest {
     assertEquals(
         Result.Reason.PRECONDITION_FAILED, reason(driver.run(session, 1, 0, onlyNew).result()));
     driver.run(new KvOperation.Delete(KEY));
-    Applied again = driver.run(session, 1, 0, onlyNew);
+    AppliedCommand again = driver.run(session, 1, 0, onlyNew);
     assertTrue(again.duplicate());
     assertEquals(Result.Reason.PRECONDITION_FAILED, reason(again.result()));
   }
@@ -136,9 +140,9 @@ class SessionTest {
   void whatAnEntryRecordedIsDroppedTogether() {
     long session = driver.openSession();
     driver.entry(
-        new Proposed(session, 1, 0, PUT),
-        new Proposed(session, 2, 0, PUT),
-        Proposed.of(new SessionOperation.Resolve(session, 1_000_000)));
+        new ProposedCommand(session, 1, 0, PUT),
+        new ProposedCommand(session, 2, 0, PUT),
+        ProposedCommand.of(new SessionOperation.Resolve(session, 1_000_000)));
     driver.run(session, 3, 1, PUT);
     assertEquals(4, held(session), "1 goes with 2");
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 1, 0, PUT).result()));
@@ -152,8 +156,9 @@ class SessionTest {
   @Test
   void aMarkThatComesAfterAResultOfTheSameEntryIsKept() {
     long session = driver.openSession();
-    driver.entry(new Proposed(session, 10, 5, PUT), new Proposed(session, 9, 8, PUT));
-    driver.entry(new Proposed(session, 13, 10, PUT), new Proposed(session, 12, 11, PUT));
+    driver.entry(new ProposedCommand(session, 10, 5, PUT), new ProposedCommand(session, 9, 8, PUT));
+    driver.entry(
+        new ProposedCommand(session, 13, 10, PUT), new ProposedCommand(session, 12, 11, PUT));
     reopen();
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 11, 0, PUT).result()));
     assertTrue(driver.run(session, 12, 0, PUT).duplicate());
@@ -164,9 +169,9 @@ class SessionTest {
   void aSessionMayEndInTheEntryThatGaveItResults() {
     long session = driver.openSession();
     driver.entry(
-        new Proposed(session, 1, 0, PUT),
-        Proposed.of(new SessionOperation.Close(session)),
-        Proposed.of(new Command.ExpireSessions(10)));
+        new ProposedCommand(session, 1, 0, PUT),
+        ProposedCommand.of(new SessionOperation.Close(session)),
+        ProposedCommand.of(new Command.ExpireSessions(10)));
     assertEquals(Result.Reason.SESSION_EXPIRED, reason(driver.run(session, 1, 0, PUT).result()));
     reopen();
     driver.run(new Command.ExpireSessions(10));
@@ -254,15 +259,15 @@ class SessionTest {
   @Test
   void anOperationAndItsResolveInOneEntryAreSettledByTheirOrder() {
     long session = driver.openSession();
-    var resolve = Proposed.of(new SessionOperation.Resolve(session, 1));
-    var results = driver.entry(new Proposed(session, 1, 0, PUT), resolve);
+    var resolve = ProposedCommand.of(new SessionOperation.Resolve(session, 1));
+    var results = driver.entry(new ProposedCommand(session, 1, 0, PUT), resolve);
     assertEquals(
         new Result.Resolved(true, results.get(0).result(), results.get(0).index()),
         results.get(1).result());
     results =
         driver.entry(
-            Proposed.of(new SessionOperation.Resolve(session, 2)),
-            new Proposed(session, 2, 0, PUT));
+            ProposedCommand.of(new SessionOperation.Resolve(session, 2)),
+            new ProposedCommand(session, 2, 0, PUT));
     assertEquals(new Result.Resolved(false, null, 0), results.get(0).result());
     assertEquals(Result.Reason.ABANDONED, reason(results.get(1).result()));
   }
@@ -355,7 +360,7 @@ class SessionTest {
   private long opened(int version, long id) {
     driver.index++;
     driver.timeMs++;
-    var open = Proposed.of(new SessionOperation.Open("test", id));
+    var open = ProposedCommand.of(new SessionOperation.Open("test", id));
     var entry = new Entry(version, driver.timeMs, driver.timeMs, List.of(open));
     var result = driver.engine.apply(1, driver.index, entry).getFirst().result();
     return ((Result.SessionOpened) result).sessionId();

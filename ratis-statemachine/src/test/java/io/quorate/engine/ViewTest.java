@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.ElectionAccount;
+import io.quorate.command.ElectionDetails;
 import io.quorate.command.Entry;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.store.StateReplacedException;
@@ -116,7 +116,7 @@ class ViewTest {
       driver.engine.apply(
           1,
           driver.index + 1,
-          new Entry(driver.timeMs, driver.timeMs, List.of(Proposed.of(put))),
+          new Entry(driver.timeMs, driver.timeMs, List.of(ProposedCommand.of(put))),
           results -> {
             assertEquals(2, ((Result.PutDone) results.getFirst().result()).version());
             Thread reader =
@@ -311,7 +311,7 @@ class ViewTest {
               -1,
               2,
               3,
-              new ElectionAccount("pause", 2, 5, 7, true));
+              new ElectionDetails("pause", 2, 5, 7, true));
       driver.run(amended);
       try (View view = driver.engine.view()) {
         assertEquals(List.of(election(4), amended), view.elections(10));
@@ -335,6 +335,6 @@ class ViewTest {
 
   private static Command.RecordElection election(long term) {
     return new Command.RecordElection(
-        1, term, "a", "b", "timeout", "why", -1, 2, 3, ElectionAccount.NONE);
+        1, term, "a", "b", "timeout", "why", -1, 2, 3, ElectionDetails.NONE);
   }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.Seeds;
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
@@ -15,7 +15,7 @@ import io.quorate.command.EntryCodec;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.document.SearchIndex;
@@ -179,8 +179,9 @@ class WorkBudgetTest {
   void anOperationBehindAHeavyOneIsDeferredAndNotRecordedInItsSession() {
     long session =
         ((Result.SessionOpened) driver.run(new SessionOperation.Open("test"))).sessionId();
-    var second = new Proposed(session, 2, 0, put(30, 60, tags(0)));
-    List<Applied> results = driver.entry(new Proposed(session, 1, 0, put(0, 30, tags(0))), second);
+    var second = new ProposedCommand(session, 2, 0, put(30, 60, tags(0)));
+    List<AppliedCommand> results =
+        driver.entry(new ProposedCommand(session, 1, 0, put(0, 30, tags(0))), second);
     assertInstanceOf(Result.DocumentsPut.class, results.get(0).result());
     assertTrue(Driver.reasonIs(results.get(1).result(), Result.Reason.OVERLOADED));
     assertEquals(30, documents());
@@ -192,12 +193,12 @@ class WorkBudgetTest {
   @Test
   void theAcknowledgmentOfADeferredOperationSurvivesARestart() {
     long session = driver.openSession();
-    var first = new Proposed(session, 1, 0, Driver.put("k", 0));
+    var first = new ProposedCommand(session, 1, 0, Driver.put("k", 0));
     driver.entry(first);
-    var tooLarge = new Proposed(session, 2, 1, put(0, 100, tags(0)));
+    var tooLarge = new ProposedCommand(session, 2, 1, put(0, 100, tags(0)));
     assertEquals(
         Result.Rejected.DEFERRED,
-        driver.entry(Proposed.of(new Command.Noop()), tooLarge).getLast().result());
+        driver.entry(ProposedCommand.of(new Command.Noop()), tooLarge).getLast().result());
 
     reopen();
 
@@ -218,9 +219,9 @@ class WorkBudgetTest {
   private void compareWithRestarts(Driver other, Random random) {
     long session = driver.openSession();
     assertEquals(session, other.openSession());
-    var sent = new ArrayList<Proposed>();
+    var sent = new ArrayList<ProposedCommand>();
     for (int round = 0; round < 12; round++) {
-      var commands = new Proposed[2 + random.nextInt(2)];
+      var commands = new ProposedCommand[2 + random.nextInt(2)];
       for (int i = 0; i < commands.length; i++) {
         if (!sent.isEmpty() && random.nextInt(3) == 0) {
           commands[i] = sent.get(Math.max(0, sent.size() - 1 - random.nextInt(4)));
@@ -230,7 +231,7 @@ class WorkBudgetTest {
                   ? put(0, 100, tags(0))
                   : Driver.put("k" + random.nextInt(3), 0);
           long acknowledged = Math.max(0, sent.size() - random.nextInt(2));
-          commands[i] = new Proposed(session, sent.size() + 1, acknowledged, command);
+          commands[i] = new ProposedCommand(session, sent.size() + 1, acknowledged, command);
           sent.add(commands[i]);
         }
       }
@@ -292,8 +293,8 @@ class WorkBudgetTest {
   void aPutThatMayHaveBeenAcknowledgedIsNeverDeferred() {
     var commands =
         List.of(
-            Proposed.of(put(0, 30, tags(0))),
-            Proposed.of(new KvOperation.Put(key(0), Bytes.EMPTY)));
+            ProposedCommand.of(put(0, 30, tags(0))),
+            ProposedCommand.of(new KvOperation.Put(key(0), Bytes.EMPTY)));
     var entry =
         EntryCodec.decode(EntryCodec.encode(new Entry(Entry.VERSION, 1, 1, commands, true)));
     assertInstanceOf(
@@ -312,8 +313,8 @@ class WorkBudgetTest {
     return driver
         .entry(
             IntStream.range(from, to)
-                .mapToObj(i -> Proposed.of(new KvOperation.Put(key(i), Bytes.EMPTY)))
-                .toArray(Proposed[]::new))
+                .mapToObj(i -> ProposedCommand.of(new KvOperation.Put(key(i), Bytes.EMPTY)))
+                .toArray(ProposedCommand[]::new))
         .stream()
         .filter(applied -> applied.result() instanceof Result.PutDone)
         .count();
@@ -330,7 +331,8 @@ class WorkBudgetTest {
   }
 
   private Result runAsVersion6(Command command) {
-    var entry = new Entry(Entry.TEXTS, driver.timeMs, driver.timeMs, List.of(Proposed.of(command)));
+    var entry =
+        new Entry(Entry.TEXTS, driver.timeMs, driver.timeMs, List.of(ProposedCommand.of(command)));
     return driver.engine.apply(1, ++driver.index, entry).getFirst().result();
   }
 

@@ -8,9 +8,9 @@ import io.quorate.Seeds;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
-import io.quorate.store.Space;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ class KvHeadersTest {
         var batch = new Batch(store, 1, 1 + from, 0, 0, hasher);
         for (int i = from; i < from + 1_000; i++) {
           var record = new KeyValue(Bytes.utf8("k" + i), Bytes.EMPTY, 1, 1, 1, 0);
-          batch.putNew(Space.KV, record.key(), KvRecord.encode(record, hasher));
+          batch.putNew(ColumnFamily.KV, record.key(), KvRecord.encode(record, hasher));
         }
         headers.learn(batch);
       }
@@ -75,12 +75,12 @@ class KvHeadersTest {
       for (int i = random.nextInt(100); i > 0; i--) {
         Bytes key = key(random.nextInt(KEYS));
         if (random.nextInt(5) == 0) {
-          batch.delete(Space.KV, key);
+          batch.delete(ColumnFamily.KV, key);
           written.remove(key);
         } else {
           var value = Bytes.utf8("v" + entry);
           Bytes record = KvRecord.encode(new KeyValue(key, value, i, entry, entry, 0), hasher);
-          batch.put(Space.KV, key, record);
+          batch.put(ColumnFamily.KV, key, record);
           written.put(
               key,
               new KvHeaders.Cached(

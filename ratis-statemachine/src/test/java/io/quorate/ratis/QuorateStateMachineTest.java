@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.store.StoreOptions;
@@ -64,10 +64,10 @@ class QuorateStateMachineTest {
     machine.reinitialize();
     var engine = Objects.requireNonNull(host.opened);
 
-    apply(machine, 1, new Entry(0, 0, List.of(Proposed.of(new Command.Noop()))));
+    apply(machine, 1, new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop()))));
     assertEquals(new TermIndex(1, 1), engine.applied());
     apply(machine, 2, null);
-    apply(machine, 3, new Entry(0, 0, List.of(Proposed.of(new Command.Noop()))));
+    apply(machine, 3, new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop()))));
     machine.notifyTermIndexUpdated(1, 4);
 
     assertEquals(List.of(new TermIndex(1, 2)), host.failed);

@@ -57,11 +57,11 @@ class BatchTest {
     for (int i = random.nextInt(3); i >= 0; i--) {
       Bytes key = Bytes.utf8("k" + random.nextInt(30));
       if (random.nextInt(3) == 0) {
-        batch.delete(Space.LEASE, key);
+        batch.delete(ColumnFamily.LEASE, key);
         expected.remove(key);
       } else {
         Bytes value = Bytes.utf8("v" + random.nextInt(100));
-        batch.put(Space.LEASE, key, value);
+        batch.put(ColumnFamily.LEASE, key, value);
         expected.put(key, value);
       }
     }
@@ -74,7 +74,7 @@ class BatchTest {
     }
   }
 
-  private static void compare(Reader state, NavigableMap<Bytes, Bytes> expected) {
+  private static void compare(StateReader state, NavigableMap<Bytes, Bytes> expected) {
     assertEquals(expected, all(state, Bytes.EMPTY, Bytes.EMPTY, 1000));
     Bytes from = Bytes.utf8("k15");
     Bytes to = Bytes.utf8("k25");
@@ -85,17 +85,18 @@ class BatchTest {
     getAll(state, expected);
   }
 
-  private static void getAll(Reader state, NavigableMap<Bytes, Bytes> expected) {
+  private static void getAll(StateReader state, NavigableMap<Bytes, Bytes> expected) {
     for (int i = 0; i < 30; i++) {
       Bytes key = Bytes.utf8("k" + i);
-      assertEquals(expected.get(key), state.get(Space.LEASE, key));
+      assertEquals(expected.get(key), state.get(ColumnFamily.LEASE, key));
     }
   }
 
-  private static NavigableMap<Bytes, Bytes> all(Reader state, Bytes start, Bytes end, int limit) {
+  private static NavigableMap<Bytes, Bytes> all(
+      StateReader state, Bytes start, Bytes end, int limit) {
     var found = new TreeMap<Bytes, Bytes>();
     state.scan(
-        Space.LEASE,
+        ColumnFamily.LEASE,
         start,
         end,
         (key, value) -> {

@@ -36,7 +36,7 @@ class SnapshotTest {
   private static void write(RocksStore store, int from, int to) {
     var batch = new Batch(store, 1, from + 1, 0, 0, new RecordHasher());
     for (int i = from; i < to; i++) {
-      batch.put(Space.KV, key(i), value(i));
+      batch.put(ColumnFamily.KV, key(i), value(i));
     }
     store.write(batch);
   }
@@ -53,8 +53,8 @@ class SnapshotTest {
             List.of(key(1), key(KEYS - 1), key(KEYS), Bytes.utf8("none"), key(1), key(0));
         assertEquals(
             Arrays.asList(value(1), value(KEYS - 1), null, null, value(1), value(0)),
-            snapshot.getAll(Space.KV, keys));
-        assertEquals(List.of(), snapshot.getAll(Space.KV, List.of()));
+            snapshot.getAll(ColumnFamily.KV, keys));
+        assertEquals(List.of(), snapshot.getAll(ColumnFamily.KV, List.of()));
       }
     }
   }
@@ -76,7 +76,9 @@ class SnapshotTest {
       try (RocksStore store = open();
           Snapshot snapshot = store.snapshot()) {
         assertThrows(
-            CorruptStateException.class, () -> snapshot.getAll(Space.KV, keys), "byte " + at);
+            CorruptStateException.class,
+            () -> snapshot.getAll(ColumnFamily.KV, keys),
+            "byte " + at);
       }
     }
   }
@@ -112,7 +114,7 @@ class SnapshotTest {
     return store.use(
         "asking for compactions",
         db ->
-            db.getProperty(store.family(Space.KV), "rocksdb.compaction-pending")
+            db.getProperty(store.family(ColumnFamily.KV), "rocksdb.compaction-pending")
                 + db.getProperty("rocksdb.num-running-compactions"));
   }
 
@@ -122,7 +124,8 @@ class SnapshotTest {
       write(store, 0, 1);
       Snapshot snapshot = store.snapshot();
       snapshot.close();
-      assertThrows(StateReplacedException.class, () -> snapshot.getAll(Space.KV, List.of(key(0))));
+      assertThrows(
+          StateReplacedException.class, () -> snapshot.getAll(ColumnFamily.KV, List.of(key(0))));
     }
   }
 }

@@ -34,15 +34,15 @@ class StateDirectoryTest {
       store.use(
           "dropping a column family",
           db -> {
-            db.dropColumnFamily(store.family(Space.LEASE));
+            db.dropColumnFamily(store.family(ColumnFamily.LEASE));
             return null;
           });
     }
     try (var store = RocksStore.openReadOnly(directory)) {
-      assertNull(store.get(Space.LEASE, KEY));
+      assertNull(store.get(ColumnFamily.LEASE, KEY));
     }
     try (var store = RocksStore.open(directory, StoreOptions.SMALL)) {
-      assertNull(store.get(Space.LEASE, KEY));
+      assertNull(store.get(ColumnFamily.LEASE, KEY));
     }
   }
 
@@ -127,14 +127,14 @@ class StateDirectoryTest {
     new StateDirectory(folder).open(StoreOptions.SMALL).close();
     // Closing loses what is not flushed.
     try (RocksStore store = RocksStore.openReadOnly(folder.resolve("gen-1"))) {
-      assertEquals(format(Keyspace.FORMAT), store.get(Space.META, Keyspace.FORMAT_KEY));
+      assertEquals(format(Keyspace.FORMAT), store.get(ColumnFamily.META, Keyspace.FORMAT_KEY));
     }
   }
 
   private void writeFormat(int version) {
     try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
       var batch = batch(store);
-      batch.put(Space.META, Keyspace.FORMAT_KEY, format(version));
+      batch.put(ColumnFamily.META, Keyspace.FORMAT_KEY, format(version));
       store.write(batch);
       store.flush();
     }
@@ -149,20 +149,20 @@ class StateDirectoryTest {
     write("1");
     try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
       var batch = batch(store);
-      batch.put(Space.CLUSTER, KEY, Bytes.utf8("2"));
-      batch.put(Space.META, KEY, Bytes.utf8("2"));
+      batch.put(ColumnFamily.CLUSTER, KEY, Bytes.utf8("2"));
+      batch.put(ColumnFamily.META, KEY, Bytes.utf8("2"));
       store.write(batch);
     }
     try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
-      assertEquals(Bytes.utf8("1"), store.get(Space.CLUSTER, KEY));
-      assertEquals(null, store.get(Space.META, KEY));
+      assertEquals(Bytes.utf8("1"), store.get(ColumnFamily.CLUSTER, KEY));
+      assertEquals(null, store.get(ColumnFamily.META, KEY));
     }
   }
 
   private void write(String value) {
     try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
       var batch = batch(store);
-      batch.put(Space.CLUSTER, KEY, Bytes.utf8(value));
+      batch.put(ColumnFamily.CLUSTER, KEY, Bytes.utf8(value));
       store.write(batch);
       store.flush();
     }
@@ -170,7 +170,7 @@ class StateDirectoryTest {
 
   private Bytes read() {
     try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
-      return Objects.requireNonNull(store.get(Space.CLUSTER, KEY));
+      return Objects.requireNonNull(store.get(ColumnFamily.CLUSTER, KEY));
     }
   }
 

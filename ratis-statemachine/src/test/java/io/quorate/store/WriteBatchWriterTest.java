@@ -19,15 +19,15 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 class WriteBatchWriterTest {
-  private static final List<Space> SPACES = List.of(Space.values());
+  private static final List<ColumnFamily> SPACES = List.of(ColumnFamily.values());
 
   @TempDir Path folder;
 
   @Test
   void writesWhatTheLibraryWrites() {
     try (RocksStore store = new StateDirectory(folder.resolve("state")).open(StoreOptions.SMALL)) {
-      Map<Space, Integer> ids = new EnumMap<>(Space.class);
-      for (Space space : SPACES) {
+      Map<ColumnFamily, Integer> ids = new EnumMap<>(ColumnFamily.class);
+      for (ColumnFamily space : SPACES) {
         ids.put(space, store.family(space).getID());
       }
       var ours = new WriteBatchWriter(ids);
@@ -54,7 +54,7 @@ class WriteBatchWriterTest {
   private static long step(
       Random random, WriteBatchWriter ours, WriteBatch theirs, RocksStore store)
       throws RocksDBException {
-    Space space = SPACES.get(random.nextInt(SPACES.size()));
+    ColumnFamily space = SPACES.get(random.nextInt(SPACES.size()));
     var family = store.family(space);
     Bytes key = bytes(random, 200);
     Bytes value = random.nextBoolean() ? null : bytes(random, random.nextBoolean() ? 20 : 20_000);

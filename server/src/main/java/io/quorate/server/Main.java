@@ -1,9 +1,11 @@
 package io.quorate.server;
 
-import io.quorate.server.api.KvPorts;
+import io.quorate.server.api.KvApi;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.node.LibraryDefaults;
+import io.quorate.server.node.Node;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +39,7 @@ public final class Main {
   }
 
   /** As {@link #main}, and answers the status; {@code kv} may wrap what clients' calls come to. */
-  public static int run(String[] arguments, UnaryOperator<KvPorts> kv) {
+  public static int run(String[] arguments, UnaryOperator<KvApi> kv) {
     Path file = null;
     Map<String, String> overrides = new HashMap<>();
     for (int i = 0; i < arguments.length; i += 2) {
@@ -65,7 +67,7 @@ public final class Main {
   }
 
   private static int run(
-      @Nullable Path file, Map<String, String> overrides, UnaryOperator<KvPorts> kv) {
+      @Nullable Path file, Map<String, String> overrides, UnaryOperator<KvApi> kv) {
     NodeConfig config;
     try {
       config = NodeConfig.load(file, System.getenv(), overrides);

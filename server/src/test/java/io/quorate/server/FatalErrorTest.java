@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.server.api.KvPorts;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.threads.Periodic;
+import io.quorate.server.node.Node;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -99,10 +100,10 @@ class FatalErrorTest {
   }
 
   /** Starts a periodic task while the node opens its group, as the node's own components do. */
-  private static UnaryOperator<KvPorts> failingTask(BooleanSupplier fail) {
+  private static UnaryOperator<KvApi> failingTask(BooleanSupplier fail) {
     return ports -> {
       var _ =
-          new Periodic(
+          new PeriodicTask(
               "failing-task",
               Duration.ofMillis(10),
               () -> {

@@ -1,6 +1,6 @@
 package io.quorate.bench.history;
 
-import io.quorate.cli.history.check.Initial;
+import io.quorate.cli.history.check.InitialState;
 import io.quorate.cli.history.check.LinearizableRegisters;
 import io.quorate.cli.history.read.History;
 import java.io.IOException;
@@ -71,7 +71,7 @@ public final class HistoryCheck {
     var begin = System.nanoTime();
     var history = History.read(file);
     var read = System.nanoTime();
-    var report = new LinearizableRegisters(Initial.ABSENT).check(history);
+    var report = new LinearizableRegisters(InitialState.ABSENT).check(history);
     var end = System.nanoTime();
     System.out.printf(
         "%,d operations, %,d keys, %,d MB: read in %.1f s, checked in %.1f s: %s%n",

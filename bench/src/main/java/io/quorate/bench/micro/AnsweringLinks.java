@@ -3,7 +3,7 @@ package io.quorate.bench.micro;
 import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.link.Links;
+import io.quorate.server.transport.peer.PeerTransport;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * Links to voters that say to be in the leader's term, when they are asked, or when they are told
  * to.
  */
-final class AnsweringLinks implements Links {
+final class AnsweringLinks implements PeerTransport {
   private final LinkFrame answer;
   private final Queue<CompletableFuture<LinkFrame>> unanswered = new ArrayDeque<>();
   private volatile boolean held;

@@ -1,6 +1,6 @@
 package io.quorate.bench.micro;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
@@ -75,41 +75,41 @@ public class ApplyBench {
 
   @Benchmark
   @OperationsPerInvocation(1)
-  public List<Applied> leader1() {
+  public List<AppliedCommand> leader1() {
     return apply(writer.next(1, puts::next));
   }
 
   @Benchmark
   @OperationsPerInvocation(75)
-  public List<Applied> leader75() {
+  public List<AppliedCommand> leader75() {
     return apply(writer.next(75, puts::next));
   }
 
   @Benchmark
   @OperationsPerInvocation(256)
-  public List<Applied> leader256() {
+  public List<AppliedCommand> leader256() {
     return apply(writer.next(256, puts::next));
   }
 
   @Benchmark
   @OperationsPerInvocation(1)
-  public List<Applied> follower1(Log log) {
+  public List<AppliedCommand> follower1(Log log) {
     return apply(EntryCodec.decode(log.entries.next()));
   }
 
   @Benchmark
   @OperationsPerInvocation(75)
-  public List<Applied> follower75(Log log) {
+  public List<AppliedCommand> follower75(Log log) {
     return apply(EntryCodec.decode(log.entries.next()));
   }
 
   @Benchmark
   @OperationsPerInvocation(256)
-  public List<Applied> follower256(Log log) {
+  public List<AppliedCommand> follower256(Log log) {
     return apply(EntryCodec.decode(log.entries.next()));
   }
 
-  private List<Applied> apply(Entry entry) {
+  private List<AppliedCommand> apply(Entry entry) {
     var applied = engine.apply(entry);
     if (!(applied.getLast().result() instanceof Result.PutDone)) {
       throw new IllegalStateException("a put was answered " + applied.getLast());

@@ -8,12 +8,12 @@ import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.server.api.Call;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.consensus.LeaderWatch;
-import io.quorate.server.read.PinBounds;
-import io.quorate.server.read.ReadIndex;
-import io.quorate.server.read.Reader;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.raft.LeaderChangeNotifier;
+import io.quorate.server.request.read.CursorLimits;
+import io.quorate.server.request.read.ReadIndex;
+import io.quorate.server.request.read.ReadService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +36,7 @@ import org.openjdk.jmh.annotations.Warmup;
 /**
  * What consistency costs on the leader of three. {@code round}: {@code ReadIndex} asks two voters,
  * who answer at once, and makes of it the reply to a follower. {@code linearizable}, {@code lease},
- * {@code eventual}: a random key by {@code Reader}, from the request to the reply with its
+ * {@code eventual}: a random key by {@code ReadService}, from the request to the reply with its
  * evidence, the round (or the lease, or nothing) in it; less what {@code eventual} takes, the
  * barrier remains. The barrier is not public, so it is not measured alone.
  *
@@ -65,15 +65,15 @@ public class BarrierBench {
       new SteadyLeader(LoadedEngine.TERM, engine.engine().applied().index());
   private final AnsweringLinks links = new AnsweringLinks(LoadedEngine.TERM);
   private final ReadIndex readIndex = new ReadIndex(leader, links);
-  private final Reader reader =
-      new Reader(
+  private final ReadService reader =
+      new ReadService(
           leader,
           new EngineReplica(engine.engine()),
           links,
           readIndex,
-          new LeaderWatch(leader),
+          new LeaderChangeNotifier(leader),
           "a",
-          new PinBounds(64, ServerDefaults.CONFIG.reads().pinnedRest()),
+          new CursorLimits(64, ServerDefaults.CONFIG.reads().pinnedRest()),
           corrupt -> {},
           Runnable::run);
 
@@ -121,7 +121,7 @@ public class BarrierBench {
     for (var i = 0; i < TOGETHER; i += MOST_TOGETHER) {
       var requests =
           Stream.generate(() -> request(Consistency.LINEARIZABLE)).limit(MOST_TOGETHER).toList();
-      gets.addAll(reader.readAll(requests, Call.own(Deadline.DEFAULT), Runnable::run));
+      gets.addAll(reader.readAll(requests, RequestContext.own(Deadline.DEFAULT), Runnable::run));
     }
     links.answer(); // the round of the first
     links.answer(); // of all others
@@ -129,7 +129,7 @@ public class BarrierBench {
   }
 
   private CompletableFuture<ReadReply> get(Consistency consistency) {
-    return reader.read(request(consistency), Call.own(Deadline.DEFAULT));
+    return reader.read(request(consistency), RequestContext.own(Deadline.DEFAULT));
   }
 
   private ReadRequest request(Consistency consistency) {

@@ -5,7 +5,7 @@ import io.quorate.command.KvOperation;
 import io.quorate.digest.Digest;
 import io.quorate.kv.KvEffects;
 import io.quorate.kv.KvHeaders;
-import io.quorate.kv.KvSpace;
+import io.quorate.kv.KvTable;
 import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
 import java.util.List;
@@ -63,7 +63,7 @@ public class DigestBench {
   }
 
   private void putTo(Batch batch) {
-    var space = new KvSpace(batch, new KvHeaders(), new NoEffects());
+    var space = new KvTable(batch, new KvHeaders(), new NoEffects());
     for (var put : chosen) {
       var _ = space.put(put);
     }

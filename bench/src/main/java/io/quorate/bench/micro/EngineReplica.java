@@ -3,11 +3,11 @@ package io.quorate.bench.micro;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.View;
-import io.quorate.server.state.Replica;
+import io.quorate.server.storage.state.StateAccess;
 import java.util.concurrent.CompletableFuture;
 
 /** An engine that has applied all that it will ever be asked for. */
-public record EngineReplica(Engine engine) implements Replica {
+public record EngineReplica(Engine engine) implements StateAccess {
   @Override
   public View view() {
     return engine.view();

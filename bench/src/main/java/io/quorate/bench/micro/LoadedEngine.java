@@ -1,13 +1,13 @@
 package io.quorate.bench.micro;
 
-import io.quorate.command.Applied;
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
-import io.quorate.server.threads.Periodic;
+import io.quorate.server.concurrent.PeriodicTask;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -21,21 +21,22 @@ final class LoadedEngine implements AutoCloseable {
   private static final int LOAD = 250;
   private static final Duration LOOK = Duration.ofMillis(500);
 
-  private final TemporaryFolder folder = TemporaryFolder.create();
+  private final TemporaryDirectory folder = TemporaryDirectory.create();
   private final Engine engine = Engine.open(folder.path(), ServerDefaults.store());
   private final long sessionId;
-  private final Periodic flusher;
+  private final PeriodicTask flusher;
   private long index;
   private long lastFlushNanos = System.nanoTime(); // only touched by the flusher
 
   LoadedEngine(Puts puts) {
     sessionId = ((Result.SessionOpened) apply(new SessionOperation.Open("micro"))).sessionId();
     for (var key = 0; key < Puts.KEYS; key += LOAD) {
-      var chunk = IntStream.range(key, key + LOAD).mapToObj(puts::to).map(Proposed::of).toList();
+      var chunk =
+          IntStream.range(key, key + LOAD).mapToObj(puts::to).map(ProposedCommand::of).toList();
       var _ = apply(entry(chunk));
     }
     engine.flush();
-    flusher = new Periodic("quorate-flusher", LOOK, this::flushIfDue);
+    flusher = new PeriodicTask("quorate-flusher", LOOK, this::flushIfDue);
   }
 
   private void flushIfDue() {
@@ -56,14 +57,14 @@ final class LoadedEngine implements AutoCloseable {
   }
 
   Result apply(Command command) {
-    return apply(entry(List.of(Proposed.of(command)))).getFirst().result();
+    return apply(entry(List.of(ProposedCommand.of(command)))).getFirst().result();
   }
 
-  List<Applied> apply(Entry entry) {
+  List<AppliedCommand> apply(Entry entry) {
     return engine.apply(TERM, ++index, entry);
   }
 
-  private static Entry entry(List<Proposed> commands) {
+  private static Entry entry(List<ProposedCommand> commands) {
     return new Entry(Writer.TIME_MS, Writer.TIME_MS, commands);
   }
 

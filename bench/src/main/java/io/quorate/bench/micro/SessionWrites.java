@@ -3,7 +3,7 @@ package io.quorate.bench.micro;
 import io.quorate.cluster.Settings;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.ResultCodec;
 import io.quorate.command.SessionOperation;
@@ -30,7 +30,7 @@ final class SessionWrites implements AutoCloseable {
   private static final OperationResult RESULT =
       ResultCodec.encode(new Result.PutDone(7, 123_456, null));
 
-  private final TemporaryFolder folder = TemporaryFolder.create();
+  private final TemporaryDirectory folder = TemporaryDirectory.create();
   private final RocksStore store = new StateDirectory(folder.path()).open(ServerDefaults.store());
   private final RecordHasher hasher = new RecordHasher();
   private final SessionTable table = new SessionTable((session, kind, sequence, batch) -> {});
@@ -58,7 +58,7 @@ final class SessionWrites implements AutoCloseable {
     table.beginEntry(Entry.VERSION);
     var first = sequences.begin(operations);
     for (var i = 0; i < operations; i++) {
-      var proposed = new Proposed(SESSION, first + i, sequences.acknowledged(), command);
+      var proposed = new ProposedCommand(SESSION, first + i, sequences.acknowledged(), command);
       if (table.answer(proposed, batch, LIMITS).isPresent()) {
         throw new IllegalStateException("sequence " + (first + i) + " was not let pass");
       }

@@ -8,7 +8,7 @@ import io.quorate.command.EntryCodec;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
@@ -171,7 +171,7 @@ public final class WorstEntries {
   }
 
   private static Entry entry(int version, Command... commands) {
-    return new Entry(version, 1, 1, List.of(commands).stream().map(Proposed::of).toList());
+    return new Entry(version, 1, 1, List.of(commands).stream().map(ProposedCommand::of).toList());
   }
 
   private static Command put(String collection, int from, int to, Fields metadata) {

@@ -2,7 +2,7 @@ package io.quorate.bench.micro;
 
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import java.util.ArrayList;
 import java.util.function.Supplier;
 
@@ -20,9 +20,9 @@ final class Writer {
 
   Entry next(int count, Supplier<KvOperation.Put> puts) {
     var first = sequences.begin(count);
-    var commands = new ArrayList<Proposed>(count);
+    var commands = new ArrayList<ProposedCommand>(count);
     for (var i = 0; i < count; i++) {
-      commands.add(new Proposed(sessionId, first + i, sequences.acknowledged(), puts.get()));
+      commands.add(new ProposedCommand(sessionId, first + i, sequences.acknowledged(), puts.get()));
     }
     return new Entry(TIME_MS, TIME_MS, commands);
   }

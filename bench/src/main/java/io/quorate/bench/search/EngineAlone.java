@@ -8,15 +8,15 @@ import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.Precondition;
-import io.quorate.command.Proposed;
-import io.quorate.document.Indexed;
+import io.quorate.command.ProposedCommand;
+import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.SearchDocuments;
-import io.quorate.server.search.SearchIndexes;
+import io.quorate.server.storage.index.SearchIndexes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -146,7 +146,7 @@ final class EngineAlone {
   }
 
   private static void apply(Engine engine, long index, Command command) {
-    var _ = engine.apply(1, index, new Entry(1, 1, List.of(Proposed.of(command))));
+    var _ = engine.apply(1, index, new Entry(1, 1, List.of(ProposedCommand.of(command))));
   }
 
   private static void await(Engine engine, SearchIndexes indexes, int documents) {
@@ -155,7 +155,7 @@ final class EngineAlone {
         Duration.ofMinutes(30),
         () -> {
           try (var view = engine.view()) {
-            var collection = view.read(Indexed::all).getFirst().collection();
+            var collection = view.read(IndexedContent::all).getFirst().collection();
             return indexes.of(1).progress(collection).stream()
                 .anyMatch(each -> each.getDocuments() == documents && each.getRemainingMs() == 0);
           }

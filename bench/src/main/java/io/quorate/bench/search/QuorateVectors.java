@@ -4,10 +4,10 @@ import io.quorate.bench.turns.Compilers;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.client.Collection;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
-import io.quorate.client.Metric;
+import io.quorate.client.DocumentCollection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,8 +23,8 @@ final class QuorateVectors implements Vectors {
   private static final int HEAP_MIB = 512;
 
   private final Cluster cluster;
-  private final Collection documents;
-  private final Collection inserted;
+  private final DocumentCollection documents;
+  private final DocumentCollection inserted;
 
   QuorateVectors(Path folder, int dimension) {
     var flags = new ArrayList<>(Compilers.BOTH.flags());
@@ -32,7 +32,7 @@ final class QuorateVectors implements Vectors {
     this.cluster = Cluster.named("quorate").preset("lan").jvm(flags).in(folder).start();
     this.documents = cluster.client().collection("documents");
     this.inserted = cluster.client().collection("inserted");
-    var options = CollectionOptions.vectors(dimension, Metric.COSINE);
+    var options = CollectionOptions.vectors(dimension, DistanceMetric.COSINE);
     documents.create(options);
     inserted.create(options);
   }

@@ -1,11 +1,11 @@
 package io.quorate.bench.turns;
 
 import io.quorate.cli.bench.load.Keys;
-import io.quorate.cli.bench.load.Kind;
+import io.quorate.cli.bench.load.LoadPlan;
+import io.quorate.cli.bench.load.LoadRun;
 import io.quorate.cli.bench.load.Loader;
-import io.quorate.cli.bench.load.Pace;
-import io.quorate.cli.bench.load.Plan;
-import io.quorate.cli.bench.load.Run;
+import io.quorate.cli.bench.load.OperationKind;
+import io.quorate.cli.bench.load.Schedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -30,7 +30,7 @@ public final class Load implements Callers {
 
   @Override
   public void fill() throws InterruptedException {
-    var _ = Loader.load(plan(Kind.PUT, 0), clients.targets(), () -> false);
+    var _ = Loader.load(plan(OperationKind.PUT, 0), clients.targets(), () -> false);
   }
 
   @Override
@@ -39,11 +39,11 @@ public final class Load implements Callers {
       throws InterruptedException {
     var window = new Window(nodes, waiting, SETTLE_SECONDS, SETTLE_SECONDS + seconds);
     var report =
-        Run.of(
+        LoadRun.of(
                 plan(row.work().kind(), number),
-                new Pace.Closed(row.callers()),
+                new Schedule.Closed(row.callers()),
                 clients.targets(),
-                new Run.Times(SETTLE_SECONDS, seconds, TIMEOUT))
+                new LoadRun.Times(SETTLE_SECONDS, seconds, TIMEOUT))
             .run(new CountDownLatch(1), window); // Ctrl-C ends the process instead
     if (report.partial() || report.operations() == 0) {
       throw new IllegalStateException(
@@ -52,8 +52,8 @@ public final class Load implements Callers {
     return Round.of(number, report, window.used());
   }
 
-  private static Plan plan(Kind kind, int seed) {
-    return new Plan(KEYS, VALUE_BYTES, kind == Kind.GET ? 1 : 0, seed);
+  private static LoadPlan plan(OperationKind kind, int seed) {
+    return new LoadPlan(KEYS, VALUE_BYTES, kind == OperationKind.GET ? 1 : 0, seed);
   }
 
   @Override

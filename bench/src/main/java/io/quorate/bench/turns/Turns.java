@@ -1,6 +1,6 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.Kind;
+import io.quorate.cli.bench.load.OperationKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,8 +17,8 @@ public final class Turns {
   private final Store first;
   private final Store second;
   private final Lengths lengths;
-  private final Set<Kind> warm = EnumSet.noneOf(Kind.class);
-  private final Set<Kind> firstIsWarm;
+  private final Set<OperationKind> warm = EnumSet.noneOf(OperationKind.class);
+  private final Set<OperationKind> firstIsWarm;
 
   /**
    * How much is measured.
@@ -31,10 +31,10 @@ public final class Turns {
 
   /** Of stores that {@link #start} has started. */
   public Turns(Store first, Store second, Lengths lengths) {
-    this(first, second, lengths, EnumSet.noneOf(Kind.class));
+    this(first, second, lengths, EnumSet.noneOf(OperationKind.class));
   }
 
-  private Turns(Store first, Store second, Lengths lengths, Set<Kind> firstIsWarm) {
+  private Turns(Store first, Store second, Lengths lengths, Set<OperationKind> firstIsWarm) {
     this.firstIsWarm = firstIsWarm;
     this.first = first;
     this.second = second;

@@ -1,12 +1,12 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.Second;
+import io.quorate.cli.bench.load.SecondSample;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the processor times where the measured seconds of a run begin and where they end. */
-final class Window implements Consumer<Second> {
+final class Window implements Consumer<SecondSample> {
   private final List<ProcessHandle> measured;
   private final List<ProcessHandle> waiting;
   private final int first;
@@ -23,7 +23,7 @@ final class Window implements Consumer<Second> {
   }
 
   @Override
-  public void accept(Second second) {
+  public void accept(SecondSample second) {
     if (second.number() == first) begin = Cpu.now(measured, waiting);
     if (second.number() == last) end = Cpu.now(measured, waiting);
   }

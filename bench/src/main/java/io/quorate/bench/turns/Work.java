@@ -1,6 +1,6 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.Kind;
+import io.quorate.cli.bench.load.OperationKind;
 
 /** What a row asks of a store. */
 public enum Work {
@@ -14,7 +14,7 @@ public enum Work {
   /** Whatever a follower has. */
   GET_EVENTUAL;
 
-  Kind kind() {
-    return this == PUT ? Kind.PUT : Kind.GET;
+  OperationKind kind() {
+    return this == PUT ? OperationKind.PUT : OperationKind.GET;
   }
 }

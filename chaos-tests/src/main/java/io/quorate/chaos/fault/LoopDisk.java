@@ -17,14 +17,14 @@ public final class LoopDisk implements AutoCloseable {
 
   private final Path image;
   private final Path folder;
-  private final Filler filler;
+  private final DiskFiller filler;
   private boolean frozen;
   private Optional<ControlGroup> throttle = Optional.empty();
 
   private LoopDisk(Path image, Path folder) {
     this.image = image;
     this.folder = folder;
-    this.filler = new Filler(folder);
+    this.filler = new DiskFiller(folder);
   }
 
   /** The file systems that a disk can be formatted with. */

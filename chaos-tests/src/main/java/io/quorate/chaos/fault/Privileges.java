@@ -38,7 +38,7 @@ public final class Privileges {
 
   /** Why no folder can be made that takes no writes. */
   public static Optional<String> missingForUnwritableFolders() {
-    return UnwritableFolder.isPossible()
+    return UnwritableDirectory.isPossible()
         ? Optional.empty()
         : Optional.of("chattr +i does not work here");
   }

@@ -7,11 +7,11 @@ import java.nio.file.Path;
 /** A file system of a few megabytes mounted on a folder; it can be filled up and freed again. */
 public final class SmallDisk implements AutoCloseable {
   private final Path folder;
-  private final Filler filler;
+  private final DiskFiller filler;
 
   private SmallDisk(Path folder) {
     this.folder = folder;
-    this.filler = new Filler(folder);
+    this.filler = new DiskFiller(folder);
   }
 
   public static SmallDisk mount(Path folder, int megabytes) {

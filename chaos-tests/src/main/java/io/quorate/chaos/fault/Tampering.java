@@ -2,9 +2,9 @@ package io.quorate.chaos.fault;
 
 import io.quorate.command.Bytes;
 import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
-import io.quorate.store.Space;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -34,10 +34,10 @@ public final class Tampering {
   private static void change(Path group, String key, int at) {
     try (RocksStore store = new StateDirectory(group.resolve("state")).open(StoreOptions.SMALL)) {
       Bytes name = Bytes.utf8(key);
-      byte[] record = Objects.requireNonNull(store.get(Space.KV, name)).array().clone();
+      byte[] record = Objects.requireNonNull(store.get(ColumnFamily.KV, name)).array().clone();
       record[at < 0 ? record.length + at : at] ^= 1;
       var batch = new Batch(store, 0, 0, 0, 0, new RecordHasher());
-      batch.put(Space.KV, name, Bytes.wrap(record));
+      batch.put(ColumnFamily.KV, name, Bytes.wrap(record));
       var _ = store.write(batch);
       store.flush();
     }

@@ -4,12 +4,12 @@ import io.quorate.client.Compare;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;
 import io.quorate.client.OpResult;
+import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.Resolution;
 import io.quorate.client.Transaction;
 import java.util.ArrayList;
 import java.util.concurrent.Executors;
@@ -101,7 +101,7 @@ public final class Increments {
   }
 
   // A transaction whose comparison failed was carried out too, but wrote nothing.
-  private static boolean tookEffect(Resolution resolution) {
+  private static boolean tookEffect(OperationOutcome resolution) {
     return resolution.applied()
         && resolution
             .result()

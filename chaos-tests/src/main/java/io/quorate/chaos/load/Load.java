@@ -26,7 +26,7 @@ public final class Load implements AutoCloseable {
   private final String prefix = "load/" + RUNS.incrementAndGet() + "/";
   private final Payload payload;
   private final Ledger ledger;
-  private final Silence silence = new Silence();
+  private final LongestGap silence = new LongestGap();
   private final Kv kv;
   private final List<Thread> writers = new ArrayList<>();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -80,7 +80,7 @@ public final class Load implements AutoCloseable {
   }
 
   /** How long there was no acknowledgement to any writer. */
-  public Silence silence() {
+  public LongestGap silence() {
     return silence;
   }
 

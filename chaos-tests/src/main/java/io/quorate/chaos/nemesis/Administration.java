@@ -18,13 +18,18 @@ final class Administration {
 
   static List<Nemesis> all() {
     return List.of(
-        Nemesis.of("step-downs", Means.ADMIN, Toll.NONE, Administration::stepDowns),
-        Nemesis.of("transfers", Means.ADMIN, Toll.NONE, Administration::transfers),
-        Nemesis.of("demote-and-promote", Means.ADMIN, Toll.ONE, Administration::demote),
-        Nemesis.of("replace-member", Means.ADMIN, Toll.DATA_OF_ONE, Administration::replace));
+        Nemesis.of("step-downs", FaultMechanism.ADMIN, FaultImpact.NONE, Administration::stepDowns),
+        Nemesis.of("transfers", FaultMechanism.ADMIN, FaultImpact.NONE, Administration::transfers),
+        Nemesis.of(
+            "demote-and-promote", FaultMechanism.ADMIN, FaultImpact.ONE, Administration::demote),
+        Nemesis.of(
+            "replace-member",
+            FaultMechanism.ADMIN,
+            FaultImpact.DATA_OF_ONE,
+            Administration::replace));
   }
 
-  private static Mending stepDowns(Arena arena) {
+  private static Mending stepDowns(NemesisContext arena) {
     for (var i = 0; i < TIMES; i++) {
       attempt("step-down", () -> arena.cluster().client().admin().stepDown());
       arena.cluster().leader();
@@ -32,7 +37,7 @@ final class Administration {
     return () -> {};
   }
 
-  private static Mending transfers(Arena arena) {
+  private static Mending transfers(NemesisContext arena) {
     for (var i = 0; i < TIMES; i++) {
       var target = arena.takeFollower();
       attempt(
@@ -52,7 +57,7 @@ final class Administration {
     }
   }
 
-  private static Mending demote(Arena arena) {
+  private static Mending demote(NemesisContext arena) {
     var victim = arena.takeFollower();
     var admin = arena.cluster().client().admin();
     insist(
@@ -71,7 +76,7 @@ final class Administration {
   }
 
   /** A member is removed, and comes back as a new one with an empty disk. */
-  private static Mending replace(Arena arena) {
+  private static Mending replace(NemesisContext arena) {
     var victim = arena.takeFollower();
     var cluster = arena.cluster();
     insist(
@@ -89,13 +94,13 @@ final class Administration {
     };
   }
 
-  private static boolean votes(Arena arena, ClusterNode node) {
+  private static boolean votes(NemesisContext arena, ClusterNode node) {
     return arena.cluster().status(node).voter();
   }
 
   /** Calls of the administrator are sent once; whoever makes them looks what became of them. */
   private static void insist(
-      Arena arena, String what, Runnable call, Await.Question<Boolean> done) {
+      NemesisContext arena, String what, Runnable call, Await.Question<Boolean> done) {
     Await.until(
         what,
         Cluster.SOON,

@@ -12,11 +12,11 @@ final class Clocks {
 
   static List<Nemesis> all() {
     return List.of(
-        Nemesis.of("leader-48h-ahead", Means.CLOCK, Toll.NONE, Clocks::leaderAhead),
-        Nemesis.of("skewed-clocks", Means.CLOCK, Toll.NONE, Clocks::skewed));
+        Nemesis.of("leader-48h-ahead", FaultMechanism.CLOCK, FaultImpact.NONE, Clocks::leaderAhead),
+        Nemesis.of("skewed-clocks", FaultMechanism.CLOCK, FaultImpact.NONE, Clocks::skewed));
   }
 
-  private static Mending leaderAhead(Arena arena) {
+  private static Mending leaderAhead(NemesisContext arena) {
     var victim = arena.takeLeader();
     var clock = arena.clock().orElseThrow();
     clock.set(victim, Duration.ofDays(2));
@@ -27,7 +27,7 @@ final class Clocks {
   }
 
   /** Each clock jumps somewhere else, some minutes behind or ahead. */
-  private static Mending skewed(Arena arena) {
+  private static Mending skewed(NemesisContext arena) {
     var clock = arena.clock().orElseThrow();
     var most = Duration.ofMinutes(MOST_MINUTES).toMillis();
     for (var node : arena.cluster().nodes()) {

@@ -43,14 +43,14 @@ final class Disks {
 
   static List<Nemesis> all() {
     return List.of(
-        of("disk-full", Toll.ONE, Disks::full).provoking(NO_SPACE),
+        of("disk-full", FaultImpact.ONE, Disks::full).provoking(NO_SPACE),
         // Nobody gives a leader up whose disk stalls: until it goes on, nothing is written.
-        of("disk-stalled", Toll.ALL, Disks::stalled),
-        of("disk-hangs", Toll.ONE, Disks::hangs),
-        Nemesis.of("disk-slow", Means.SLOW_DISK, Toll.ONE, Disks::slow).gradual(),
-        of("power-cut", Toll.ONE, arena -> powerCut(arena, List.of(arena.takeLeader())))
+        of("disk-stalled", FaultImpact.ALL, Disks::stalled),
+        of("disk-hangs", FaultImpact.ONE, Disks::hangs),
+        Nemesis.of("disk-slow", FaultMechanism.SLOW_DISK, FaultImpact.ONE, Disks::slow).gradual(),
+        of("power-cut", FaultImpact.ONE, arena -> powerCut(arena, List.of(arena.takeLeader())))
             .provoking(NO_POWER),
-        of("power-cut-of-all", Toll.ALL, arena -> powerCut(arena, arena.cluster().nodes()))
+        of("power-cut-of-all", FaultImpact.ALL, arena -> powerCut(arena, arena.cluster().nodes()))
             .provoking(NO_POWER));
   }
 
@@ -58,16 +58,16 @@ final class Disks {
     return Stream.concat(some.stream(), Stream.of(more)).toList();
   }
 
-  private static Nemesis of(String name, Toll toll, Nemesis.Strike strike) {
-    return Nemesis.of(name, Means.DISK, toll, strike);
+  private static Nemesis of(String name, FaultImpact toll, Nemesis.Strike strike) {
+    return Nemesis.of(name, FaultMechanism.DISK, toll, strike);
   }
 
-  private static LoopDisk disk(Arena arena, ClusterNode node) {
+  private static LoopDisk disk(NemesisContext arena, ClusterNode node) {
     return Objects.requireNonNull(arena.disks().get(node));
   }
 
   /** Until another leads, which a node that is full has to let happen. */
-  private static Mending full(Arena arena) throws Exception {
+  private static Mending full(NemesisContext arena) throws Exception {
     var victim = arena.takeLeader();
     disk(arena, victim).fill();
     try {
@@ -82,7 +82,7 @@ final class Disks {
     };
   }
 
-  private static Mending stalled(Arena arena) throws Exception {
+  private static Mending stalled(NemesisContext arena) throws Exception {
     var victim = arena.takeLeader();
     disk(arena, victim).freeze();
     Thread.sleep(STALL);
@@ -93,7 +93,7 @@ final class Disks {
   }
 
   /** The leader's; whether it goes on leading is its own affair. */
-  private static Mending slow(Arena arena) {
+  private static Mending slow(NemesisContext arena) {
     var victim = arena.takeLeader();
     disk(arena, victim).slowDown(victim.pid(), SLOW_BYTES_PER_SECOND);
     return () -> {
@@ -103,7 +103,7 @@ final class Disks {
   }
 
   /** Until the leader has given up for it. */
-  private static Mending hangs(Arena arena) {
+  private static Mending hangs(NemesisContext arena) {
     var victim = arena.takeLeader();
     disk(arena, victim).freeze();
     try {
@@ -119,7 +119,7 @@ final class Disks {
   }
 
   /** What was not fsynced is lost; the nodes die, and come back to the disk as it is found. */
-  private static Mending powerCut(Arena arena, List<ClusterNode> victims) {
+  private static Mending powerCut(NemesisContext arena, List<ClusterNode> victims) {
     victims.forEach(victim -> disk(arena, victim).cutPower());
     victims.forEach(ClusterNode::kill);
     return () -> {

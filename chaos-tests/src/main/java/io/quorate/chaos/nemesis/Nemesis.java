@@ -11,14 +11,19 @@ import java.util.List;
  *     explains
  */
 public record Nemesis(
-    String name, Means means, Toll toll, Duration lasting, List<String> errors, Strike strike) {
+    String name,
+    FaultMechanism means,
+    FaultImpact toll,
+    Duration lasting,
+    List<String> errors,
+    Strike strike) {
   /** Beyond an election time-out of preset {@code ci}, and time for some packets to be lost. */
   private static final Duration BY_AND_BY = Duration.ofSeconds(3);
 
   /** Makes something go wrong, and answers how it is mended. */
   @FunctionalInterface
   public interface Strike {
-    Mending on(Arena arena) throws Exception;
+    Mending on(NemesisContext arena) throws Exception;
   }
 
   /** Ends a fault; afterwards the nodes only need time. */
@@ -31,7 +36,7 @@ public record Nemesis(
     errors = List.copyOf(errors);
   }
 
-  static Nemesis of(String name, Means means, Toll toll, Strike strike) {
+  static Nemesis of(String name, FaultMechanism means, FaultImpact toll, Strike strike) {
     return new Nemesis(name, means, toll, Duration.ZERO, List.of(), strike);
   }
 

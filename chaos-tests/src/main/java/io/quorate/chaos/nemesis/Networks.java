@@ -23,28 +23,28 @@ final class Networks {
 
   static List<Nemesis> all() {
     return List.of(
-        of("leader-alone", Toll.ONE, Networks::leaderAlone),
-        of("minority-cut-off", Toll.MINORITY, Networks::minority).gradual(),
-        of("bridge", Toll.ONE, Networks::bridge).gradual(),
-        of("one-way", Toll.ONE, Networks::oneWay).gradual(),
-        of("flapping", Toll.ONE, Networks::flapping).gradual(),
-        of("reset-links", Toll.NONE, Networks::resetting),
-        of("refusing-firewall", Toll.ONE, Networks::refusing),
-        of("lossy", Toll.ONE, Networks::lossy).gradual(),
-        of("slow-link", Toll.ONE, Networks::slow).gradual(),
-        of("delayed", Toll.ONE, Networks::delayed).gradual(),
-        of("lost-replies", Toll.NONE, Networks::lostReplies).gradual());
+        of("leader-alone", FaultImpact.ONE, Networks::leaderAlone),
+        of("minority-cut-off", FaultImpact.MINORITY, Networks::minority).gradual(),
+        of("bridge", FaultImpact.ONE, Networks::bridge).gradual(),
+        of("one-way", FaultImpact.ONE, Networks::oneWay).gradual(),
+        of("flapping", FaultImpact.ONE, Networks::flapping).gradual(),
+        of("reset-links", FaultImpact.NONE, Networks::resetting),
+        of("refusing-firewall", FaultImpact.ONE, Networks::refusing),
+        of("lossy", FaultImpact.ONE, Networks::lossy).gradual(),
+        of("slow-link", FaultImpact.ONE, Networks::slow).gradual(),
+        of("delayed", FaultImpact.ONE, Networks::delayed).gradual(),
+        of("lost-replies", FaultImpact.NONE, Networks::lostReplies).gradual());
   }
 
-  private static Nemesis of(String name, Toll toll, Nemesis.Strike strike) {
-    return Nemesis.of(name, Means.NETWORK, toll, strike);
+  private static Nemesis of(String name, FaultImpact toll, Nemesis.Strike strike) {
+    return Nemesis.of(name, FaultMechanism.NETWORK, toll, strike);
   }
 
-  private static Network network(Arena arena) {
+  private static Network network(NemesisContext arena) {
     return arena.network().orElseThrow();
   }
 
-  private static Mending healing(Arena arena, ClusterNode victim) {
+  private static Mending healing(NemesisContext arena, ClusterNode victim) {
     return () -> {
       network(arena).heal();
       arena.release(victim);
@@ -52,7 +52,7 @@ final class Networks {
   }
 
   /** Until there is another: then two take themselves for the leader, or one just did. */
-  private static Mending leaderAlone(Arena arena) throws Exception {
+  private static Mending leaderAlone(NemesisContext arena) throws Exception {
     var victim = arena.takeLeader();
     var healing = healing(arena, victim);
     network(arena).isolate(victim, arena.cluster().nodes());
@@ -66,7 +66,7 @@ final class Networks {
   }
 
   /** The largest minority, and its members still see one another. */
-  private static Mending minority(Arena arena) {
+  private static Mending minority(NemesisContext arena) {
     var nodes = arena.cluster().nodes();
     var first = arena.takeAny();
     var inside =
@@ -84,7 +84,7 @@ final class Networks {
   }
 
   /** The leader and another do not see each other; all others see both. */
-  private static Mending bridge(Arena arena) {
+  private static Mending bridge(NemesisContext arena) {
     var one = arena.takeLeader();
     var other = arena.takeFollower();
     network(arena).cut(one, other);
@@ -95,7 +95,7 @@ final class Networks {
   }
 
   /** Nothing that one node sends arrives; or nothing that is sent to it. */
-  private static Mending oneWay(Arena arena) {
+  private static Mending oneWay(NemesisContext arena) {
     var victim = arena.takeLeader();
     var mute = arena.random().nextBoolean();
     for (var other : arena.cluster().nodes()) {
@@ -112,7 +112,7 @@ final class Networks {
    * All links between the leader and the others break, again and again, and can be made anew at
    * once.
    */
-  private static Mending resetting(Arena arena) throws Exception {
+  private static Mending resetting(NemesisContext arena) throws Exception {
     var leader = arena.cluster().leader();
     for (var reset = 0; reset < RESETS; reset++) {
       for (var other : arena.cluster().nodes()) {
@@ -127,7 +127,7 @@ final class Networks {
   }
 
   /** To all others the leader's process looks gone, while it leads and they hear from it. */
-  private static Mending refusing(Arena arena) {
+  private static Mending refusing(NemesisContext arena) {
     var victim = arena.takeLeader();
     for (var other : arena.cluster().nodes()) {
       if (other != victim) {
@@ -137,13 +137,13 @@ final class Networks {
     return healing(arena, victim);
   }
 
-  private static Mending lossy(Arena arena) {
+  private static Mending lossy(NemesisContext arena) {
     var victim = arena.takeAny();
     network(arena).lose(victim, LOST_PERCENT);
     return healing(arena, victim);
   }
 
-  private static Mending slow(Arena arena) {
+  private static Mending slow(NemesisContext arena) {
     var victim = arena.takeFollower();
     network(arena).slow(victim, SLOW_KILOBITS);
     return () -> {
@@ -153,7 +153,7 @@ final class Networks {
   }
 
   /** Packets come late, and not in the order in which they were sent. */
-  private static Mending delayed(Arena arena) {
+  private static Mending delayed(NemesisContext arena) {
     var victim = arena.takeAny();
     network(arena).delay(victim, DELAY, JITTER, arena.random().split());
     return () -> {
@@ -163,7 +163,7 @@ final class Networks {
   }
 
   /** Cut off and back, again and again, for times around that of an election. */
-  private static Mending flapping(Arena arena) {
+  private static Mending flapping(NemesisContext arena) {
     var victim = arena.takeLeader();
     var mending =
         againAndAgain(
@@ -177,7 +177,7 @@ final class Networks {
   }
 
   /** The leader does what clients ask, and they do not hear of it: their connections break then. */
-  private static Mending lostReplies(Arena arena) {
+  private static Mending lostReplies(NemesisContext arena) {
     var leader = arena.cluster().leader();
     return againAndAgain(
         arena,
@@ -186,7 +186,7 @@ final class Networks {
   }
 
   /** Strikes and mends in turns, for times around that of an election, until it is mended. */
-  private static Mending againAndAgain(Arena arena, Runnable strike, Runnable mend) {
+  private static Mending againAndAgain(NemesisContext arena, Runnable strike, Runnable mend) {
     var random = arena.random().split();
     var stop = new CountDownLatch(1);
     var failure = new AtomicReference<@Nullable Throwable>();

@@ -1,6 +1,6 @@
 package io.quorate.chaos.nemesis;
 
-import static io.quorate.chaos.nemesis.Means.PROCESS;
+import static io.quorate.chaos.nemesis.FaultMechanism.PROCESS;
 
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.ControlGroup;
@@ -20,50 +20,54 @@ final class Processes {
 
   static List<Nemesis> all() {
     return List.of(
-        Nemesis.of("kill-leader", PROCESS, Toll.ONE, arena -> kill(arena, arena.takeLeader())),
-        Nemesis.of("kill-and-restart-at-once", PROCESS, Toll.ONE, Processes::restartAtOnce),
-        Nemesis.of("kill-follower", PROCESS, Toll.ONE, arena -> kill(arena, arena.takeFollower())),
-        Nemesis.of("kill-all", PROCESS, Toll.ALL, Processes::killAll),
-        Nemesis.of("pause-leader", PROCESS, Toll.ONE, Processes::pauseLeader),
-        Nemesis.of("pause-follower", PROCESS, Toll.ONE, Processes::pauseFollower).gradual(),
-        Nemesis.of("starved-leader", Means.PROCESSOR, Toll.ALL, Processes::starveLeader),
-        Nemesis.of("rolling-restart", PROCESS, Toll.ONE, Processes::restartAll),
-        Nemesis.of("torn-log-tail", PROCESS, Toll.ONE, arena -> change(arena, Damage::tearTail)),
-        Nemesis.of("corrupted-log-tail", PROCESS, Toll.DATA_OF_ONE, Processes::corruptTail),
-        Nemesis.of("wipe-and-rejoin", PROCESS, Toll.DATA_OF_ONE, Processes::wipe),
+        Nemesis.of(
+            "kill-leader", PROCESS, FaultImpact.ONE, arena -> kill(arena, arena.takeLeader())),
+        Nemesis.of("kill-and-restart-at-once", PROCESS, FaultImpact.ONE, Processes::restartAtOnce),
+        Nemesis.of(
+            "kill-follower", PROCESS, FaultImpact.ONE, arena -> kill(arena, arena.takeFollower())),
+        Nemesis.of("kill-all", PROCESS, FaultImpact.ALL, Processes::killAll),
+        Nemesis.of("pause-leader", PROCESS, FaultImpact.ONE, Processes::pauseLeader),
+        Nemesis.of("pause-follower", PROCESS, FaultImpact.ONE, Processes::pauseFollower).gradual(),
+        Nemesis.of(
+            "starved-leader", FaultMechanism.PROCESSOR, FaultImpact.ALL, Processes::starveLeader),
+        Nemesis.of("rolling-restart", PROCESS, FaultImpact.ONE, Processes::restartAll),
+        Nemesis.of(
+            "torn-log-tail", PROCESS, FaultImpact.ONE, arena -> change(arena, Damage::tearTail)),
+        Nemesis.of("corrupted-log-tail", PROCESS, FaultImpact.DATA_OF_ONE, Processes::corruptTail),
+        Nemesis.of("wipe-and-rejoin", PROCESS, FaultImpact.DATA_OF_ONE, Processes::wipe),
         Nemesis.of(
             "wipe-while-another-lags",
             PROCESS,
-            new Toll(2, 1, false),
+            new FaultImpact(2, 1, false),
             Processes::wipeWhileAnotherLags));
   }
 
-  private static Mending kill(Arena arena, ClusterNode victim) {
+  private static Mending kill(NemesisContext arena, ClusterNode victim) {
     victim.kill();
     return () -> start(arena, victim);
   }
 
   /** What a supervisor does: another process is at the leader's address as soon as it can be. */
-  private static Mending restartAtOnce(Arena arena) {
+  private static Mending restartAtOnce(NemesisContext arena) {
     var victim = arena.takeLeader();
     victim.kill();
     start(arena, victim);
     return () -> {};
   }
 
-  private static void start(Arena arena, ClusterNode victim) {
+  private static void start(NemesisContext arena, ClusterNode victim) {
     victim.start();
     arena.release(victim);
   }
 
-  private static Mending killAll(Arena arena) {
+  private static Mending killAll(NemesisContext arena) {
     var nodes = arena.cluster().nodes();
     nodes.forEach(ClusterNode::kill);
     return () -> nodes.forEach(ClusterNode::start);
   }
 
   /** Longer than an election takes, so that it wakes up as a leader that is none any more. */
-  private static Mending pauseLeader(Arena arena) {
+  private static Mending pauseLeader(NemesisContext arena) {
     var victim = arena.takeLeader();
     var mending = pause(arena, victim);
     try {
@@ -75,11 +79,11 @@ final class Processes {
     return mending;
   }
 
-  private static Mending pauseFollower(Arena arena) {
+  private static Mending pauseFollower(NemesisContext arena) {
     return pause(arena, arena.takeFollower());
   }
 
-  private static Mending pause(Arena arena, ClusterNode victim) {
+  private static Mending pause(NemesisContext arena, ClusterNode victim) {
     victim.pause();
     return () -> {
       victim.resume();
@@ -88,7 +92,7 @@ final class Processes {
   }
 
   /** A twentieth of a processor: alive, late with everything, and nobody gives it up for that. */
-  private static Mending starveLeader(Arena arena) throws Exception {
+  private static Mending starveLeader(NemesisContext arena) throws Exception {
     var victim = arena.takeLeader();
     try (var group = new ControlGroup("cpu")) {
       group.bound(victim.pid(), "cpu.cfs_quota_us", "5000"); // of 100,000
@@ -97,7 +101,7 @@ final class Processes {
     return () -> arena.release(victim);
   }
 
-  private static Mending restartAll(Arena arena) {
+  private static Mending restartAll(NemesisContext arena) {
     var cluster = arena.cluster();
     for (var node : cluster.nodes()) {
       node.terminate();
@@ -108,7 +112,7 @@ final class Processes {
   }
 
   /** Kills a node and changes its newest log file: what a crash may leave. */
-  private static Mending change(Arena arena, FileChange change) throws Exception {
+  private static Mending change(NemesisContext arena, FileChange change) throws Exception {
     var victim = arena.takeAny();
     victim.kill();
     change.in(victim.data().resolve("groups"), OPEN_SEGMENT);
@@ -121,14 +125,14 @@ final class Processes {
   }
 
   /** Flips a bit in an entry that the node has acknowledged, which it must then fetch again. */
-  private static Mending corruptTail(Arena arena) throws Exception {
+  private static Mending corruptTail(NemesisContext arena) throws Exception {
     var victim = arena.takeFollower();
     victim.kill();
     Damage.flipWritten(victim.data().resolve("groups"), OPEN_SEGMENT);
     return () -> start(arena, victim);
   }
 
-  private static Mending wipe(Arena arena) {
+  private static Mending wipe(NemesisContext arena) {
     var victim = arena.takeFollower();
     victim.kill();
     victim.wipe();
@@ -136,7 +140,7 @@ final class Processes {
   }
 
   /** The wiped one must not help the lagging one to a majority: the third alone has everything. */
-  private static Mending wipeWhileAnotherLags(Arena arena) {
+  private static Mending wipeWhileAnotherLags(NemesisContext arena) {
     var lagging = arena.takeFollower();
     lagging.pause();
     var wiped = arena.takeFollower();

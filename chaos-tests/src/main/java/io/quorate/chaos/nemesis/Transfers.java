@@ -26,14 +26,18 @@ final class Transfers {
 
   static List<Nemesis> all() {
     return List.of(
-        Nemesis.of("interrupted-transfer", Means.PROCESS, Toll.DATA_OF_ONE, Transfers::interrupt));
+        Nemesis.of(
+            "interrupted-transfer",
+            FaultMechanism.PROCESS,
+            FaultImpact.DATA_OF_ONE,
+            Transfers::interrupt));
   }
 
   /**
    * A node that needs the whole state is killed while it is sent, again and again, at random
    * moments. How much of it was there by then is told: where nothing was cut nothing is shown.
    */
-  private static Mending interrupt(Arena arena) throws Exception {
+  private static Mending interrupt(NemesisContext arena) throws Exception {
     makeNecessary(arena.cluster());
     var victim = arena.takeFollower();
     victim.kill();

@@ -1,7 +1,7 @@
 package io.quorate.chaos.operator;
 
 import io.quorate.chaos.Report;
-import io.quorate.chaos.scenario.Act;
+import io.quorate.chaos.scenario.FaultPhase;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +31,7 @@ public record OperatorSession(long seed, int members, int others, List<Step> ste
     var random = new SplittableRandom(seed);
     var steps = new ArrayList<Step>();
     while (steps.size() < count) {
-      steps.addAll(Act.shuffled(Steps.all(), random));
+      steps.addAll(FaultPhase.shuffled(Steps.all(), random));
     }
     return new OperatorSession(seed, 3, 1, steps.subList(0, count));
   }

@@ -4,9 +4,9 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.cluster.ServerProgram;
-import io.quorate.chaos.nemesis.Arena;
-import io.quorate.chaos.nemesis.Means;
+import io.quorate.chaos.nemesis.FaultMechanism;
 import io.quorate.chaos.nemesis.Nemesis;
+import io.quorate.chaos.nemesis.NemesisContext;
 import io.quorate.chaos.workload.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ public record Scenario(
     int nodes,
     long seed,
     List<Workload> workloads,
-    List<Act> acts,
+    List<FaultPhase> acts,
     int enough,
     ServerProgram program,
     Map<String, String> settings) {
@@ -52,7 +52,8 @@ public record Scenario(
     settings = Map.copyOf(settings);
   }
 
-  public Scenario(String name, int nodes, long seed, List<Workload> workloads, List<Act> acts) {
+  public Scenario(
+      String name, int nodes, long seed, List<Workload> workloads, List<FaultPhase> acts) {
     this(name, nodes, seed, workloads, acts, ENOUGH, ServerProgram.RELEASED, Map.of());
   }
 
@@ -66,7 +67,7 @@ public record Scenario(
    *
    * @throws AssertionError when a promise was broken, or when the run shows nothing
    */
-  public List<Judgement> run() throws Exception {
+  public List<WorkloadResult> run() throws Exception {
     var judgements = judge();
     var broken = judgements.stream().filter(judgement -> !judgement.holds()).toList();
     if (!broken.isEmpty()) {
@@ -78,12 +79,12 @@ public record Scenario(
   }
 
   /** Runs it and answers what the checkers say; fails only when it could not be run. */
-  public List<Judgement> judge() throws Exception {
+  public List<WorkloadResult> judge() throws Exception {
     delete(folder());
     Files.createDirectories(folder());
     var journal = new Journal(name, folder().resolve("report.txt"));
     journal.line("seed %d, %d nodes, workloads %s, nemeses %s", seed, nodes, names(), acts);
-    try (var equipment = Equipment.of(means())) {
+    try (var equipment = FaultResources.of(means())) {
       return judge(equipment, journal);
     }
   }
@@ -92,7 +93,7 @@ public record Scenario(
     return workloads.stream().map(Workload::name).collect(Collectors.joining(", "));
   }
 
-  private List<Means> means() {
+  private List<FaultMechanism> means() {
     return nemeses().stream().map(Nemesis::means).distinct().toList();
   }
 
@@ -100,7 +101,7 @@ public record Scenario(
     return acts.stream().flatMap(act -> act.nemeses().stream()).toList();
   }
 
-  private List<Judgement> judge(Equipment equipment, Journal journal) throws Exception {
+  private List<WorkloadResult> judge(FaultResources equipment, Journal journal) throws Exception {
     var builder =
         Cluster.named(name)
             .nodes(nodes)
@@ -132,11 +133,11 @@ public record Scenario(
     }
   }
 
-  private static List<Judgement> judge(Map<Crew, List<Path>> histories, Journal journal)
+  private static List<WorkloadResult> judge(Map<Workers, List<Path>> histories, Journal journal)
       throws IOException {
-    var judgements = new ArrayList<Judgement>();
+    var judgements = new ArrayList<WorkloadResult>();
     for (var each : histories.entrySet()) {
-      var judgement = Judgement.of(each.getKey().workload(), each.getValue());
+      var judgement = WorkloadResult.of(each.getKey().workload(), each.getValue());
       judgements.add(judgement);
       journal.line("%s: %s", judgement.workload(), judgement);
     }
@@ -144,36 +145,37 @@ public record Scenario(
   }
 
   /** Answers the histories. */
-  private Map<Crew, List<Path>> perform(Cluster cluster, Equipment equipment, Journal journal)
-      throws Exception {
+  private Map<Workers, List<Path>> perform(
+      Cluster cluster, FaultResources equipment, Journal journal) throws Exception {
     var crews =
         workloads.stream()
-            .map(workload -> new Crew(workload, cluster, folder().resolve("history"), seed))
+            .map(workload -> new Workers(workload, cluster, folder().resolve("history"), seed))
             .toList();
-    var errors = new ProvokedErrors(cluster, acts);
+    var errors = new ExpectedErrors(cluster, acts);
     try {
-      crews.forEach(Crew::start);
+      crews.forEach(Workers::start);
       journal.line("begun");
-      new Window(crews, cluster, enough).await(Duration.ZERO);
+      new ProgressWindow(crews, cluster, enough).await(Duration.ZERO);
       var arena = equipment.arena(cluster, new SplittableRandom(seed), journal);
       for (var act : acts) {
         perform(act, arena, crews, journal);
         errors.requireOnlyOf(act);
       }
     } finally {
-      crews.forEach(Crew::stop);
+      crews.forEach(Workers::stop);
     }
     crews.forEach(crew -> journal.line("%s: %s", crew.name(), crew.tally()));
-    crews.forEach(Crew::finish);
+    crews.forEach(Workers::finish);
     cluster.check();
-    errors.requireOnlyOf(Act.of());
+    errors.requireOnlyOf(FaultPhase.of());
     journal.line("all nodes hold the same state: %s", cluster.describe());
-    var histories = new LinkedHashMap<Crew, List<Path>>();
+    var histories = new LinkedHashMap<Workers, List<Path>>();
     crews.forEach(crew -> histories.put(crew, crew.close()));
     return histories;
   }
 
-  private void perform(Act act, Arena arena, List<Crew> crews, Journal journal) throws Exception {
+  private void perform(FaultPhase act, NemesisContext arena, List<Workers> crews, Journal journal)
+      throws Exception {
     var cluster = arena.cluster();
     var mendings = new ArrayDeque<Nemesis.Mending>();
     journal.line("%s strikes", act);
@@ -182,7 +184,7 @@ public record Scenario(
         mendings.push(nemesis.strike().on(arena));
       }
       if (act.toll().leavesMajority(nodes)) {
-        var window = new Window(crews, cluster, enough);
+        var window = new ProgressWindow(crews, cluster, enough);
         journal.line("%s lasts: %s", act, window.await(act.lasting()));
       }
       journal.line("mending; %s", cluster.describe());
@@ -192,7 +194,7 @@ public record Scenario(
       }
     }
     cluster.awaitAllServing(RECOVERY);
-    var window = new Window(crews, cluster, enough);
+    var window = new ProgressWindow(crews, cluster, enough);
     journal.line("%s is over: %s", act, window.await(Duration.ZERO));
   }
 

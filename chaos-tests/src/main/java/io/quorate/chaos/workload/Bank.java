@@ -56,7 +56,7 @@ public final class Bank implements Workload {
   }
 
   @Override
-  public void prepare(Stage stage) {
+  public void prepare(WorkloadContext stage) {
     var kv = stage.client().kv();
     var deposits =
         accounts(stage)
@@ -71,16 +71,16 @@ public final class Bank implements Workload {
     }
   }
 
-  private static Stream<Bytes> accounts(Stage stage) {
+  private static Stream<Bytes> accounts(WorkloadContext stage) {
     return IntStream.range(0, ACCOUNTS).mapToObj(number -> account(stage, number));
   }
 
-  private static Bytes account(Stage stage, int number) {
+  private static Bytes account(WorkloadContext stage, int number) {
     return Bytes.utf8(stage.key("account-" + number));
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     var client = number == 0 ? stage.client() : stage.client(stage.node(number));
     var recorder = stage.recorder("worker-" + number);
     var random = stage.random(number);
@@ -101,7 +101,7 @@ public final class Bank implements Workload {
     return kv.withConsistency(LEVELS.get(random.nextInt(LEVELS.size())));
   }
 
-  private static void transfer(Kv kv, Stage stage, SplittableRandom random) {
+  private static void transfer(Kv kv, WorkloadContext stage, SplittableRandom random) {
     var from = random.nextInt(ACCOUNTS);
     var to = (from + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
     var keys = List.of(account(stage, from), account(stage, to));
@@ -129,13 +129,13 @@ public final class Bank implements Workload {
     return Long.parseLong(account.valueString());
   }
 
-  private static void readAtOnce(Kv kv, Stage stage, Recorder recorder) {
+  private static void readAtOnce(Kv kv, WorkloadContext stage, Recorder recorder) {
     record(
         recorder,
         () -> kv.multiGet(accounts(stage).toList()).kvs().stream().flatMap(each -> each.stream()));
   }
 
-  private static void readByPages(Kv kv, Stage stage, Recorder recorder) {
+  private static void readByPages(Kv kv, WorkloadContext stage, Recorder recorder) {
     var options = ScanOptions.prefix(stage.key("account-")).withLimit(PAGE);
     record(
         recorder,
@@ -166,7 +166,7 @@ public final class Bank implements Workload {
     }
   }
 
-  private static void read(Kv kv, Stage stage, Recorder recorder) {
+  private static void read(Kv kv, WorkloadContext stage, Recorder recorder) {
     stage.insist(
         "all balances",
         () -> {
@@ -176,7 +176,7 @@ public final class Bank implements Workload {
   }
 
   @Override
-  public void finish(Stage stage) {
+  public void finish(WorkloadContext stage) {
     for (var node : stage.nodes()) {
       read(stage.client(node).kv(), stage, stage.recorder("final-" + node));
     }

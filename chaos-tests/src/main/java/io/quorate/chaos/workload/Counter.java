@@ -2,23 +2,23 @@ package io.quorate.chaos.workload;
 
 import io.quorate.cli.history.check.Checker;
 import io.quorate.cli.history.check.Counters;
-import io.quorate.cli.history.check.Initial;
+import io.quorate.cli.history.check.InitialState;
 import io.quorate.client.Compare;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;
 import io.quorate.client.OpResult;
 import io.quorate.client.OperationId;
+import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.Resolution;
 import io.quorate.client.SessionExpiredException;
 import io.quorate.client.Transaction;
 import io.quorate.history.Completion;
 import io.quorate.history.OperationKind;
-import io.quorate.history.Recorded;
+import io.quorate.history.RecordedOperation;
 import io.quorate.history.Recorder;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +57,7 @@ public final class Counter implements Workload {
 
   @Override
   public List<Checker> checkers() {
-    return List.of(new Counters(Initial.ABSENT));
+    return List.of(new Counters(InitialState.ABSENT));
   }
 
   @Override
@@ -66,24 +66,24 @@ public final class Counter implements Workload {
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     var client = number == 0 || resolving ? stage.client() : stage.client(stage.node(number));
     return new Client(stage, client, number);
   }
 
-  private static String key(Stage stage) {
+  private static String key(WorkloadContext stage) {
     return stage.key("sum");
   }
 
   private final class Client implements Worker {
-    private final Stage stage;
+    private final WorkloadContext stage;
     private final String key;
     private final QuorateClient client;
     private final Kv kv;
     private final Recorder recorder;
     private final SplittableRandom random;
 
-    Client(Stage stage, QuorateClient client, int number) {
+    Client(WorkloadContext stage, QuorateClient client, int number) {
       this.stage = stage;
       this.key = key(stage);
       this.client = client;
@@ -137,7 +137,7 @@ public final class Counter implements Workload {
       }
     }
 
-    private void settle(Recorded add, QuorateException unknown) {
+    private void settle(RecordedOperation add, QuorateException unknown) {
       var operation = unknown.operationId().orElseThrow(() -> unknown);
       var resolution = resolve(operation);
       if (resolution.isEmpty()) {
@@ -150,7 +150,7 @@ public final class Counter implements Workload {
     }
 
     /** Empty when the session has expired: then nobody knows. */
-    private Optional<Resolution> resolve(OperationId operation) {
+    private Optional<OperationOutcome> resolve(OperationId operation) {
       return stage.insist(
           operation + " is resolved",
           () -> {
@@ -164,7 +164,7 @@ public final class Counter implements Workload {
   }
 
   // A transaction whose comparison failed was carried out too, but wrote nothing.
-  private static boolean tookEffect(Resolution resolution) {
+  private static boolean tookEffect(OperationOutcome resolution) {
     return resolution.applied()
         && resolution
             .result()
@@ -186,7 +186,7 @@ public final class Counter implements Workload {
   }
 
   @Override
-  public void finish(Stage stage) {
+  public void finish(WorkloadContext stage) {
     var recorder = stage.recorder("final");
     for (var node : stage.nodes()) {
       var kv = stage.client(node).kv();

@@ -49,12 +49,12 @@ public final class ListAppends implements Workload {
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     var client = number == 0 ? stage.client() : stage.client(stage.node(number));
     return new Client(stage, client.kv(), number);
   }
 
-  private static String key(Stage stage, int number) {
+  private static String key(WorkloadContext stage, int number) {
     return stage.key(Integer.toString(number));
   }
 
@@ -70,12 +70,12 @@ public final class ListAppends implements Workload {
   }
 
   private final class Client implements Worker {
-    private final Stage stage;
+    private final WorkloadContext stage;
     private final Kv kv;
     private final Recorder recorder;
     private final SplittableRandom random;
 
-    Client(Stage stage, Kv kv, int number) {
+    Client(WorkloadContext stage, Kv kv, int number) {
       this.stage = stage;
       this.kv = kv;
       this.recorder = stage.recorder("worker-" + number);
@@ -150,7 +150,7 @@ public final class ListAppends implements Workload {
   }
 
   @Override
-  public void finish(Stage stage) {
+  public void finish(WorkloadContext stage) {
     var recorder = stage.recorder("final");
     var keys = (transactions.get() / TRANSACTIONS + 1) * KEYS;
     for (var node : stage.nodes()) {

@@ -55,7 +55,7 @@ public final class Locks implements Workload {
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     var client = number == 0 ? stage.client() : stage.client(stage.node(number));
     return new Contender(stage, client, number);
   }
@@ -72,7 +72,7 @@ public final class Locks implements Workload {
     private final int number;
     private int written;
 
-    Contender(Stage stage, QuorateClient client, int number) {
+    Contender(WorkloadContext stage, QuorateClient client, int number) {
       this.client = client;
       this.lock = stage.key("lock");
       this.data = stage.key("data");

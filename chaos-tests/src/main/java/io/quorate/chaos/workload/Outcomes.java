@@ -2,12 +2,13 @@ package io.quorate.chaos.workload;
 
 import io.quorate.cli.history.check.AcknowledgedWrites;
 import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.Initial;
+import io.quorate.cli.history.check.InitialState;
 import io.quorate.cli.history.check.LinearizableRegisters;
 import io.quorate.cli.history.check.SessionGuarantees;
 import io.quorate.client.Bytes;
 import io.quorate.client.Compare;
 import io.quorate.client.Consistency;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;
@@ -19,11 +20,10 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.SessionExpiredException;
-import io.quorate.client.Token;
 import io.quorate.client.Transaction;
 import io.quorate.client.WriteConcern;
 import io.quorate.history.OperationKind;
-import io.quorate.history.Recorded;
+import io.quorate.history.RecordedOperation;
 import io.quorate.history.Recorder;
 import io.quorate.history.Version;
 import java.time.Duration;
@@ -77,29 +77,29 @@ public final class Outcomes implements Workload {
   @Override
   public List<Checker> checkers() {
     return List.of(
-        new LinearizableRegisters(Initial.ABSENT),
+        new LinearizableRegisters(InitialState.ABSENT),
         new AcknowledgedWrites(),
         new SessionGuarantees());
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     return new User(stage, number);
   }
 
   @Override
-  public void finish(Stage stage) {
+  public void finish(WorkloadContext stage) {
     var keys = (operations.get() / OPERATIONS + 1) * KEYS;
     stage.readEverywhere(
         IntStream.range(0, keys).mapToObj(key -> Bytes.utf8(key(stage, key))).toList());
   }
 
-  private static String key(Stage stage, int number) {
+  private static String key(WorkloadContext stage, int number) {
     return stage.key(Integer.toString(number));
   }
 
   private final class User implements Worker {
-    private final Stage stage;
+    private final WorkloadContext stage;
     private final QuorateClient client;
 
     /** A client settles what it was told: only another one can still ask for that. */
@@ -111,11 +111,11 @@ public final class Outcomes implements Workload {
     private final Map<String, Long> seen = new HashMap<>();
 
     /** Covers all that this session wrote and read; null = no read has shown it yet. */
-    private @Nullable Token token;
+    private @Nullable ConsistencyToken token;
 
     private int written;
 
-    User(Stage stage, int number) {
+    User(WorkloadContext stage, int number) {
       this.stage = stage;
       this.client = stage.client();
       this.judge = stage.client();
@@ -197,7 +197,7 @@ public final class Outcomes implements Workload {
       }
     }
 
-    private Recorded invoke(String key, @Nullable String value, long expected) {
+    private RecordedOperation invoke(String key, @Nullable String value, long expected) {
       if (expected == 0) {
         return recorder.invoke(OperationKind.CAS, key, Arrays.asList(null, value));
       }
@@ -238,7 +238,7 @@ public final class Outcomes implements Workload {
           new OpResult.Transaction(done.succeeded(), done.results()), done.write().operationId());
     }
 
-    private void failed(Recorded write, QuorateException failure) {
+    private void failed(RecordedOperation write, QuorateException failure) {
       var told = WriteOutcome.of(failure);
       var operation = failure.operationId();
       if (told.outcome() != Outcome.UNKNOWN || operation.isEmpty()) {

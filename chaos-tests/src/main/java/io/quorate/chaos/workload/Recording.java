@@ -1,12 +1,12 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.client.Evidence;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Outcome;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ResponseHeader;
 import io.quorate.history.Completion;
-import io.quorate.history.Recorded;
+import io.quorate.history.RecordedOperation;
 import io.quorate.history.Version;
 import java.util.Optional;
 
@@ -15,7 +15,7 @@ final class Recording {
   private Recording() {}
 
   /** Not applied is a failure; everything else may have happened. */
-  static void failed(Recorded write, QuorateException failure) {
+  static void failed(RecordedOperation write, QuorateException failure) {
     if (failure.outcome() == Outcome.NOT_APPLIED) {
       write.fail();
     } else {
@@ -32,7 +32,7 @@ final class Recording {
     return new Version(put.createIndex(), put.version());
   }
 
-  static Completion read(Optional<KeyValue> found, Evidence evidence, String consistency) {
+  static Completion read(Optional<KeyValue> found, ResponseHeader evidence, String consistency) {
     return new Completion(
         found.map(kv -> new Version(kv.createIndex(), kv.version())).orElse(null),
         evidence.node(),

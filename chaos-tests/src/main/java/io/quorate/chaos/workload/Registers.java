@@ -3,7 +3,7 @@ package io.quorate.chaos.workload;
 import io.grpc.StatusRuntimeException;
 import io.quorate.cli.history.check.AcknowledgedWrites;
 import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.Initial;
+import io.quorate.cli.history.check.InitialState;
 import io.quorate.cli.history.check.LinearizableRegisters;
 import io.quorate.cli.history.check.SessionGuarantees;
 import io.quorate.client.Bytes;
@@ -46,7 +46,7 @@ public final class Registers implements Workload {
   @Override
   public List<Checker> checkers() {
     return List.of(
-        new LinearizableRegisters(Initial.ABSENT),
+        new LinearizableRegisters(InitialState.ABSENT),
         new AcknowledgedWrites(),
         new SessionGuarantees());
   }
@@ -57,7 +57,7 @@ public final class Registers implements Workload {
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     if (number >= ORDINARY + stage.nodes().size()) {
       return stubborn(stage, number);
     }
@@ -67,7 +67,7 @@ public final class Registers implements Workload {
     return new Client(stage, client, ordinary ? 40 : 80, number);
   }
 
-  private Worker stubborn(Stage stage, int number) {
+  private Worker stubborn(WorkloadContext stage, int number) {
     var node = stage.node(number);
     var recorder = stage.recorder("stubborn-" + node);
     var random = stage.random(number);
@@ -88,17 +88,17 @@ public final class Registers implements Workload {
    * A few keys at a time, so that they are contended; new ones soon, so that what is unknown of the
    * old does not burden the search.
    */
-  private Bytes nextKey(Stage stage, SplittableRandom random) {
+  private Bytes nextKey(WorkloadContext stage, SplittableRandom random) {
     var generation = operations.getAndIncrement() / OPERATIONS;
     return key(stage, generation * KEYS + random.nextInt(KEYS));
   }
 
-  private static Bytes key(Stage stage, int number) {
+  private static Bytes key(WorkloadContext stage, int number) {
     return Bytes.utf8(stage.key(Integer.toString(number)));
   }
 
   private final class Client implements Worker {
-    private final Stage stage;
+    private final WorkloadContext stage;
     private final Kv kv;
     private final String values;
     private final int readPercent;
@@ -106,7 +106,7 @@ public final class Registers implements Workload {
     private final Map<Bytes, Long> seen = new HashMap<>();
     private int written;
 
-    Client(Stage stage, QuorateClient client, int readPercent, int number) {
+    Client(WorkloadContext stage, QuorateClient client, int readPercent, int number) {
       this.stage = stage;
       this.kv = client.kv();
       this.readPercent = readPercent;
@@ -148,7 +148,7 @@ public final class Registers implements Workload {
   }
 
   @Override
-  public void finish(Stage stage) {
+  public void finish(WorkloadContext stage) {
     var keys = (operations.get() / OPERATIONS + 1) * KEYS;
     stage.readEverywhere(IntStream.range(0, keys).mapToObj(key -> key(stage, key)).toList());
   }

@@ -37,11 +37,11 @@ public final class Scans implements Workload {
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     return number == 0 ? writer(stage) : scanner(stage, number);
   }
 
-  private static Worker writer(Stage stage) {
+  private static Worker writer(WorkloadContext stage) {
     var kv = stage.client().kv();
     var random = stage.random(0);
     return () -> {
@@ -54,7 +54,7 @@ public final class Scans implements Workload {
     };
   }
 
-  private static Worker scanner(Stage stage, int number) {
+  private static Worker scanner(WorkloadContext stage, int number) {
     var kv = stage.client(stage.node(number)).kv();
     var recorder = stage.recorder("scanner-" + number);
     var options = ScanOptions.prefix(stage.key("")).withLimit(PAGE);

@@ -3,9 +3,9 @@ package io.quorate.chaos.workload;
 import io.quorate.cli.history.check.Checker;
 import io.quorate.cli.history.check.SessionGuarantees;
 import io.quorate.client.Consistency;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.Kv;
 import io.quorate.client.QuorateException;
-import io.quorate.client.Token;
 import io.quorate.history.OperationKind;
 import io.quorate.history.Recorder;
 import java.time.Duration;
@@ -34,22 +34,22 @@ public final class Sessions implements Workload {
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     var nodes =
         stage.nodes().stream().map(node -> stage.client(node).kv().withTimeout(PATIENCE)).toList();
     return new User(stage, nodes, number);
   }
 
   private static final class User implements Worker {
-    private final Stage stage;
+    private final WorkloadContext stage;
     private final List<Kv> nodes;
     private final Recorder recorder;
     private final SplittableRandom random;
     private final int number;
-    private @Nullable Token token;
+    private @Nullable ConsistencyToken token;
     private int written;
 
-    User(Stage stage, List<Kv> nodes, int number) {
+    User(WorkloadContext stage, List<Kv> nodes, int number) {
       this.stage = stage;
       this.nodes = nodes;
       this.number = number;
@@ -98,7 +98,7 @@ public final class Sessions implements Workload {
       }
     }
 
-    private void saw(Token other) {
+    private void saw(ConsistencyToken other) {
       token = token == null ? other : token.max(other);
     }
   }

@@ -31,18 +31,18 @@ public final class Staleness implements Workload {
   }
 
   @Override
-  public Worker worker(Stage stage, int number) {
+  public Worker worker(WorkloadContext stage, int number) {
     return number == 0 ? writer(stage) : reader(stage, number);
   }
 
-  private static Worker writer(Stage stage) {
+  private static Worker writer(WorkloadContext stage) {
     var kv = stage.recorded("writer").kv();
     var random = stage.random(0);
     return () ->
         kv.put(stage.key(Integer.toString(random.nextInt(KEYS))), Long.toString(System.nanoTime()));
   }
 
-  private static Worker reader(Stage stage, int number) {
+  private static Worker reader(WorkloadContext stage, int number) {
     var node = stage.node(number);
     var kv = stage.recorded("at-" + node, node).kv();
     var random = stage.random(number);

@@ -24,11 +24,11 @@ public interface Workload {
   }
 
   /** Done once, while all is well, before any worker starts. */
-  default void prepare(Stage stage) {}
+  default void prepare(WorkloadContext stage) {}
 
   /** Worker {@code number}, counted from 0. */
-  Worker worker(Stage stage, int number);
+  Worker worker(WorkloadContext stage, int number);
 
   /** Done once when all is well again and the workers have ended: reads in which a loss shows. */
-  default void finish(Stage stage) {}
+  default void finish(WorkloadContext stage) {}
 }

@@ -3,12 +3,12 @@ package io.quorate.chaos.workload;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.KeyValue;
 import io.quorate.client.OpResult;
+import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
-import io.quorate.client.Resolution;
 import io.quorate.history.Completion;
-import io.quorate.history.Recorded;
+import io.quorate.history.RecordedOperation;
 import io.quorate.history.Version;
 import java.util.Optional;
 
@@ -31,7 +31,7 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> f
         found(failure));
   }
 
-  static WriteOutcome of(Resolution resolution) {
+  static WriteOutcome of(OperationOutcome resolution) {
     return new WriteOutcome(
         resolution.outcome(),
         resolution.result(),
@@ -56,7 +56,7 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> f
   }
 
   /** Completes the write, or the branch of a transaction that writes. */
-  void complete(Recorded write) {
+  void complete(RecordedOperation write) {
     switch (outcome) {
       case APPLIED -> result.ifPresentOrElse(done -> complete(write, done), write::info);
       case NOT_APPLIED -> write.fail(found.map(WriteOutcome::refused).orElse(Completion.NONE));
@@ -64,7 +64,7 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> f
     }
   }
 
-  private static void complete(Recorded write, OpResult result) {
+  private static void complete(RecordedOperation write, OpResult result) {
     switch (result) {
       case OpResult.Transaction done when done.succeeded() ->
           complete(write, done.results().getFirst());

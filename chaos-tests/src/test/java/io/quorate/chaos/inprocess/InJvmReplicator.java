@@ -1,13 +1,13 @@
 package io.quorate.chaos.inprocess;
 
 import io.quorate.command.Entry;
-import io.quorate.server.consensus.Committed;
-import io.quorate.server.consensus.Consensus;
-import io.quorate.server.consensus.GroupSpec;
-import io.quorate.server.consensus.Leadership;
-import io.quorate.server.consensus.Membership;
-import io.quorate.server.consensus.PeerAddress;
-import io.quorate.server.consensus.Role;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.Role;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -72,7 +72,7 @@ final class InJvmReplicator implements Consensus {
   }
 
   @Override
-  public CompletableFuture<Committed> propose(Entry entry) {
+  public CompletableFuture<CommittedEntry> propose(Entry entry) {
     throw new UnsupportedOperationException();
   }
 }

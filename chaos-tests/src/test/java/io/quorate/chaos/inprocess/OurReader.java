@@ -6,8 +6,8 @@ import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.link.Links;
-import io.quorate.server.read.ReadIndex;
+import io.quorate.server.request.read.ReadIndex;
+import io.quorate.server.transport.peer.PeerTransport;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +46,7 @@ final class OurReader implements AutoCloseable {
     readIndex.close();
   }
 
-  private record CuttableLinks(InJvmGroup group, InJvmServer from) implements Links {
+  private record CuttableLinks(InJvmGroup group, InJvmServer from) implements PeerTransport {
     @Override
     public CompletableFuture<LinkFrame> ask(String peer, LinkFrame question, Deadline deadline) {
       if (!question.hasTermRequest()) {

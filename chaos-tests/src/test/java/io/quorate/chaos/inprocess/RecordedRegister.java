@@ -1,13 +1,13 @@
 package io.quorate.chaos.inprocess;
 
 import io.quorate.chaos.Await;
-import io.quorate.cli.history.check.Initial;
+import io.quorate.cli.history.check.CheckResult;
+import io.quorate.cli.history.check.InitialState;
 import io.quorate.cli.history.check.LinearizableRegisters;
-import io.quorate.cli.history.check.Report;
 import io.quorate.cli.history.read.History;
 import io.quorate.history.Completion;
 import io.quorate.history.OperationKind;
-import io.quorate.history.Recorded;
+import io.quorate.history.RecordedOperation;
 import io.quorate.history.Recorder;
 import io.quorate.history.RecorderOptions;
 import java.io.IOException;
@@ -86,7 +86,7 @@ final class RecordedRegister implements AutoCloseable {
             });
   }
 
-  private static void answered(Recorded read, String value) {
+  private static void answered(RecordedOperation read, String value) {
     // The state machine begins with an empty text, a history with an absent key.
     read.ok(value.isEmpty() ? null : value, Completion.NONE);
   }
@@ -102,18 +102,18 @@ final class RecordedRegister implements AutoCloseable {
   }
 
   /** What the checker says of Ratis' reads, once this is closed. */
-  Report judgeRatisReads() throws IOException {
+  CheckResult judgeRatisReads() throws IOException {
     return judge("ratis-reads");
   }
 
   /** What it says of ours. */
-  Report judgeOurReads() throws IOException {
+  CheckResult judgeOurReads() throws IOException {
     return judge("our-reads");
   }
 
-  private Report judge(String reads) throws IOException {
+  private CheckResult judge(String reads) throws IOException {
     var history = History.read(file("writes"), file(reads));
-    return new LinearizableRegisters(Initial.ABSENT).check(history);
+    return new LinearizableRegisters(InitialState.ABSENT).check(history);
   }
 
   /** Waits for our reads, which end with their rounds at the latest. */

@@ -1,6 +1,6 @@
 package io.quorate.chaos.planted;
 
-import io.quorate.server.api.KvPorts;
+import io.quorate.server.api.KvApi;
 
 /** What is wrong with a {@link PlantedServer}. */
 public enum Bug {
@@ -27,25 +27,25 @@ public enum Bug {
   /** It fails while it starts, in a way that nobody foresaw. */
   FAILED_START;
 
-  KvPorts plant(KvPorts sound) {
+  KvApi plant(KvApi sound) {
     return switch (this) {
       case READS_WITHOUT_BARRIER ->
-          new KvPorts(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::weakened));
-      case SLEEPING_LEASE -> new KvPorts(sound.writes(), new SleepingLease(sound.reads()));
+          new KvApi(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::weakened));
+      case SLEEPING_LEASE -> new KvApi(sound.writes(), new SleepingLease(sound.reads()));
       case EARLY_ACKNOWLEDGEMENT ->
-          new KvPorts(new EarlyAcknowledgement(sound.writes()), sound.reads());
-      case FORGOTTEN_SESSIONS -> new KvPorts(new ForgottenSessions(sound.writes()), sound.reads());
+          new KvApi(new EarlyAcknowledgement(sound.writes()), sound.reads());
+      case FORGOTTEN_SESSIONS -> new KvApi(new ForgottenSessions(sound.writes()), sound.reads());
       case UNPINNED_PAGES ->
-          new KvPorts(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::unpinned));
-      case TORN_READS -> new KvPorts(sound.writes(), new TornReads(sound.reads()));
+          new KvApi(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::unpinned));
+      case TORN_READS -> new KvApi(sound.writes(), new TornReads(sound.reads()));
       case IGNORED_TOKENS ->
-          new KvPorts(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::withoutToken));
-      case CLAIMED_FRESHNESS -> new KvPorts(sound.writes(), new ClaimedFreshness(sound.reads()));
+          new KvApi(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::withoutToken));
+      case CLAIMED_FRESHNESS -> new KvApi(sound.writes(), new ClaimedFreshness(sound.reads()));
       case DROPPED_COMPARES ->
-          new KvPorts(
+          new KvApi(
               new ChangedWrites(sound.writes(), ChangedWrites::withoutCompares), sound.reads());
       case DROPPED_PRECONDITIONS ->
-          new KvPorts(
+          new KvApi(
               new ChangedWrites(sound.writes(), ChangedWrites::withoutPrecondition), sound.reads());
       case FAILED_START -> throw new IllegalStateException("planted");
     };

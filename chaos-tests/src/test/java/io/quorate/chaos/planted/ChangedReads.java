@@ -4,13 +4,13 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Reads;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /** Does not read what was asked, but something similar. */
-record ChangedReads(Reads sound, UnaryOperator<ReadRequest> change) implements Reads {
+record ChangedReads(ReadApi sound, UnaryOperator<ReadRequest> change) implements ReadApi {
   static ReadRequest weakened(ReadRequest request) {
     var options = request.getOptions().toBuilder().setConsistency(Consistency.EVENTUAL);
     return request.toBuilder().setOptions(options).build();
@@ -30,12 +30,12 @@ record ChangedReads(Reads sound, UnaryOperator<ReadRequest> change) implements R
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, Call call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
     return sound.read(change.apply(request), call);
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, Call call) {
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
     return sound.scan(request, call);
   }
 }

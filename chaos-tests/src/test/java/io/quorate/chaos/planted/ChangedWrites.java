@@ -3,15 +3,15 @@ package io.quorate.chaos.planted;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Writes;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.WriteApi;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
 /** Does not carry out what was asked, but something similar. */
-record ChangedWrites(Writes sound, UnaryOperator<Operation> change) implements Writes {
+record ChangedWrites(WriteApi sound, UnaryOperator<Operation> change) implements WriteApi {
   static Operation withoutCompares(Operation operation) {
     var unconditional = operation.getTransaction().toBuilder().clearCompares();
     return operation.hasTransaction()
@@ -26,7 +26,7 @@ record ChangedWrites(Writes sound, UnaryOperator<Operation> change) implements W
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, Call call, Executor answering) {
+      List<WriteRequest> writes, RequestContext call, Executor answering) {
     return sound.writeAll(writes.stream().map(this::changed).toList(), call, answering);
   }
 

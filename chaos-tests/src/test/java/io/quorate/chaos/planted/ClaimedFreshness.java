@@ -4,14 +4,14 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Reads;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 
 /** Answers a bounded read from whatever the node has, and claims that there is nothing newer. */
-record ClaimedFreshness(Reads sound) implements Reads {
+record ClaimedFreshness(ReadApi sound) implements ReadApi {
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, Call call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
     return request.getOptions().getConsistency() == Consistency.BOUNDED
         ? sound.read(ChangedReads.weakened(request), call).thenApply(ClaimedFreshness::fresh)
         : sound.read(request, call);
@@ -23,7 +23,7 @@ record ClaimedFreshness(Reads sound) implements Reads {
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, Call call) {
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
     return sound.scan(request, call);
   }
 }

@@ -6,18 +6,18 @@ import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Writes;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.WriteApi;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
 /** Answers a put without condition at once, and has it carried out meanwhile. */
-record EarlyAcknowledgement(Writes sound) implements Writes {
+record EarlyAcknowledgement(WriteApi sound) implements WriteApi {
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, Call call, Executor answering) {
+      List<WriteRequest> writes, RequestContext call, Executor answering) {
     var real = sound.writeAll(writes, call, answering);
     return IntStream.range(0, real.size())
         .mapToObj(i -> early(writes.get(i), real.get(i)))

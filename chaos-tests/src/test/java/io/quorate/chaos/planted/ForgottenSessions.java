@@ -3,9 +3,9 @@ package io.quorate.chaos.planted;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Call;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.Writes;
+import io.quorate.server.api.WriteApi;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,22 +17,22 @@ import java.util.stream.IntStream;
  * Carries writes of keys out without their session, which would tell a retry from a new write. And
  * loses some replies on their way, as a network may, so that there are retries of what was done.
  */
-final class ForgottenSessions implements Writes {
+final class ForgottenSessions implements WriteApi {
   private static final Set<Operation.KindCase> OF_KEYS =
       Set.of(Operation.KindCase.PUT, Operation.KindCase.DELETE, Operation.KindCase.TRANSACTION);
 
   private static final int ONE_REPLY_LOST_OF = 50;
 
-  private final Writes sound;
+  private final WriteApi sound;
   private final AtomicInteger replies = new AtomicInteger();
 
-  ForgottenSessions(Writes sound) {
+  ForgottenSessions(WriteApi sound) {
     this.sound = sound;
   }
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, Call call, Executor answering) {
+      List<WriteRequest> writes, RequestContext call, Executor answering) {
     var replies = sound.writeAll(writes.stream().map(this::forgotten).toList(), call, answering);
     return IntStream.range(0, replies.size())
         .mapToObj(

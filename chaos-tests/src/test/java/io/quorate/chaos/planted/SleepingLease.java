@@ -4,8 +4,8 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Reads;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -15,15 +15,15 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A leader that was confirmed answers reads from what it has for a second and a half, less than an
  * election takes; but it counts the time in ticks of a timer, which rests with the process.
  */
-final class SleepingLease implements Reads {
+final class SleepingLease implements ReadApi {
   private static final int TICK_MS = 100;
   private static final int LEASE = 15;
   private static final int RENEWED_AT = 8;
 
-  private final Reads sound;
+  private final ReadApi sound;
   private final AtomicInteger ticksLeft = new AtomicInteger();
 
-  SleepingLease(Reads sound) {
+  SleepingLease(ReadApi sound) {
     this.sound = sound;
     var timer =
         Executors.newSingleThreadScheduledExecutor(
@@ -37,7 +37,7 @@ final class SleepingLease implements Reads {
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, Call call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
     var linearizable = request.getOptions().getConsistency() == Consistency.LINEARIZABLE;
     var left = ticksLeft.get();
     if (linearizable && left > 0) {
@@ -49,7 +49,7 @@ final class SleepingLease implements Reads {
     return linearizable ? renew(request, call) : sound.read(request, call);
   }
 
-  private CompletableFuture<ReadReply> renew(ReadRequest request, Call call) {
+  private CompletableFuture<ReadReply> renew(ReadRequest request, RequestContext call) {
     return sound
         .read(request, call)
         .thenApply(
@@ -62,7 +62,7 @@ final class SleepingLease implements Reads {
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, Call call) {
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
     return sound.scan(request, call);
   }
 }

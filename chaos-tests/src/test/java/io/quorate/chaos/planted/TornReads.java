@@ -4,23 +4,23 @@ import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Reads;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Answers a read of several keys with the last of them as the read before has found it. */
-final class TornReads implements Reads {
-  private final Reads sound;
+final class TornReads implements ReadApi {
+  private final ReadApi sound;
   private final AtomicReference<@Nullable GetResult> before = new AtomicReference<>();
 
-  TornReads(Reads sound) {
+  TornReads(ReadApi sound) {
     this.sound = sound;
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, Call call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
     var reply = sound.read(request, call);
     return request.hasMultiGet() ? reply.thenApply(this::torn) : reply;
   }
@@ -35,7 +35,7 @@ final class TornReads implements Reads {
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, Call call) {
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
     return sound.scan(request, call);
   }
 }

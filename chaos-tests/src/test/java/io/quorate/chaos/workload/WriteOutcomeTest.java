@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.Failure;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.OpResult;
 import io.quorate.client.OperationId;
+import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
-import io.quorate.client.Resolution;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -51,16 +51,17 @@ class WriteOutcomeTest {
   private static WriteOutcome resolved(
       Optional<OpResult> result, Optional<QuorateException> rejection) {
     var outcome = result.isPresent() ? Outcome.APPLIED : Outcome.NOT_APPLIED;
-    return WriteOutcome.of(new Resolution(new OperationId(1, 1), outcome, 9, result, rejection));
+    return WriteOutcome.of(
+        new OperationOutcome(new OperationId(1, 1), outcome, 9, result, rejection));
   }
 
   private static QuorateException refused(long found) {
-    var failure = Failure.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, "refused");
+    var failure = ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, "refused");
     return new PreconditionFailedException(failure, found);
   }
 
   private static WriteOutcome unmet(Optional<OpResult> result) {
-    var failure = Failure.of(ErrorCode.CONCERN_NOT_MET, Outcome.APPLIED, "not met");
+    var failure = ErrorDetails.of(ErrorCode.CONCERN_NOT_MET, Outcome.APPLIED, "not met");
     return WriteOutcome.of(
         new ConcernNotMetException(failure, 9, List.of(), 3, result, Optional.empty()));
   }

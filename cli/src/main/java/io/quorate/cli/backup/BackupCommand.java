@@ -1,6 +1,6 @@
 package io.quorate.cli.backup;
 
-import io.quorate.cli.Noun;
+import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code quorate backup}. */
@@ -14,4 +14,4 @@ import picocli.CommandLine.Command;
       BackupRestore.class,
       BackupPrune.class
     })
-public final class BackupCommand extends Noun {}
+public final class BackupCommand extends CommandGroup {}

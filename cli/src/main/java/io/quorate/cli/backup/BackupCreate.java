@@ -1,6 +1,6 @@
 package io.quorate.cli.backup;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
@@ -8,11 +8,11 @@ import io.quorate.cli.output.Plural;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
-import io.quorate.server.backup.Backup;
-import io.quorate.server.backup.BackupRun;
-import io.quorate.server.backup.Backups;
+import io.quorate.server.backup.BackupJob;
+import io.quorate.server.backup.BackupManifest;
+import io.quorate.server.backup.BackupStore;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.link.BackupSource;
+import io.quorate.server.transport.peer.BackupSource;
 import java.time.Duration;
 import java.util.Comparator;
 import picocli.CommandLine.Command;
@@ -29,10 +29,10 @@ import picocli.CommandLine.Option;
       "it was opened again and its records were found to add up to the digest that the nodes have."
     },
     footer = {"", "Example:", "  quorate backup create /mnt/backups"})
-final class BackupCreate extends ClientVerb {
+final class BackupCreate extends ClientCommand {
   private static final String REPLICA = "replica";
 
-  @Mixin private Place place = new Place();
+  @Mixin private RepositoryOptions place = new RepositoryOptions();
 
   @Option(
       names = "--from",
@@ -67,10 +67,10 @@ final class BackupCreate extends ClientVerb {
       var backups = place.open(progress);
       var node = node(status, backups);
       var made =
-          new BackupRun(
-                  backups, source, new BackupRun.Options(false, changeKey, (long) maxRate << 20))
+          new BackupJob(
+                  backups, source, new BackupJob.Options(false, changeKey, (long) maxRate << 20))
               .run(
-                  new BackupRun.Source(
+                  new BackupJob.Source(
                       status.cluster(),
                       status.groupId(),
                       node.id(),
@@ -83,7 +83,7 @@ final class BackupCreate extends ClientVerb {
     }
   }
 
-  private NodeStatus node(ClusterStatus status, Backups backups) throws Exception {
+  private NodeStatus node(ClusterStatus status, BackupStore backups) throws Exception {
     if (!from.equals(REPLICA)) {
       return status.nodes().stream()
           .filter(node -> node.id().equals(from))
@@ -94,8 +94,8 @@ final class BackupCreate extends ClientVerb {
                       "there is no node '%s'; there are %s"
                           .formatted(from, status.nodes().stream().map(NodeStatus::id).toList())));
     }
-    var last = backups.list().reversed().stream().findFirst().map(Backups.Listed::backup);
-    var before = last.map(Backup::node).orElse("");
+    var last = backups.list().reversed().stream().findFirst().map(BackupStore.Listed::backup);
+    var before = last.map(BackupManifest::node).orElse("");
     return status.nodes().stream()
         .filter(node -> node.reachable() && node.state().equals("running"))
         .filter(node -> !node.role().equals("witness")) // which has no data
@@ -111,7 +111,7 @@ final class BackupCreate extends ClientVerb {
                     ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node can be backed up"));
   }
 
-  private void report(BackupRun.Made made, Duration took) {
+  private void report(BackupJob.Made made, Duration took) {
     var backup = made.backup();
     if (output().json()) {
       output()

@@ -1,13 +1,13 @@
 package io.quorate.cli.backup;
 
 import io.quorate.cli.output.Json;
-import io.quorate.server.backup.Backup;
+import io.quorate.server.backup.BackupManifest;
 
 /** A backup as scripts see it. */
 final class BackupJson {
   private BackupJson() {}
 
-  static Json.Fields of(Backup backup) {
+  static Json.Fields of(BackupManifest backup) {
     return Json.fields()
         .add("id", backup.id())
         .add("created", backup.created())

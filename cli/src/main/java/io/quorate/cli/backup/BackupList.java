@@ -1,12 +1,12 @@
 package io.quorate.cli.backup;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Verb;
+import io.quorate.cli.Subcommand;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
-import io.quorate.server.backup.Backups;
+import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
-import io.quorate.server.backup.Progress;
+import io.quorate.server.backup.ProgressListener;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
@@ -23,12 +23,12 @@ import picocli.CommandLine.Mixin;
       "Exit code 3 when any other backup cannot be restored."
     },
     footer = {"", "Example:", "  quorate backup list /mnt/backups"})
-final class BackupList extends Verb {
-  @Mixin private Place place = new Place();
+final class BackupList extends Subcommand {
+  @Mixin private RepositoryOptions place = new RepositoryOptions();
 
   @Override
   public Integer call() throws IOException {
-    var all = place.open(Progress.NONE).list().reversed();
+    var all = place.open(ProgressListener.NONE).list().reversed();
     if (output().json()) {
       output().document(all.stream().map(BackupList::json).toList());
     } else if (all.isEmpty()) {
@@ -43,7 +43,7 @@ final class BackupList extends Verb {
     return healthy ? ExitCode.DONE : ExitCode.UNHEALTHY;
   }
 
-  private static void addRow(Table table, Backups.Listed listed) {
+  private static void addRow(Table table, BackupStore.Listed listed) {
     var backup = listed.backup();
     var entry = listed.entry();
     var created = entry == null ? "" : entry.time().truncatedTo(ChronoUnit.SECONDS).toString();
@@ -66,14 +66,14 @@ final class BackupList extends Verb {
         state);
   }
 
-  private static String kind(Backups.Listed listed) {
+  private static String kind(BackupStore.Listed listed) {
     var entry = listed.entry();
     return (entry == null ? CatalogEntry.Kind.UNKNOWN : entry.kind())
         .name()
         .toLowerCase(Locale.ROOT);
   }
 
-  private static Json.Fields json(Backups.Listed listed) {
+  private static Json.Fields json(BackupStore.Listed listed) {
     var backup = listed.backup();
     return (backup == null ? Json.fields().add("id", listed.id()) : BackupJson.of(backup))
         .add("kind", kind(listed))

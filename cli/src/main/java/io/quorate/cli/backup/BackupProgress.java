@@ -3,12 +3,12 @@ package io.quorate.cli.backup;
 import io.quorate.cli.Durations;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.ProgressLine;
-import io.quorate.server.backup.Progress;
+import io.quorate.server.backup.ProgressListener;
 import java.time.Duration;
 import java.util.Locale;
 
 /** What a long backup or restore does, and how long that will still take. */
-public final class BackupProgress implements Progress, AutoCloseable {
+public final class BackupProgress implements ProgressListener, AutoCloseable {
   private static final double MIB = 1 << 20;
 
   private final ProgressLine line;

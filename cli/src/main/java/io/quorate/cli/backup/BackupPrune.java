@@ -1,10 +1,10 @@
 package io.quorate.cli.backup;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Verb;
+import io.quorate.cli.Subcommand;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Plural;
-import io.quorate.server.backup.Progress;
+import io.quorate.server.backup.ProgressListener;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,8 +18,8 @@ import picocli.CommandLine.Option;
       "Abandoned backups and those that cannot be restored do not count toward --keep."
     },
     footer = {"", "Example:", "  quorate backup prune /mnt/backups --keep 7"})
-final class BackupPrune extends Verb {
-  @Mixin private Place place = new Place();
+final class BackupPrune extends Subcommand {
+  @Mixin private RepositoryOptions place = new RepositoryOptions();
 
   @Option(
       names = "--keep",
@@ -39,7 +39,7 @@ final class BackupPrune extends Verb {
   @Override
   public Integer call() throws IOException {
     if (keep < 1) throw usage("--keep is at least 1; found " + keep);
-    var pruned = place.open(Progress.NONE).prune(keep, unreadable);
+    var pruned = place.open(ProgressListener.NONE).prune(keep, unreadable);
     if (output().json()) {
       output()
           .document(

@@ -2,11 +2,11 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.Subcommand;
 import io.quorate.cli.Terminal;
-import io.quorate.cli.Tool;
-import io.quorate.cli.Verb;
+import io.quorate.cli.ToolName;
 import io.quorate.cli.output.Plural;
-import io.quorate.server.backup.Restore;
+import io.quorate.server.backup.RestoreJob;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,13 +36,13 @@ import picocli.CommandLine.Option;
       "  quorate backup restore /mnt/backups --config /etc/quorate/node.yaml",
       "  quorate backup restore /mnt/backups --in-place --plan   says what would be lost"
     })
-final class BackupRestore extends Verb {
+final class BackupRestore extends Subcommand {
   /** For the nodes to go over once they have copied the backup. */
   private static final Duration PATIENCE = Duration.ofMinutes(10);
 
-  @Mixin private Place place = new Place();
+  @Mixin private RepositoryOptions place = new RepositoryOptions();
 
-  @Mixin private Choice choice = new Choice();
+  @Mixin private BackupSelector choice = new BackupSelector();
 
   @Option(names = "--config", paramLabel = "FILE", description = "The node's configuration.")
   private @Nullable Path config;
@@ -94,7 +94,7 @@ final class BackupRestore extends Verb {
     }
   }
 
-  private void record(Restore restore, String groupId) {
+  private void record(RestoreJob restore, String groupId) {
     try {
       if (restore.recordNewCluster(groupId)) {
         output()
@@ -122,7 +122,7 @@ final class BackupRestore extends Verb {
     try (var progress = new BackupProgress(terminal())) {
       var backups = place.open(progress);
       var backup = choice.from(backups, output());
-      var restore = new Restore(backups, backup);
+      var restore = new RestoreJob(backups, backup);
       if (plan) restore.plan(node);
       else {
         var groupId = restore.into(List.of(node));
@@ -166,7 +166,7 @@ final class BackupRestore extends Verb {
 
   /** Returns the command that starts a node with the configuration that this restore used. */
   private String serverCommand() {
-    var command = new StringBuilder(Tool.NAME + " server");
+    var command = new StringBuilder(ToolName.NAME + " server");
     if (config != null) command.append(" --config ").append(config);
     settings.forEach((key, value) -> command.append(" --set ").append(key + "=" + value));
     return command.toString();

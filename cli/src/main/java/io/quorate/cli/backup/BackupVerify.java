@@ -2,7 +2,7 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Verb;
+import io.quorate.cli.Subcommand;
 import java.io.IOException;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -16,10 +16,10 @@ import picocli.CommandLine.Mixin;
       "Exit code 3 when something is damaged or missing; it says which file."
     },
     footer = {"", "Example:", "  quorate backup verify /mnt/backups"})
-final class BackupVerify extends Verb {
-  @Mixin private Place place = new Place();
+final class BackupVerify extends Subcommand {
+  @Mixin private RepositoryOptions place = new RepositoryOptions();
 
-  @Mixin private Choice choice = new Choice();
+  @Mixin private BackupSelector choice = new BackupSelector();
 
   @Override
   public Integer call() throws IOException {

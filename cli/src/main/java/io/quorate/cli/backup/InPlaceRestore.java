@@ -8,13 +8,13 @@ import io.quorate.cli.output.Plural;
 import io.quorate.client.Admin;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
-import io.quorate.client.RefusedException;
 import io.quorate.client.RestorePoint;
-import io.quorate.client.Resync;
-import io.quorate.server.backup.Backup;
-import io.quorate.server.backup.Backups;
+import io.quorate.client.ResyncStatus;
+import io.quorate.client.UnsafeOperationException;
+import io.quorate.server.backup.BackupManifest;
+import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
-import io.quorate.server.backup.Restore;
+import io.quorate.server.backup.RestoreJob;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 record InPlaceRestore(
     Admin admin, String place, BackupProgress progress, Terminal terminal, Output output) {
   /** The newest that the cluster's present history has, unless another one is chosen. */
-  Backup choose(Backups backups, Choice choice) throws IOException {
+  BackupManifest choose(BackupStore backups, BackupSelector choice) throws IOException {
     var groupId = admin.status().groupId();
     var backup =
         choice.from(backups, output, each -> each.groupId().equals(groupId) && isInHistory(each));
@@ -40,17 +40,17 @@ record InPlaceRestore(
     try {
       var point = new RestorePoint(place, backup.id(), backup.term(), backup.index());
       return admin.planRestore(point) == backup.index();
-    } catch (RefusedException unknown) {
+    } catch (UnsafeOperationException unknown) {
       return false;
     }
   }
 
-  private RestorePoint point(Backup backup) {
+  private RestorePoint point(BackupManifest backup) {
     return new RestorePoint(place, backup.id(), backup.term(), backup.index());
   }
 
   /** Reads all of the backup, and says what would happen. */
-  void plan(Backups backups, Backup backup) throws IOException {
+  void plan(BackupStore backups, BackupManifest backup) throws IOException {
     var lost = describe(backup);
     var startedAt = System.nanoTime();
     backups.verify(backup);
@@ -62,7 +62,7 @@ record InPlaceRestore(
   }
 
   /** Returns how many entries of the log would be lost. */
-  private long describe(Backup backup) {
+  private long describe(BackupManifest backup) {
     var status = admin.status();
     var kept = admin.planRestore(point(backup));
     var lost = Math.max(0, status.commitIndex() - kept);
@@ -84,7 +84,7 @@ record InPlaceRestore(
     return lost;
   }
 
-  void run(Backups backups, Backup backup, boolean acceptLoss) {
+  void run(BackupStore backups, BackupManifest backup, boolean acceptLoss) {
     var lost = describe(backup);
     if (!acceptLoss) {
       throw CommandFailure.refused("Nothing has changed. Accept the loss with --accept-loss.");
@@ -94,7 +94,7 @@ record InPlaceRestore(
       progress.clear();
       output.note(restored.message() + ".");
       try {
-        new Restore(backups, backup).recordInPlace(restored.epoch());
+        new RestoreJob(backups, backup).recordInPlace(restored.epoch());
       } catch (IOException e) {
         BackupRestore.warnUnrecorded(terminal, place, e);
       }
@@ -112,27 +112,29 @@ record InPlaceRestore(
     }
   }
 
-  private void show(Map<String, Resync> copies) {
+  private void show(Map<String, ResyncStatus> copies) {
     var running =
-        copies.values().stream().filter(copy -> copy.state() == Resync.State.RUNNING).toList();
+        copies.values().stream()
+            .filter(copy -> copy.state() == ResyncStatus.State.RUNNING)
+            .toList();
     if (!running.isEmpty()) {
       progress.at(
           "copying to " + copies.keySet().stream().sorted().collect(Collectors.joining(", ")),
-          running.stream().mapToLong(Resync::bytesReceived).min().orElse(0),
-          running.stream().mapToLong(Resync::bytesTotal).max().orElse(0));
+          running.stream().mapToLong(ResyncStatus::bytesReceived).min().orElse(0),
+          running.stream().mapToLong(ResyncStatus::bytesTotal).max().orElse(0));
       return;
     }
     progress.clear();
     copies.forEach(
         (node, copy) -> {
-          if (copy.state() != Resync.State.DONE) {
+          if (copy.state() != ResyncStatus.State.DONE) {
             output.note("%s has not copied the backup: %s".formatted(node, copy.message()));
           }
         });
   }
 
   /** For scripts; people have been told. */
-  private void report(Backup backup, long lost, boolean restored) {
+  private void report(BackupManifest backup, long lost, boolean restored) {
     if (output.json()) {
       output.document(BackupJson.of(backup).add("lost_entries", lost).add("restored", restored));
     }

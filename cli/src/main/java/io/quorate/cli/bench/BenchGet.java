@@ -21,11 +21,11 @@ import picocli.CommandLine.Mixin;
       "  quorate bench get --clients 64 --seconds 60",
       "  quorate bench get --read-consistency eventual --read-from nearest --keep"
     })
-final class BenchGet extends BenchVerb {
-  @Mixin private Reads reads = new Reads();
+final class BenchGet extends BenchSubcommand {
+  @Mixin private BenchReadOptions reads = new BenchReadOptions();
 
   @Override
   Workload workload() {
-    return new Workload("get", 1, new Writes(), reads);
+    return new Workload("get", 1, new BenchWriteOptions(), reads);
   }
 }

@@ -22,9 +22,9 @@ import picocli.CommandLine.Option;
       "  quorate bench mixed --clients 64 --seconds 60",
       "  quorate bench mixed --read-share 0.95 --rate 5000 -o json"
     })
-final class BenchMixed extends BenchVerb {
-  @Mixin private Writes writes = new Writes();
-  @Mixin private Reads reads = new Reads();
+final class BenchMixed extends BenchSubcommand {
+  @Mixin private BenchWriteOptions writes = new BenchWriteOptions();
+  @Mixin private BenchReadOptions reads = new BenchReadOptions();
 
   @Option(
       names = "--read-share",

@@ -21,11 +21,11 @@ import picocli.CommandLine.Mixin;
       "  quorate bench put --clients 256 --connections 256 --value-size 1024 -o json",
       "  quorate bench put --rate 2000"
     })
-final class BenchPut extends BenchVerb {
-  @Mixin private Writes writes = new Writes();
+final class BenchPut extends BenchSubcommand {
+  @Mixin private BenchWriteOptions writes = new BenchWriteOptions();
 
   @Override
   Workload workload() {
-    return new Workload("put", 0, writes, new Reads());
+    return new Workload("put", 0, writes, new BenchReadOptions());
   }
 }

@@ -3,13 +3,13 @@ package io.quorate.cli.bench;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Terminal;
+import io.quorate.cli.bench.load.LoadRun;
 import io.quorate.cli.bench.load.Loader;
 import io.quorate.cli.bench.load.Loader.Loaded;
 import io.quorate.cli.bench.load.Report;
 import io.quorate.cli.bench.load.ReportJson;
 import io.quorate.cli.bench.load.ReportText;
-import io.quorate.cli.bench.load.Run;
-import io.quorate.cli.bench.load.Second;
+import io.quorate.cli.bench.load.SecondSample;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Output;
 import io.quorate.client.QuorateException;
@@ -19,11 +19,11 @@ import java.util.concurrent.CompletionException;
 
 /** One run against a cluster, from the first look at its keys to their deletion. */
 final class BenchRun {
-  private final Order order;
+  private final BenchConfig order;
   private final Terminal terminal;
   private final Output output;
 
-  BenchRun(Order order, Terminal terminal, Output output) {
+  BenchRun(BenchConfig order, Terminal terminal, Output output) {
     this.order = order;
     this.terminal = terminal;
     this.output = output;
@@ -31,7 +31,7 @@ final class BenchRun {
 
   /** Does it, prints the results, and answers the exit code. */
   int run() throws InterruptedException {
-    try (var interruption = new Interruption();
+    try (var interruption = new ShutdownHandler();
         var clients = Clients.open(order);
         var keys = new StoredKeys(clients.first().kv(), order, interruption, output::note)) {
       var targets = clients.targets(order.workload());
@@ -40,14 +40,14 @@ final class BenchRun {
               ? Optional.of(load(targets, interruption))
               : Optional.<Loaded>empty();
       output.note(order.title());
-      var run = Run.of(order.plan(), order.pace(), targets, order.times());
+      var run = LoadRun.of(order.plan(), order.pace(), targets, order.times());
       var report = run.run(interruption.asked(), this::progress);
       print(report, loaded);
       return exitCode(report);
     }
   }
 
-  private Loaded load(List<QuorateTarget> targets, Interruption interruption) {
+  private Loaded load(List<QuorateTarget> targets, ShutdownHandler interruption) {
     output.note("loading %,d keys".formatted(order.plan().keys().count()));
     try {
       var loaded = Loader.load(order.plan(), targets, interruption::isAsked);
@@ -65,7 +65,7 @@ final class BenchRun {
         .formatted(loaded.keys(), loaded.seconds(), loaded.keysPerSecond());
   }
 
-  private void progress(Second second) {
+  private void progress(SecondSample second) {
     if (terminal.interactive()) output.note(ReportText.progress(second));
   }
 

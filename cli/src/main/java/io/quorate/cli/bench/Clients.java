@@ -20,14 +20,14 @@ final class Clients implements AutoCloseable {
   }
 
   /** Throws {@link IllegalArgumentException} when an endpoint is none. */
-  static Clients open(Order order) {
+  static Clients open(BenchConfig order) {
     var all = new ArrayList<QuorateClient>();
     for (var i = 0; i < order.connections(); i++) all.add(open(order, calls(order)));
     return new Clients(all);
   }
 
   /** Calls that one of them may have in flight, so that it refuses none. */
-  private static int calls(Order order) {
+  private static int calls(BenchConfig order) {
     var load = Math.ceilDiv(order.pace().most(), order.connections());
     return Math.max(load, Loader.window(order.plan().valueSize())) + 1;
   }
@@ -36,7 +36,7 @@ final class Clients implements AutoCloseable {
    * Futures complete on the thread of the sockets: the load does not block there, a hop to another thread would cost more than
    * what is done, and what the replies of one frame set off leaves in one frame again.
    */
-  private static QuorateClient open(Order order, int calls) {
+  private static QuorateClient open(BenchConfig order, int calls) {
     var bytes = (long) calls * (order.plan().valueSize() + CALL_BYTES);
     return QuorateClient.builder()
         .endpoints(order.endpoints())

@@ -1,9 +1,9 @@
 package io.quorate.cli.bench;
 
 import io.quorate.cli.bench.load.Keys;
-import io.quorate.cli.bench.load.Pace;
-import io.quorate.cli.bench.load.Plan;
-import io.quorate.cli.bench.load.Run;
+import io.quorate.cli.bench.load.LoadPlan;
+import io.quorate.cli.bench.load.LoadRun;
+import io.quorate.cli.bench.load.Schedule;
 import io.quorate.command.Limits;
 import java.time.Duration;
 import java.util.List;
@@ -84,7 +84,7 @@ final class LoadOptions {
   private boolean keep;
 
   /** Throws {@link IllegalArgumentException} when the options make no sense. */
-  Order order(Workload workload, Duration timeout, List<String> endpoints) {
+  BenchConfig order(Workload workload, Duration timeout, List<String> endpoints) {
     require("--seconds", seconds, 1, MOST_SECONDS);
     require("--warm-up", warmUp, 0, MOST_SECONDS);
     require("--value-size", valueSize, 0, Limits.VALUE_BYTES);
@@ -93,19 +93,20 @@ final class LoadOptions {
     require("--connections", connections, 1, Math.min(MOST_CONNECTIONS, pace.most()));
     requireMemory(pace.most());
     var order =
-        new Order(
+        new BenchConfig(
             workload,
-            new Plan(new Keys(Order.PREFIX, keys), valueSize, workload.readShare(), seed()),
+            new LoadPlan(
+                new Keys(BenchConfig.PREFIX, keys), valueSize, workload.readShare(), seed()),
             pace,
             connections,
-            new Run.Times(warmUp, seconds, timeout),
+            new LoadRun.Times(warmUp, seconds, timeout),
             keep,
             endpoints);
     var _ = order.parameters(); // whatever is wrong with the workload's options shows now
     return order;
   }
 
-  private Pace pace() {
+  private Schedule pace() {
     var wanted = rate;
     if (wanted == null) {
       if (maxOutstanding != null) {
@@ -113,7 +114,7 @@ final class LoadOptions {
       }
       var callers = clients == null ? DEFAULT_CLIENTS : clients;
       require("--clients", callers, 1, MOST_OUTSTANDING);
-      return new Pace.Closed(callers);
+      return new Schedule.Closed(callers);
     }
     if (clients != null) {
       throw new IllegalArgumentException(
@@ -125,7 +126,7 @@ final class LoadOptions {
     }
     var most = maxOutstanding == null ? DEFAULT_OUTSTANDING : maxOutstanding;
     require("--max-outstanding", most, 1, MOST_OUTSTANDING);
-    return new Pace.Open(wanted, most);
+    return new Schedule.Open(wanted, most);
   }
 
   private long seed() {

@@ -17,17 +17,17 @@ final class StoredKeys implements AutoCloseable {
   private static final int CHUNK = 5_000;
 
   private static final String REST =
-      "delete what is left with: quorate kv delete --prefix " + Order.PREFIX;
+      "delete what is left with: quorate kv delete --prefix " + BenchConfig.PREFIX;
 
   private final Kv kv;
   private final Keys keys;
   private final boolean complete;
   private final boolean keep;
-  private final Interruption interruption;
+  private final ShutdownHandler interruption;
   private final Consumer<String> note;
 
   /** Looks for them; {@code note} is told what happens, for people. */
-  StoredKeys(Kv kv, Order order, Interruption interruption, Consumer<String> note) {
+  StoredKeys(Kv kv, BenchConfig order, ShutdownHandler interruption, Consumer<String> note) {
     this.kv = kv;
     this.keys = order.plan().keys();
     this.interruption = interruption;

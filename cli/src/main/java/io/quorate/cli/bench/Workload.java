@@ -6,4 +6,4 @@ package io.quorate.cli.bench;
  * @param name the verb: {@code put}
  * @param readShare part of the operations that are gets
  */
-record Workload(String name, double readShare, Writes writes, Reads reads) {}
+record Workload(String name, double readShare, BenchWriteOptions writes, BenchReadOptions reads) {}

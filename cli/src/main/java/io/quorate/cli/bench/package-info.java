@@ -10,7 +10,7 @@
  *
  * <p>Threads: the verb's own, which looks once a second; one per client, on which replies arrive,
  * are recorded and answered with the next operation; the pace of an open loop; and the JVM's
- * shutdown hook, through which Ctrl-C comes ({@code Interruption}).
+ * shutdown hook, through which Ctrl-C comes ({@code ShutdownHandler}).
  */
 @NullMarked
 package io.quorate.cli.bench;

@@ -1,8 +1,8 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Noun;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.client.Election;
@@ -20,13 +20,13 @@ import picocli.CommandLine.Option;
     name = "election",
     description = "Past changes of leader, with cause and cost.",
     subcommands = ElectionCommand.ListElections.class)
-public final class ElectionCommand extends Noun {
+public final class ElectionCommand extends CommandGroup {
 
   @Command(
       name = "list",
       description = "Shows the last leader changes, the newest first.",
       footer = {"", "Example:", "  quorate election list --explain"})
-  static final class ListElections extends ClientVerb {
+  static final class ListElections extends ClientCommand {
     private static final DateTimeFormatter TIME =
         DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS", Locale.ROOT);
 

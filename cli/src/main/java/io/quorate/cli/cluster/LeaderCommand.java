@@ -1,6 +1,6 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.Noun;
+import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code quorate leader}: who orders the writes. */
@@ -8,4 +8,4 @@ import picocli.CommandLine.Command;
     name = "leader",
     description = "The leader of the cluster.",
     subcommands = {LeaderShow.class, LeaderTransfer.class, LeaderStepDown.class, LeaderElect.class})
-public final class LeaderCommand extends Noun {}
+public final class LeaderCommand extends CommandGroup {}

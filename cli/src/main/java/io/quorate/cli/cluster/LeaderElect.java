@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
       "Nothing changes when the named one leads already. --timeout is 10s by default."
     },
     footer = {"", "Example:", "  quorate leader elect n2 --wait"})
-final class LeaderElect extends LeaderVerb {
+final class LeaderElect extends LeaderSubcommand {
   @Parameters(arity = "0..1", paramLabel = "NODE", description = "Node to elect.")
   private @Nullable String node;
 

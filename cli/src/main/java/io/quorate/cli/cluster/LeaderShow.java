@@ -1,6 +1,6 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.Election;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
         "Shows who leads, whom it followed, and how long its election took. Exit code 3 when nobody"
             + " leads.",
     footer = {"", "Example:", "  quorate leader show"})
-final class LeaderShow extends ClientVerb {
+final class LeaderShow extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var status = client.admin().status();

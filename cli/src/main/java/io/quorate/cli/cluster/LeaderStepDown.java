@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
     description =
         "Makes the leader hand over to the best placed voter. --timeout is 10s by default.",
     footer = {"", "Example:", "  quorate leader step-down --wait"})
-final class LeaderStepDown extends LeaderVerb {
+final class LeaderStepDown extends LeaderSubcommand {
   @Override
   LeaderChange change(Admin admin, Duration timeout) {
     return admin.stepDown();

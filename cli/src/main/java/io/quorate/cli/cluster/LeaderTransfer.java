@@ -11,7 +11,7 @@ import picocli.CommandLine.Parameters;
     name = "transfer",
     description = "Hands leadership to a named voter. --timeout is 10s by default.",
     footer = {"", "Example:", "  quorate leader transfer n2 --wait"})
-final class LeaderTransfer extends LeaderVerb {
+final class LeaderTransfer extends LeaderSubcommand {
   @Parameters(paramLabel = "NODE", description = "Node to elect.")
   private String node = "";
 

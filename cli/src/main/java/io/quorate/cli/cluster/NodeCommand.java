@@ -1,6 +1,6 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.Noun;
+import io.quorate.cli.CommandGroup;
 import io.quorate.client.Admin;
 import io.quorate.client.MembershipChange;
 import java.util.Locale;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
       NodeCommand.Drain.class,
       NodeOkToStop.class
     })
-public final class NodeCommand extends Noun {
+public final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "add",
@@ -29,7 +29,7 @@ public final class NodeCommand extends Noun {
         "--timeout is 60s by default."
       },
       footer = {"", "Example:", "  quorate node add 10.0.0.4:7400 --as learner"})
-  static final class Add extends MembershipVerb {
+  static final class Add extends MembershipSubcommand {
     /** What a node may be added as. */
     enum As {
       VOTER,
@@ -55,7 +55,7 @@ public final class NodeCommand extends Noun {
       name = "remove",
       description = "Removes a node from the cluster for good. --timeout is 60s by default.",
       footer = {"", "Example:", "  quorate node remove n4"})
-  static final class Remove extends MembershipVerb {
+  static final class Remove extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "The node.")
     private String node = "";
 
@@ -75,7 +75,7 @@ public final class NodeCommand extends Noun {
       name = "promote",
       description = "Gives a learner a vote, when it has caught up. --timeout is 60s by default.",
       footer = {"", "Example:", "  quorate node promote n4"})
-  static final class Promote extends MembershipVerb {
+  static final class Promote extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "The learner.")
     private String node = "";
 
@@ -89,7 +89,7 @@ public final class NodeCommand extends Noun {
       name = "demote",
       description = "Makes a voter a learner. --timeout is 60s by default.",
       footer = {"", "Example:", "  quorate node demote n3"})
-  static final class Demote extends MembershipVerb {
+  static final class Demote extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "The voter.")
     private String node = "";
 
@@ -104,7 +104,7 @@ public final class NodeCommand extends Noun {
       description =
           "Hands the node's leadership over and keeps it from leading, before maintenance.",
       footer = {"", "Examples:", "  quorate node drain n1", "  quorate node drain n1 --undo"})
-  static final class Drain extends MembershipVerb {
+  static final class Drain extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "The node.")
     private String node = "";
 

@@ -1,10 +1,10 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
+import io.quorate.client.OkToStopResult;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.StopAdvice;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
       "Example:",
       "  quorate node ok-to-stop n2 --explain && ssh n2 systemctl stop quorate"
     })
-final class NodeOkToStop extends ClientVerb {
+final class NodeOkToStop extends ClientCommand {
   @Parameters(paramLabel = "NODE", description = "The node.")
   private String node = "";
 
@@ -47,7 +47,7 @@ final class NodeOkToStop extends ClientVerb {
     return advice.ok() ? ExitCode.DONE : ExitCode.REFUSED;
   }
 
-  private void print(StopAdvice advice) {
+  private void print(OkToStopResult advice) {
     var reason = advice.reason().isEmpty() ? "" : ": " + advice.reason();
     output()
         .line(

@@ -1,6 +1,6 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "  quorate status --watch",
       "  quorate status -o json"
     })
-public final class StatusCommand extends ClientVerb {
+public final class StatusCommand extends ClientCommand {
   private static final String CLEAR = "\u001b[H\u001b[2J";
 
   @Option(names = "--watch", description = "Repeats until interrupted.")

@@ -3,8 +3,8 @@ package io.quorate.cli.data;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
-import io.quorate.client.Metric;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -97,7 +97,7 @@ final class CheckedSource implements DocumentSource {
       if (!Float.isFinite(number)) throw invalid(document, "has " + number + " in its vector");
       zero &= number == 0;
     }
-    if (zero && collection.metric() == Metric.COSINE) {
+    if (zero && collection.metric() == DistanceMetric.COSINE) {
       throw invalid(document, "has a zero vector, for which cosine similarity is undefined");
     }
   }

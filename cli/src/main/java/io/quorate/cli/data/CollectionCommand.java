@@ -1,13 +1,13 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Noun;
 import io.quorate.cli.output.Output;
 import io.quorate.cli.output.Table;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
-import io.quorate.client.Metric;
+import io.quorate.client.DistanceMetric;
 import io.quorate.client.QuorateClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
       CollectionCommand.Describe.class,
       CollectionCommand.Drop.class
     })
-public final class CollectionCommand extends Noun {
+public final class CollectionCommand extends CommandGroup {
 
   @Command(
       name = "create",
@@ -39,7 +39,7 @@ public final class CollectionCommand extends Noun {
         "  quorate collection create pages --text title --text body",
         "  quorate collection create settings"
       })
-  static final class Create extends ClientVerb {
+  static final class Create extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "Letters, digits, _ - and .")
     private String name = "";
 
@@ -53,7 +53,7 @@ public final class CollectionCommand extends Noun {
         names = "--metric",
         paramLabel = "cosine|dot|euclidean",
         description = "How near two vectors are (default: cosine).")
-    private Metric metric = Metric.COSINE;
+    private DistanceMetric metric = DistanceMetric.COSINE;
 
     @Option(
         names = "--index",
@@ -86,12 +86,12 @@ public final class CollectionCommand extends Noun {
       name = "list",
       description = "Shows the collections.",
       footer = {"", "Example:", "  quorate collection list"})
-  static final class ListAll extends ClientVerb {
+  static final class ListAll extends ClientCommand {
     @Override
     protected int run(QuorateClient client) {
       var all = client.collections();
       if (output().json()) {
-        output().document(all.stream().map(DocumentForms::json).toList());
+        output().document(all.stream().map(DocumentParser::json).toList());
       } else {
         var table = new Table("COLLECTION", "DOCUMENTS", "DIMENSION", "METRIC", "INDEXES", "TEXT");
         all.forEach(
@@ -113,7 +113,7 @@ public final class CollectionCommand extends Noun {
       name = "describe",
       description = "Shows a collection. Exit code 1 when there is none of that name.",
       footer = {"", "Example:", "  quorate collection describe articles -o json"})
-  static final class Describe extends ClientVerb {
+  static final class Describe extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "The collection.")
     private String name = "";
 
@@ -131,7 +131,7 @@ public final class CollectionCommand extends Noun {
       name = "drop",
       description = "Deletes a collection and all its documents.",
       footer = {"", "Example:", "  quorate collection drop articles --yes"})
-  static final class Drop extends ClientVerb {
+  static final class Drop extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "The collection.")
     private String name = "";
 
@@ -142,10 +142,10 @@ public final class CollectionCommand extends Noun {
     protected int run(QuorateClient client) throws IOException {
       var documents = client.collection(name).describe().map(CollectionInfo::documents).orElse(0L);
       if (documents > 0 && !yes) {
-        Consent.ask(terminal(), "This deletes %,d documents.".formatted(documents));
+        Confirmation.ask(terminal(), "This deletes %,d documents.".formatted(documents));
       }
       var dropped = client.collection(name).drop();
-      if (output().json()) output().document(DocumentForms.json(dropped));
+      if (output().json()) output().document(DocumentParser.json(dropped));
       else output().line("%s dropped, %,d documents".formatted(name, dropped.documents()));
       return ExitCode.DONE;
     }
@@ -157,7 +157,7 @@ public final class CollectionCommand extends Noun {
 
   private static void print(Output output, CollectionInfo collection) {
     if (output.json()) {
-      output.document(DocumentForms.json(collection));
+      output.document(DocumentParser.json(collection));
       return;
     }
     var options = collection.options();

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.ReadPreference;
-import io.quorate.client.Token;
 import io.quorate.client.WriteConcern;
 import java.util.function.Function;
 import picocli.CommandLine.ITypeConverter;
@@ -25,10 +25,10 @@ final class Converters {
     }
   }
 
-  static final class TokenText implements ITypeConverter<Token> {
+  static final class TokenText implements ITypeConverter<ConsistencyToken> {
     @Override
-    public Token convert(String text) {
-      return parse(text, Token::parse);
+    public ConsistencyToken convert(String text) {
+      return parse(text, ConsistencyToken::parse);
     }
   }
 

@@ -1,23 +1,23 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
+import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Noun;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Output;
 import io.quorate.cli.output.Table;
 import io.quorate.client.Bytes;
-import io.quorate.client.Collection;
+import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentQuery;
-import io.quorate.client.DocumentsDeleted;
-import io.quorate.client.DocumentsWritten;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
+import io.quorate.client.WriteDocumentsResult;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -47,8 +47,8 @@ import picocli.CommandLine.Parameters;
       DocCommand.Search.class,
       DocImport.class
     })
-public final class DocCommand extends Noun {
-  private static final ByteForms FORMS = new ByteForms();
+public final class DocCommand extends CommandGroup {
+  private static final ByteEncodingOptions FORMS = new ByteEncodingOptions();
 
   /** The vector that an option gives. */
   static final class VectorOption {
@@ -73,17 +73,17 @@ public final class DocCommand extends Noun {
     @Option(names = "--model", paramLabel = "NAME", description = "That the embedder shall use.")
     private String model = "";
 
-    float @Nullable [] get(Collection of) throws IOException {
+    float @Nullable [] get(DocumentCollection of) throws IOException {
       if (Stream.of(vector, file, text).filter(Objects::nonNull).count() > 1) {
         throw CommandFailure.of(
             ExitCode.USAGE, "USAGE", "--vector, --vector-file and --embed are mutually exclusive");
       }
-      if (file != null) return DocumentForms.vector(Files.readString(file));
+      if (file != null) return DocumentParser.vector(Files.readString(file));
       if (text != null) return embedder(of).embed(text);
-      return vector == null ? null : DocumentForms.vector(vector);
+      return vector == null ? null : DocumentParser.vector(vector);
     }
 
-    private Embedder embedder(Collection of) {
+    private Embedder embedder(DocumentCollection of) {
       if (embedder != null) {
         var key = System.getenv("QUORATE_EMBEDDER_KEY");
         return Embedder.http(
@@ -96,7 +96,7 @@ public final class DocCommand extends Noun {
   }
 
   /** Writes one document. */
-  abstract static class Write extends ClientVerb {
+  abstract static class Write extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Its collection.")
     private String collection = "";
 
@@ -112,21 +112,22 @@ public final class DocCommand extends Noun {
     @Mixin private VectorOption vector = new VectorOption();
     @Mixin private WriteOptions write = new WriteOptions();
 
-    abstract DocumentsWritten write(Collection in, Document document, boolean vectorSpecified);
+    abstract WriteDocumentsResult write(
+        DocumentCollection in, Document document, boolean vectorSpecified);
 
     @Override
     protected int run(QuorateClient client) throws IOException {
       var numbers = vector.get(client.collection(collection));
       var document =
           Document.of(
-              id, numbers == null ? new float[0] : numbers, DocumentForms.metadata(metadata));
+              id, numbers == null ? new float[0] : numbers, DocumentParser.metadata(metadata));
       print(
           output(), id, write(write.of(client.collection(collection)), document, numbers != null));
       return ExitCode.DONE;
     }
   }
 
-  private static void print(Output output, String id, DocumentsWritten written) {
+  private static void print(Output output, String id, WriteDocumentsResult written) {
     if (output.json()) {
       var fields = Json.fields().add("id", id).add("version", written.version());
       output.document(WriteOptions.add(fields, written.write()));
@@ -145,7 +146,7 @@ public final class DocCommand extends Noun {
       })
   static final class Insert extends Write {
     @Override
-    DocumentsWritten write(Collection in, Document document, boolean vectorSpecified) {
+    WriteDocumentsResult write(DocumentCollection in, Document document, boolean vectorSpecified) {
       return in.insert(document);
     }
   }
@@ -163,7 +164,7 @@ public final class DocCommand extends Noun {
       })
   static final class Upsert extends Write {
     @Override
-    DocumentsWritten write(Collection in, Document document, boolean vectorSpecified) {
+    WriteDocumentsResult write(DocumentCollection in, Document document, boolean vectorSpecified) {
       if (!vectorSpecified
           && in.get(document.id()).filter(stored -> stored.vector().length > 0).isPresent()) {
         throw CommandFailure.of(
@@ -184,7 +185,7 @@ public final class DocCommand extends Noun {
         "Example:",
         "  quorate doc update articles a1 --metadata '{\"clicks\": 1}' --remove draft"
       })
-  static final class Update extends ClientVerb {
+  static final class Update extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "The collection.")
     private String collection = "";
 
@@ -204,7 +205,7 @@ public final class DocCommand extends Noun {
 
     @Override
     protected int run(QuorateClient client) {
-      var set = DocumentForms.metadata(metadata);
+      var set = DocumentParser.metadata(metadata);
       if (set.isEmpty() && remove.isEmpty()) throw usage("specify --metadata or --remove");
       print(output(), id, write.of(client.collection(collection)).updateMetadata(id, set, remove));
       return ExitCode.DONE;
@@ -215,7 +216,7 @@ public final class DocCommand extends Noun {
       name = "get",
       description = "Shows a document, JSON. Exit code 1 when there is none.",
       footer = {"", "Example:", "  quorate doc get articles a1"})
-  static final class Get extends ClientVerb {
+  static final class Get extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Its collection.")
     private String collection = "";
 
@@ -228,7 +229,7 @@ public final class DocCommand extends Noun {
     protected int run(QuorateClient client) {
       var found = read.of(client.collection(collection)).get(id);
       found.ifPresentOrElse(
-          document -> output().document(DocumentForms.json(document)),
+          document -> output().document(DocumentParser.json(document)),
           () -> output().note("quorate: there is no document " + id + " in " + collection));
       return found.isPresent() ? ExitCode.DONE : ExitCode.FAILED;
     }
@@ -243,7 +244,7 @@ public final class DocCommand extends Noun {
         "  quorate doc delete articles a1 a2",
         "  quorate doc delete articles --filter '{\"year\": {\"$lt\": 2000}}'"
       })
-  static final class Delete extends ClientVerb {
+  static final class Delete extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Their collection.")
     private String collection = "";
 
@@ -263,9 +264,9 @@ public final class DocCommand extends Noun {
       if ((ids.isEmpty() ? 0 : 1) + (filter == null ? 0 : 1) + (all ? 1 : 0) != 1) {
         throw usage("specify exactly one of: document IDs, --filter, --all");
       }
-      var which = filter == null ? Filter.all() : DocumentForms.filter(filter);
+      var which = filter == null ? Filter.all() : DocumentParser.filter(filter);
       var from = write.of(client.collection(collection));
-      DocumentsDeleted deleted;
+      DeleteDocumentsResult deleted;
       try {
         deleted = ids.isEmpty() ? from.deleteWhere(which) : from.deleteAll(ids);
       } catch (IllegalArgumentException e) {
@@ -293,7 +294,7 @@ public final class DocCommand extends Noun {
         "  quorate doc query articles --filter '{\"lang\": \"en\", \"year\": {\"$gte\": 2020}}'",
         "  quorate doc query articles --order-by year --descending --limit 10 -o json"
       })
-  static final class Query extends ClientVerb {
+  static final class Query extends ClientCommand {
     @Parameters(paramLabel = "COLLECTION", description = "Their collection.")
     private String collection = "";
 
@@ -325,7 +326,7 @@ public final class DocCommand extends Noun {
 
     @Override
     protected int run(QuorateClient client) {
-      var which = filter == null ? Filter.all() : DocumentForms.filter(filter);
+      var which = filter == null ? Filter.all() : DocumentParser.filter(filter);
       var found =
           read.of(client.collection(collection))
               .query(new DocumentQuery(which, orderBy, descending, limit, page, vectors));
@@ -333,11 +334,11 @@ public final class DocCommand extends Noun {
         output()
             .document(
                 Json.fields()
-                    .add("documents", found.documents().stream().map(DocumentForms::json).toList())
+                    .add("documents", found.documents().stream().map(DocumentParser::json).toList())
                     .add("next_page", found.next().orElse(null))
-                    .add("evidence", EvidenceJson.of(found.evidence())));
+                    .add("evidence", ResponseHeaderJson.of(found.evidence())));
       } else {
-        found.documents().forEach(document -> output().document(DocumentForms.json(document)));
+        found.documents().forEach(document -> output().document(DocumentParser.json(document)));
         found.next().ifPresent(token -> output().note("more: --page " + token));
       }
       return ExitCode.DONE;
@@ -356,7 +357,7 @@ public final class DocCommand extends Noun {
         "  quorate doc search articles --vector '[0.1, 0.9]' -k 5 --filter '{\"lang\": \"en\"}'",
         "  quorate doc search pages --text 'leader \"step down\"'"
       })
-  static final class Search extends ClientVerb {
+  static final class Search extends ClientCommand {
     /** Characters of metadata that are shown; {@code doc get} shows all. */
     private static final int LINE = 200;
 
@@ -412,7 +413,7 @@ public final class DocCommand extends Noun {
       var options =
           new SearchOptions(
               k,
-              filter == null ? Filter.all() : DocumentForms.filter(filter),
+              filter == null ? Filter.all() : DocumentParser.filter(filter),
               false,
               exact,
               fields,
@@ -425,7 +426,7 @@ public final class DocCommand extends Noun {
             .document(
                 Json.fields()
                     .add("hits", found.hits().stream().map(this::hitJson).toList())
-                    .add("evidence", EvidenceJson.of(found.evidence()))
+                    .add("evidence", ResponseHeaderJson.of(found.evidence()))
                     .add("exact", found.exact()));
       } else if (idsOnly) {
         var table = new Table("ID", "SCORE");

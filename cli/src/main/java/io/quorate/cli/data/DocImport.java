@@ -1,17 +1,17 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
-import io.quorate.client.AsyncCollection;
-import io.quorate.client.Collection;
+import io.quorate.client.AsyncDocumentCollection;
 import io.quorate.client.Document;
-import io.quorate.client.DocumentsWritten;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.WriteDocumentsResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
       "  quorate doc import articles articles.parquet --id-column url --vector-column embedding",
       "  quorate doc import images train-images-idx3-ubyte"
     })
-final class DocImport extends ClientVerb {
+final class DocImport extends ClientCommand {
   /** A write of many documents costs little more than one of a single one. */
   private static final int TOGETHER = 100;
 
@@ -82,7 +82,7 @@ final class DocImport extends ClientVerb {
   /** An import that takes long is better than one that fails on a busy cluster. */
   private static final Duration MIN_TIMEOUT = Duration.ofSeconds(60);
 
-  private record Sent(Set<String> ids, CompletableFuture<DocumentsWritten> written) {}
+  private record Sent(Set<String> ids, CompletableFuture<WriteDocumentsResult> written) {}
 
   private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
   private long done;
@@ -128,7 +128,7 @@ final class DocImport extends ClientVerb {
     return ExitCode.DONE;
   }
 
-  private CheckedSource open(Collection target) throws IOException {
+  private CheckedSource open(DocumentCollection target) throws IOException {
     var kind = format == null ? DocumentSource.Format.of(file) : format;
     if (kind != DocumentSource.Format.PARQUET
         && (options.idColumn != null || options.vectorColumn != null)) {
@@ -150,7 +150,7 @@ final class DocImport extends ClientVerb {
     return new CheckedSource(source, schema, options);
   }
 
-  private void send(DocumentSource source, AsyncCollection into, ProgressLine progress)
+  private void send(DocumentSource source, AsyncDocumentCollection into, ProgressLine progress)
       throws IOException {
     for (var i = 0L; i < skip; i++) source.skip();
     var together = new ArrayList<Document>();
@@ -178,7 +178,7 @@ final class DocImport extends ClientVerb {
     }
   }
 
-  private void finish(List<Document> last, AsyncCollection into, ProgressLine progress) {
+  private void finish(List<Document> last, AsyncDocumentCollection into, ProgressLine progress) {
     send(last, into, progress);
     while (!inFlight.isEmpty()) collect(progress);
   }
@@ -188,7 +188,7 @@ final class DocImport extends ClientVerb {
         || inFlight.stream().anyMatch(sent -> sent.ids().contains(document.id()));
   }
 
-  private void send(List<Document> documents, AsyncCollection into, ProgressLine progress) {
+  private void send(List<Document> documents, AsyncDocumentCollection into, ProgressLine progress) {
     if (documents.isEmpty()) return;
     if (inFlight.size() == window) collect(progress);
     var ids = documents.stream().map(Document::id).collect(Collectors.toSet());

@@ -112,7 +112,7 @@ interface DocumentSource extends Closeable {
       if (number == 1 && !line.stripLeading().startsWith("{")) {
         throw malformed(name, number, "expected a JSON object; " + FORMATS);
       }
-      return Optional.of(new Item(DocumentForms.document(position() + ":", line), line.length()));
+      return Optional.of(new Item(DocumentParser.document(position() + ":", line), line.length()));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.Noun;
-import io.quorate.cli.Verb;
+import io.quorate.cli.CommandGroup;
+import io.quorate.cli.Subcommand;
 import picocli.CommandLine.Command;
 
 /** {@code quorate kv}: keys and values. */
@@ -18,14 +18,14 @@ import picocli.CommandLine.Command;
       KvExport.class,
       KvVerify.class
     })
-public final class KvCommand extends Noun {
+public final class KvCommand extends CommandGroup {
   /** {@code kv get KEY}, with no option of its own. */
-  public static Verb get(String key) {
+  public static Subcommand get(String key) {
     return new KvGet(key);
   }
 
   /** {@code kv put KEY VALUE}, with no option of its own. */
-  public static Verb put(String key, String value) {
+  public static Subcommand put(String key, String value) {
     return new KvPut(key, value);
   }
 }

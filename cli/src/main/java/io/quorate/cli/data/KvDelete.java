@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.DeleteOptions;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
       "  quorate kv delete --prefix session:",
       "  quorate kv delete --all"
     })
-final class KvDelete extends ClientVerb {
+final class KvDelete extends ClientCommand {
   @Parameters(arity = "0..1", paramLabel = "KEY", description = "The key.")
   private @Nullable String key;
 
@@ -46,7 +46,7 @@ final class KvDelete extends ClientVerb {
   @Option(names = "--previous", description = "Shows what was deleted.")
   private boolean previous;
 
-  @Mixin private ByteForms forms = new ByteForms();
+  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   @Override
@@ -57,7 +57,7 @@ final class KvDelete extends ClientVerb {
     var kv = write.of(client.kv());
     if (all) {
       if (key != null || prefix) throw usage("--all deletes every key; it goes with no KEY");
-      if (!yes) Consent.ask(terminal(), "This deletes every key of the cluster.");
+      if (!yes) Confirmation.ask(terminal(), "This deletes every key of the cluster.");
       DeletedRange.print(output(), kv.deleteAll());
       return ExitCode.DONE;
     }

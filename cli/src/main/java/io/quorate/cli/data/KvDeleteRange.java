@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
       "  quorate kv delete-range log:2024 log:2025",
       "  quorate kv delete-range log:2024 --to-last"
     })
-final class KvDeleteRange extends ClientVerb {
+final class KvDeleteRange extends ClientCommand {
   @Parameters(index = "0", paramLabel = "START", description = "The first key to delete.")
   private String start = "";
 
@@ -35,7 +35,7 @@ final class KvDeleteRange extends ClientVerb {
   @Option(names = "--to-last", description = "Instead of END: deletes up to the last key.")
   private boolean toLast;
 
-  @Mixin private ByteForms forms = new ByteForms();
+  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   @Override

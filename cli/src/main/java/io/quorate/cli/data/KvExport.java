@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.EmptyArguments;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.ProgressLine;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
       "  quorate kv export users.tsv --prefix user:",
       "  quorate kv export > all.jsonl"
     })
-final class KvExport extends ClientVerb {
+final class KvExport extends ClientCommand {
   @Parameters(arity = "0..1", paramLabel = "FILE", description = "Output file (default: stdout).")
   private @Nullable Path file;
 

@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.Bytes;
@@ -28,14 +28,14 @@ import picocli.CommandLine.Parameters;
       "  quorate kv get photo:1 --raw > ada.jpg",
       "  quorate kv get user:1 --consistency bounded:500ms --preference nearest -o json"
     })
-final class KvGet extends ClientVerb {
+final class KvGet extends ClientCommand {
   @Parameters(paramLabel = "KEY", description = "The key.")
   private String key = "";
 
   @Option(names = "--raw", description = "No line end after the value.")
   private boolean raw;
 
-  @Mixin private ByteForms forms = new ByteForms();
+  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
 
   KvGet() {}
@@ -57,7 +57,7 @@ final class KvGet extends ClientVerb {
   }
 
   private void print(Bytes value) {
-    if (forms.ofValues() == Form.TEXT) {
+    if (forms.ofValues() == ByteEncoding.TEXT) {
       var shown = TsvText.controls(value.utf8());
       if (shown.equals(value.utf8()) || raw || !terminal().interactive())
         output().raw(value.toByteArray());
@@ -74,7 +74,7 @@ final class KvGet extends ClientVerb {
     fields
         .add("version", result.kv().map(KeyValue::version).orElse(0L))
         .add("found", result.found());
-    result.kv().ifPresent(kv -> ByteForms.addPosition(fields, kv));
-    return fields.add("evidence", EvidenceJson.of(result.evidence()));
+    result.kv().ifPresent(kv -> ByteEncodingOptions.addPosition(fields, kv));
+    return fields.add("evidence", ResponseHeaderJson.of(result.evidence()));
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
           + " -",
       "  quorate kv import --jrt --prefix jdk/"
     })
-final class KvImport extends ClientVerb {
+final class KvImport extends ClientCommand {
   @Mixin private PairSource source = new PairSource();
   @Mixin private WriteOptions write = new WriteOptions();
 

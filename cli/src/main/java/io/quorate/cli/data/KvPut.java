@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.EmptyArguments;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "  quorate kv put user:1 Ada --if-absent",
       "  quorate kv put photo:1 --value-file ada.jpg --concern all"
     })
-final class KvPut extends ClientVerb {
+final class KvPut extends ClientCommand {
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
   private String key = "";
 
@@ -58,7 +58,7 @@ final class KvPut extends ClientVerb {
   @Option(names = "--previous", description = "Shows what the put replaced.")
   private boolean previous;
 
-  @Mixin private ByteForms forms = new ByteForms();
+  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   KvPut() {}

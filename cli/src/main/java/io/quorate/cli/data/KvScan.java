@@ -1,13 +1,13 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.EmptyArguments;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
-import io.quorate.client.Evidence;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Kv;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ResponseHeader;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.ScanPage;
 import java.util.Optional;
@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
       "  quorate kv scan user:",
       "  quorate kv scan user: --limit 100 -o json"
     })
-final class KvScan extends ClientVerb {
+final class KvScan extends ClientCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "PREFIX",
@@ -54,7 +54,7 @@ final class KvScan extends ClientVerb {
   @Option(names = "--keys-only", description = "Prints only the keys.")
   private boolean keysOnly;
 
-  @Mixin private ByteForms forms = new ByteForms();
+  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
 
   private long shown;
@@ -100,14 +100,14 @@ final class KvScan extends ClientVerb {
     shown++;
   }
 
-  private void finish(Optional<String> next, Evidence evidence) {
+  private void finish(Optional<String> next, ResponseHeader evidence) {
     if (output().json()) {
       var end =
           Json.text(
               Json.fields()
                   .add("count", shown)
                   .add("next_page", next.orElse(null))
-                  .add("evidence", EvidenceJson.of(evidence)));
+                  .add("evidence", ResponseHeaderJson.of(evidence)));
       output().line("]," + end.substring(1));
     } else {
       next.ifPresent(token -> output().note("more: --page " + token));

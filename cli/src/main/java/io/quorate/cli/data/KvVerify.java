@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
       "  quorate kv verify users.tsv",
       "  quorate kv verify --jrt --prefix jdk/ --consistency eventual"
     })
-final class KvVerify extends ClientVerb {
+final class KvVerify extends ClientCommand {
   private static final int SHOWN = 10;
 
   @Mixin private PairSource source = new PairSource();

@@ -1,9 +1,9 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandGroup;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Noun;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Output;
 import io.quorate.cli.output.Table;
@@ -25,13 +25,13 @@ import picocli.CommandLine.Parameters;
       LeaseCommand.Revoke.class,
       LeaseCommand.List.class
     })
-public final class LeaseCommand extends Noun {
+public final class LeaseCommand extends CommandGroup {
 
   @Command(
       name = "grant",
       description = "Grants a lease and shows its id.",
       footer = {"", "Example:", "  quorate lease grant 30s"})
-  static final class Grant extends ClientVerb {
+  static final class Grant extends ClientCommand {
     @Parameters(
         paramLabel = "TTL",
         converter = Durations.class,
@@ -56,7 +56,7 @@ public final class LeaseCommand extends Noun {
       name = "keep-alive",
       description = "Renews a lease to its full time to live.",
       footer = {"", "Example:", "  quorate lease keep-alive 4711 --watch"})
-  static final class KeepAlive extends ClientVerb {
+  static final class KeepAlive extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "The lease.")
     private long id;
 
@@ -82,7 +82,7 @@ public final class LeaseCommand extends Noun {
       name = "revoke",
       description = "Ends a lease now and deletes its keys.",
       footer = {"", "Example:", "  quorate lease revoke 4711"})
-  static final class Revoke extends ClientVerb {
+  static final class Revoke extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "The lease.")
     private long id;
 
@@ -103,7 +103,7 @@ public final class LeaseCommand extends Noun {
       name = "list",
       description = "Shows the leases.",
       footer = {"", "Example:", "  quorate lease list -o json"})
-  static final class List extends ClientVerb {
+  static final class List extends ClientCommand {
     @Override
     protected int run(QuorateClient client) {
       var leases = client.leases().list();

@@ -30,12 +30,12 @@ enum LineFormat {
   TSV_BASE64 {
     @Override
     Pairs.Pair read(String file, long number, String line) {
-      return cells(file, number, line, Form.BASE64::read);
+      return cells(file, number, line, ByteEncoding.BASE64::read);
     }
 
     @Override
     String write(Bytes key, Bytes value) {
-      return Form.BASE64.write(key) + "\t" + Form.BASE64.write(value);
+      return ByteEncoding.BASE64.write(key) + "\t" + ByteEncoding.BASE64.write(value);
     }
   },
 
@@ -44,16 +44,17 @@ enum LineFormat {
     @Override
     Pairs.Pair read(String file, long number, String line) throws IOException {
       try (var input = new JsonInput(file, line, Math.toIntExact(number))) {
-        var key = new Once<Bytes>();
-        var value = new Once<Bytes>();
+        var key = new SingleValue<Bytes>();
+        var value = new SingleValue<Bytes>();
         var start = input.here();
         input.object(
             "a line",
             List.of(
                 new Field("key", () -> key.set(Bytes.utf8(input.string()))),
-                new Field("key_base64", () -> key.set(Form.BASE64.read(input.string()))),
+                new Field("key_base64", () -> key.set(ByteEncoding.BASE64.read(input.string()))),
                 new Field("value", () -> value.set(Bytes.utf8(input.string()))),
-                new Field("value_base64", () -> value.set(Form.BASE64.read(input.string())))));
+                new Field(
+                    "value_base64", () -> value.set(ByteEncoding.BASE64.read(input.string())))));
         input.expectEnd();
         return new Pairs.Pair(
             number,
@@ -99,10 +100,10 @@ enum LineFormat {
   }
 
   private static void add(Json.Fields fields, String name, Bytes bytes) {
-    Form.text(bytes)
+    ByteEncoding.text(bytes)
         .ifPresentOrElse(
             text -> fields.add(name, text),
-            () -> fields.add(name + "_base64", Form.BASE64.write(bytes)));
+            () -> fields.add(name + "_base64", ByteEncoding.BASE64.write(bytes)));
   }
 
   /** What {@code --format} accepts. */

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** What one operation did, as JSON: an object with one field, named after the operation. */
 final class OpResultJson {
-  private static final ByteForms FORMS = new ByteForms();
+  private static final ByteEncodingOptions FORMS = new ByteEncodingOptions();
 
   private OpResultJson() {}
 
@@ -62,7 +62,7 @@ final class OpResultJson {
       case OpResult.DeleteDocuments delete ->
           Json.fields().add("delete_documents", Json.fields().add("deleted", delete.deleted()));
       case OpResult.CollectionChange change ->
-          Json.fields().add("collection", DocumentForms.json(change.collection()));
+          Json.fields().add("collection", DocumentParser.json(change.collection()));
       case OpResult.Done _ -> Json.fields().add("done", true);
     };
   }

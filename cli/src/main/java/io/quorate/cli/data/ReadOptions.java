@@ -1,10 +1,10 @@
 package io.quorate.cli.data;
 
-import io.quorate.client.Collection;
 import io.quorate.client.Consistency;
+import io.quorate.client.ConsistencyToken;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.Kv;
 import io.quorate.client.ReadPreference;
-import io.quorate.client.Token;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -32,7 +32,7 @@ final class ReadOptions {
       converter = Converters.TokenText.class,
       paramLabel = "TOKEN",
       description = "Read at least the state of this token, printed by an earlier command.")
-  private @Nullable Token token;
+  private @Nullable ConsistencyToken token;
 
   /** Throws {@link IllegalArgumentException} when the options make no sense. */
   Kv of(Kv kv) {
@@ -42,7 +42,7 @@ final class ReadOptions {
   }
 
   /** The same for a collection. */
-  Collection of(Collection collection) {
+  DocumentCollection of(DocumentCollection collection) {
     var view = collection.withConsistency(consistency());
     if (preference != null) view = view.withPreference(preference);
     return token == null ? view : view.withToken(token);

@@ -1,11 +1,11 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.OperationId;
+import io.quorate.client.OperationOutcome;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.Resolution;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
       "The answer is final. Exit code 0 in both cases."
     },
     footer = {"", "Example:", "  quorate resolve 4711-12"})
-public final class ResolveCommand extends ClientVerb {
+public final class ResolveCommand extends ClientCommand {
   @Parameters(
       paramLabel = "OPERATION_ID",
       description = "As an error or a put with -o json shows it: SESSION-SEQUENCE.")
@@ -32,7 +32,7 @@ public final class ResolveCommand extends ClientVerb {
     return ExitCode.DONE;
   }
 
-  private static Json.Fields json(Resolution resolution) {
+  private static Json.Fields json(OperationOutcome resolution) {
     var fields =
         Json.fields()
             .add("operation_id", resolution.operation().toString())
@@ -52,7 +52,7 @@ public final class ResolveCommand extends ClientVerb {
     return fields;
   }
 
-  private static String text(Resolution resolution) {
+  private static String text(OperationOutcome resolution) {
     var id = resolution.operation();
     if (resolution.applied()) {
       return id

@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
       "A node tells it when it is back and follows again."
     },
     footer = {"", "Example:", "  quorate rollback list"})
-final class RollbackList extends ClientVerb {
+final class RollbackList extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var all = client.replication().rollbacks();
@@ -42,7 +42,7 @@ final class RollbackList extends ClientVerb {
             each.operations() == 0 ? "-" : each.file());
       }
       output().text(table.toString());
-      RollbackVerb.incompleteWarnings(all).forEach(output()::note);
+      RollbackSubcommand.incompleteWarnings(all).forEach(output()::note);
     }
     return ExitCode.DONE;
   }

@@ -3,13 +3,13 @@ package io.quorate.cli.data;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Plural;
-import io.quorate.client.LostDocument;
-import io.quorate.client.LostKey;
-import io.quorate.client.LostRecord;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
 import io.quorate.client.Rollback;
+import io.quorate.client.RolledBackDocument;
+import io.quorate.client.RolledBackKey;
+import io.quorate.client.RolledBackRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
       "  quorate rollback replay",
       "  quorate rollback replay --key orders/17 --document articles/a1"
     })
-final class RollbackReplay extends RollbackVerb {
+final class RollbackReplay extends RollbackSubcommand {
   @Option(
       names = "--key",
       paramLabel = "KEY",
@@ -52,7 +52,7 @@ final class RollbackReplay extends RollbackVerb {
               + " newer delete or apply an operation that was reported as not applied.")
   private boolean allowUnverified;
 
-  private final List<LostRecord> skipped = new ArrayList<>();
+  private final List<RolledBackRecord> skipped = new ArrayList<>();
   private final List<String> errors = new ArrayList<>();
   private long written;
   private long collections;
@@ -101,7 +101,7 @@ final class RollbackReplay extends RollbackVerb {
   private void replayOnly(QuorateClient client, List<Rollback> rollbacks) {
     var wanted = new HashSet<>(documents);
     keys.forEach(key -> wanted.add("key " + text(key(key))));
-    var found = new ArrayList<LostRecord>();
+    var found = new ArrayList<RolledBackRecord>();
     for (var each : rollbacks) {
       client
           .replication()
@@ -154,10 +154,10 @@ final class RollbackReplay extends RollbackVerb {
     }
   }
 
-  private String argument(LostRecord record) {
+  private String argument(RolledBackRecord record) {
     return switch (record) {
-      case LostKey key -> "key " + text(key.key());
-      case LostDocument document -> document.collection() + "/" + document.id();
+      case RolledBackKey key -> "key " + text(key.key());
+      case RolledBackDocument document -> document.collection() + "/" + document.id();
     };
   }
 }

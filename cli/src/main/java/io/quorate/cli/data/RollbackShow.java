@@ -2,8 +2,8 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Table;
-import io.quorate.client.LostRecord;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.RolledBackRecord;
 import java.util.ArrayList;
 import picocli.CommandLine.Command;
 
@@ -15,10 +15,10 @@ import picocli.CommandLine.Command;
       "Says whether `rollback replay` would write it again."
     },
     footer = {"", "Example:", "  quorate rollback show"})
-final class RollbackShow extends RollbackVerb {
+final class RollbackShow extends RollbackSubcommand {
   @Override
   protected int run(QuorateClient client) {
-    var records = new ArrayList<LostRecord>();
+    var records = new ArrayList<RolledBackRecord>();
     chosen(client, false).forEach(each -> client.replication().lost(each, records::add));
     if (output().json()) {
       output().document(json(records));
@@ -30,7 +30,7 @@ final class RollbackShow extends RollbackVerb {
     return ExitCode.DONE;
   }
 
-  private static String replay(LostRecord record) {
+  private static String replay(RolledBackRecord record) {
     return switch (record.status()) {
       case READY -> "yes";
       case NOT_NEEDED -> "not needed";

@@ -1,13 +1,13 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.cli.output.Table;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.Scrub;
+import io.quorate.client.ScrubReport;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
       "  quorate scrub",
       "  quorate scrub --last       the last one, as by scrub.interval"
     })
-public final class ScrubCommand extends ClientVerb {
+public final class ScrubCommand extends ClientCommand {
   private static final int POLL_MS = 200;
 
   @Option(
@@ -42,7 +42,7 @@ public final class ScrubCommand extends ClientVerb {
   @Option(names = "--last", description = "Only show what the last one has found.")
   private boolean last;
 
-  @Mixin private ByteForms forms = new ByteForms();
+  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
 
   @Override
   protected int run(QuorateClient client) throws InterruptedException {
@@ -56,10 +56,10 @@ public final class ScrubCommand extends ClientVerb {
     };
   }
 
-  private Scrub await(QuorateClient client) throws InterruptedException {
+  private ScrubReport await(QuorateClient client) throws InterruptedException {
     var scrub = client.admin().beginScrub(node);
     try (var progress = new ProgressLine(terminal(), "%,d records compared"::formatted)) {
-      while (scrub.result() == Scrub.Result.RUNNING) {
+      while (scrub.result() == ScrubReport.Result.RUNNING) {
         progress.show(scrub.records());
         Thread.sleep(POLL_MS);
         scrub = client.admin().scrub();
@@ -68,7 +68,7 @@ public final class ScrubCommand extends ClientVerb {
     return scrub;
   }
 
-  private Json.Fields json(Scrub scrub) {
+  private Json.Fields json(ScrubReport scrub) {
     return Json.fields()
         .add("result", word(scrub.result()))
         .add("index", scrub.index())
@@ -90,7 +90,7 @@ public final class ScrubCommand extends ClientVerb {
                 .toList());
   }
 
-  private Json.Fields json(Scrub.Difference difference) {
+  private Json.Fields json(ScrubReport.Difference difference) {
     return forms
         .addKey(
             Json.fields().add("kind", difference.kind()).add("collection", difference.collection()),
@@ -101,8 +101,8 @@ public final class ScrubCommand extends ClientVerb {
         .add("same", difference.parties());
   }
 
-  private void print(Scrub scrub) {
-    if (scrub.result() == Scrub.Result.NONE) {
+  private void print(ScrubReport scrub) {
+    if (scrub.result() == ScrubReport.Result.NONE) {
       output().line("nothing has been compared since the start of the node that leads");
       return;
     }
@@ -117,7 +117,7 @@ public final class ScrubCommand extends ClientVerb {
                     scrub.took().toMillis() / 1e3));
     for (var each : scrub.nodes()) {
       if (!each.reason().isEmpty()) {
-        var unchecked = each.result() == Scrub.Result.NOT_CHECKED ? " was not checked" : "";
+        var unchecked = each.result() == ScrubReport.Result.NOT_CHECKED ? " was not checked" : "";
         output().line("%s%s: %s".formatted(each.name(), unchecked, each.reason()));
       }
     }
@@ -128,7 +128,7 @@ public final class ScrubCommand extends ClientVerb {
     }
   }
 
-  private void addTo(Table table, Scrub.Difference difference) {
+  private void addTo(Table table, ScrubReport.Difference difference) {
     table.row(
         difference.kind(),
         (difference.collection().isEmpty() ? "" : difference.collection() + ": ")
@@ -138,7 +138,7 @@ public final class ScrubCommand extends ClientVerb {
         remarks(difference));
   }
 
-  private static String remarks(Scrub.Difference difference) {
+  private static String remarks(ScrubReport.Difference difference) {
     return Stream.of(
             difference.absent().isEmpty()
                 ? ""
@@ -150,7 +150,7 @@ public final class ScrubCommand extends ClientVerb {
         .collect(Collectors.joining("; "));
   }
 
-  private static String word(Scrub.Result result) {
+  private static String word(ScrubReport.Result result) {
     return result.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -57,10 +57,10 @@ final class TransactionFile {
   }
 
   private Compare compare() throws IOException {
-    var key = new Once<Bytes>();
-    var collection = new Once<String>();
-    var operand = new Once<Operand>();
-    var relation = new Once<Relation>();
+    var key = new SingleValue<Bytes>();
+    var collection = new SingleValue<String>();
+    var operand = new SingleValue<Operand>();
+    var relation = new SingleValue<Relation>();
     var at = input.here();
     input.object(
         "a comparison",
@@ -101,7 +101,7 @@ final class TransactionFile {
   }
 
   private Op operation() throws IOException {
-    var operation = new Once<Op>();
+    var operation = new SingleValue<Op>();
     var at = input.here();
     input.object(
         "an operation",
@@ -119,7 +119,7 @@ final class TransactionFile {
   }
 
   private Op putDocuments() throws IOException {
-    var collection = new Once<String>();
+    var collection = new SingleValue<String>();
     var documents = new ArrayList<Document>();
     var at = input.here();
     input.object(
@@ -131,13 +131,13 @@ final class TransactionFile {
                 () ->
                     input.list(
                         "documents",
-                        () -> documents.add(DocumentForms.document("a document", input.any()))))));
+                        () -> documents.add(DocumentParser.document("a document", input.any()))))));
     return new Op.PutDocuments(
         need(at, collection, "put_documents needs a \"collection\""), documents);
   }
 
   private Op deleteDocuments() throws IOException {
-    var collection = new Once<String>();
+    var collection = new SingleValue<String>();
     var ids = new ArrayList<String>();
     var at = input.here();
     input.object(
@@ -150,10 +150,10 @@ final class TransactionFile {
   }
 
   private Op put() throws IOException {
-    var key = new Once<Bytes>();
-    var value = new Once<Bytes>();
-    var lease = new Once<Long>();
-    var previous = new Once<Boolean>();
+    var key = new SingleValue<Bytes>();
+    var value = new SingleValue<Bytes>();
+    var lease = new SingleValue<Long>();
+    var previous = new SingleValue<Boolean>();
     var at = input.here();
     input.object(
         "a put",
@@ -170,8 +170,8 @@ final class TransactionFile {
   }
 
   private Op delete() throws IOException {
-    var key = new Once<Bytes>();
-    var previous = new Once<Boolean>();
+    var key = new SingleValue<Bytes>();
+    var previous = new SingleValue<Boolean>();
     var at = input.here();
     input.object(
         "a delete",
@@ -182,16 +182,16 @@ final class TransactionFile {
   }
 
   private Op get() throws IOException {
-    var key = new Once<Bytes>();
+    var key = new SingleValue<Bytes>();
     var at = input.here();
     input.object("a get", bytes("key", key));
     return new Op.Get(need(at, key, "a get needs a \"key\""));
   }
 
   private Op deleteRange() throws IOException {
-    var start = new Once<Bytes>();
-    var end = new Once<Bytes>();
-    var limit = new Once<Long>();
+    var start = new SingleValue<Bytes>();
+    var end = new SingleValue<Bytes>();
+    var limit = new SingleValue<Long>();
     var at = input.here();
     input.object(
         "a delete_range",
@@ -209,16 +209,17 @@ final class TransactionFile {
         Math.toIntExact(Math.min(limit.get().orElse(0L), Integer.MAX_VALUE)));
   }
 
-  private void prefix(Bytes prefix, Once<Bytes> start, Once<Bytes> end) throws IOException {
+  private void prefix(Bytes prefix, SingleValue<Bytes> start, SingleValue<Bytes> end)
+      throws IOException {
     set(start, () -> prefix);
     if (!prefix.prefixEnd().isEmpty()) set(end, prefix::prefixEnd);
   }
 
-  private static boolean isEmpty(Once<Bytes> border) {
+  private static boolean isEmpty(SingleValue<Bytes> border) {
     return border.get().filter(Bytes::isEmpty).isPresent();
   }
 
-  private List<Field> bytes(String name, Once<Bytes> target) {
+  private List<Field> bytes(String name, SingleValue<Bytes> target) {
     return List.of(
         new Field(name, () -> set(target, () -> Bytes.utf8(input.string()))),
         new Field(name + "_base64", () -> set(target, this::base64)));
@@ -226,7 +227,7 @@ final class TransactionFile {
 
   private Bytes base64() throws IOException {
     try {
-      return Form.BASE64.read(input.string());
+      return ByteEncoding.BASE64.read(input.string());
     } catch (IllegalArgumentException e) {
       throw input.mistake(String.valueOf(e.getMessage()));
     }
@@ -236,7 +237,7 @@ final class TransactionFile {
     return Stream.concat(first.stream(), second.stream()).toList();
   }
 
-  private <T> void set(Once<T> target, Value<T> value) throws IOException {
+  private <T> void set(SingleValue<T> target, Value<T> value) throws IOException {
     if (target.get().isPresent()) throw input.mistake("only one field may say this");
     target.set(value.read());
   }
@@ -246,7 +247,7 @@ final class TransactionFile {
     T read() throws IOException;
   }
 
-  private <T> T need(JsonInput.Place at, Once<T> value, String message) {
+  private <T> T need(JsonInput.Place at, SingleValue<T> value, String message) {
     return value.get().orElseThrow(() -> input.mistake(at, message));
   }
 }

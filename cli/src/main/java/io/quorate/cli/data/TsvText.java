@@ -17,7 +17,7 @@ final class TsvText {
   private TsvText() {}
 
   static String escape(Bytes bytes) {
-    var text = Form.text(bytes);
+    var text = ByteEncoding.text(bytes);
     return text.map(TsvText::escapeText).orElseGet(() -> escapeBytes(bytes));
   }
 

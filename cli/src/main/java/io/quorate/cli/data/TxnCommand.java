@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.QuorateClient;
@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
           + " '{\"compare\":[{\"key\":\"stock\",\"value\":\"3\"}],\"then\":[{\"put\":{\"key\":\"stock\",\"value\":\"2\"}}],",
       "         \"else\":[{\"get\":{\"key\":\"stock\"}}]}' | quorate txn -"
     })
-public final class TxnCommand extends ClientVerb {
+public final class TxnCommand extends ClientCommand {
   @Parameters(paramLabel = "FILE", description = "The transaction, JSON; - for stdin.")
   private String file = "";
 

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.output.Json;
-import io.quorate.client.Collection;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.Kv;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteInfo;
@@ -30,7 +30,7 @@ final class WriteOptions {
     return kv.withConcern(concern.equals(WriteConcern.DEFAULT) ? WriteConcern.COMMITTED : concern);
   }
 
-  Collection of(Collection collection) {
+  DocumentCollection of(DocumentCollection collection) {
     return collection.withConcern(concern);
   }
 

@@ -3,8 +3,8 @@ package io.quorate.cli.drill;
 import io.quorate.cli.drill.fault.DiskStall;
 import io.quorate.cli.drill.fault.Drain;
 import io.quorate.cli.drill.fault.Fault;
-import io.quorate.cli.drill.fault.HandOver;
 import io.quorate.cli.drill.fault.Kill;
+import io.quorate.cli.drill.fault.LeaderTransfer;
 import io.quorate.cli.drill.fault.Partition;
 import io.quorate.cli.drill.fault.Pause;
 import io.quorate.cli.drill.fault.Stop;
@@ -27,7 +27,7 @@ enum Drill {
   STEP_DOWN(
       false,
       "The leader is told to hand over to whoever is best placed.",
-      on -> List.of(HandOver.anywhere(on.leader(), on.admin()))),
+      on -> List.of(LeaderTransfer.anywhere(on.leader(), on.admin()))),
   FOLLOWER_KILL(
       true,
       "A follower's process dies (SIGKILL); it is started again.",
@@ -55,7 +55,7 @@ enum Drill {
   TRANSFER(
       false,
       "Leadership is handed to a follower chosen at random.",
-      on -> List.of(new HandOver(on.leader(), on.anyFollower(), on.admin()))),
+      on -> List.of(new LeaderTransfer(on.leader(), on.anyFollower(), on.admin()))),
   PROMOTE(
       false,
       "With one primary: a replica becomes the primary while the old one lives.",
@@ -80,15 +80,15 @@ enum Drill {
   private final String description;
 
   @SuppressWarnings("ImmutableEnumChecker") // lambdas without state
-  private final Function<Surroundings, List<Fault>> plan;
+  private final Function<DrillContext, List<Fault>> plan;
 
-  Drill(boolean needsHost, String description, Function<Surroundings, List<Fault>> plan) {
+  Drill(boolean needsHost, String description, Function<DrillContext, List<Fault>> plan) {
     this.needsHost = needsHost;
     this.description = description;
     this.plan = plan;
   }
 
-  private static List<Fault> rolling(Surroundings on) {
+  private static List<Fault> rolling(DrillContext on) {
     var faults = new ArrayList<Fault>();
     for (var follower : on.followers()) faults.add(new Stop(follower, on.local()));
     faults.add(new Stop(on.leader(), on.local()));
@@ -96,7 +96,7 @@ enum Drill {
   }
 
   /** What goes wrong, one after the other. */
-  List<Fault> plan(Surroundings surroundings) {
+  List<Fault> plan(DrillContext surroundings) {
     return plan.apply(surroundings);
   }
 

@@ -1,8 +1,8 @@
 package io.quorate.cli.drill;
 
+import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Noun;
-import io.quorate.cli.Verb;
+import io.quorate.cli.Subcommand;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import java.util.Arrays;
@@ -13,13 +13,13 @@ import picocli.CommandLine.Command;
     name = "drill",
     description = "Breaks something on purpose, undoes it, and measures what clients see of it.",
     subcommands = {DrillCommand.ListDrills.class, DrillRunCommand.class})
-public final class DrillCommand extends Noun {
+public final class DrillCommand extends CommandGroup {
 
   @Command(
       name = "list",
       description = "Lists the drills.",
       footer = {"", "Example:", "  quorate drill list"})
-  static final class ListDrills extends Verb {
+  static final class ListDrills extends Subcommand {
     @Override
     public Integer call() {
       if (output().json()) {

@@ -1,6 +1,6 @@
 package io.quorate.cli.drill;
 
-import io.quorate.client.LeaseKeeper;
+import io.quorate.client.LeaseKeepAlive;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
@@ -31,9 +31,9 @@ final class DrillLock implements AutoCloseable {
   }
 
   private final QuorateClient client;
-  private final LeaseKeeper keeper;
+  private final LeaseKeepAlive keeper;
 
-  private DrillLock(QuorateClient client, LeaseKeeper keeper) {
+  private DrillLock(QuorateClient client, LeaseKeepAlive keeper) {
     this.client = client;
     this.keeper = keeper;
   }

@@ -20,11 +20,11 @@ record DrillReport(
     Drill drill,
     long seed,
     Duration maxGap,
-    Clocks began,
-    List<Strike> strikes,
+    Timestamp began,
+    List<InjectedFault> strikes,
     List<Long> undoneAtNanos,
     List<Election> elections,
-    Measured measured,
+    DrillMeasurements measured,
     String probeKey,
     Path history,
     List<Replay> replays,
@@ -82,7 +82,7 @@ record DrillReport(
     if (!measured.linearizable() && written() == 0) {
       reasons.add("the history is not linearizable, or unknown");
     }
-    if (strikes.stream().anyMatch(Strike::newLeader) && elections.isEmpty()) {
+    if (strikes.stream().anyMatch(InjectedFault::newLeader) && elections.isEmpty()) {
       reasons.add("the cluster has no record of an election");
     }
     return reasons;

@@ -58,7 +58,7 @@ final class DrillRun {
    */
   record Order(
       Drill drill,
-      Function<Surroundings, List<Fault>> plan,
+      Function<DrillContext, List<Fault>> plan,
       long seed,
       Duration maxGap,
       Duration timeout,
@@ -70,11 +70,11 @@ final class DrillRun {
 
   private final Order order;
   private final QuorateClient cluster;
-  private final Health health;
-  private final Undo undo = new Undo();
+  private final ClusterHealth health;
+  private final CleanupStack undo = new CleanupStack();
   private final String prefix = "quorate-drill/" + UUID.randomUUID() + "/";
-  private final Clocks began = Clocks.now();
-  private final List<Strike> strikes = new ArrayList<>();
+  private final Timestamp began = Timestamp.now();
+  private final List<InjectedFault> strikes = new ArrayList<>();
   private final List<Long> undoneAt = new ArrayList<>();
   private final List<Replay> replays = new ArrayList<>();
   private final List<String> troubles = new ArrayList<>();
@@ -82,7 +82,7 @@ final class DrillRun {
   private DrillRun(Order order, QuorateClient cluster) {
     this.order = order;
     this.cluster = cluster;
-    this.health = new Health(cluster.admin());
+    this.health = new ClusterHealth(cluster.admin());
   }
 
   /** Does it. */
@@ -115,7 +115,7 @@ final class DrillRun {
   private List<Fault> plan(ClusterStatus status) throws Exception {
     var random = new Random(order.seed());
     var surroundings =
-        new Surroundings(
+        new DrillContext(
             status, admin(), cluster.replication(), order.host(), order.ours(), random);
     var faults = order.plan().apply(surroundings);
     for (var fault : faults) {
@@ -173,7 +173,7 @@ final class DrillRun {
       var loadEntry = undo.push("stop the load", () -> stop(load));
       load.start();
       warmUp(load);
-      var voters = Surroundings.members(before);
+      var voters = DrillContext.members(before);
       for (var fault : plan(settled(voters, SETTLED))) play(fault, load, voters);
       Thread.sleep(LINGER);
       undo.run(loadEntry);
@@ -216,7 +216,7 @@ final class DrillRun {
   }
 
   private void warmUp(Workload load) throws InterruptedException {
-    var start = new Strike("", false, false, System.nanoTime());
+    var start = new InjectedFault("", false, false, System.nanoTime());
     if (!load.awaitAcknowledged(WARM_UP, start, WARM_UP_LIMIT)) {
       throw CommandFailure.of(
           ExitCode.UNHEALTHY,
@@ -255,14 +255,14 @@ final class DrillRun {
     }
   }
 
-  private Strike strike(Fault fault, boolean led) throws Exception {
+  private InjectedFault strike(Fault fault, boolean led) throws Exception {
     undo.act(
         () -> {
           var newLeader = led && fault.endsLeadership();
           var before = System.nanoTime();
           fault.strike();
           var at = fault.grows() ? System.nanoTime() : before;
-          strikes.add(new Strike(fault.node(), led, newLeader, at, fault.promotedNanos()));
+          strikes.add(new InjectedFault(fault.node(), led, newLeader, at, fault.promotedNanos()));
         });
     return strikes.getLast();
   }
@@ -284,7 +284,7 @@ final class DrillRun {
   private DrillReport report(long termBefore) throws IOException, InterruptedException {
     var probeKey = Workload.probeKey(prefix);
     var history = History.read(order.history());
-    var measured = Measured.of(history, probeKey, strikes);
+    var measured = DrillMeasurements.of(history, probeKey, strikes);
     if (!replays.isEmpty()) checkWrittenDown(history);
     return new DrillReport(
         order.drill(),
@@ -313,7 +313,7 @@ final class DrillRun {
 
   /** The record of an election is logged a moment after it. */
   private List<Election> electionsSince(long term) throws InterruptedException {
-    var expected = strikes.stream().anyMatch(Strike::newLeader);
+    var expected = strikes.stream().anyMatch(InjectedFault::newLeader);
     var deadline = System.nanoTime() + RECORDED.toNanos();
     while (true) {
       var all = admin().elections(ELECTIONS);

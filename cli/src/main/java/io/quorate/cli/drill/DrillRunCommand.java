@@ -3,8 +3,8 @@ package io.quorate.cli.drill;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Verb;
-import io.quorate.cli.local.DataFolder;
+import io.quorate.cli.Subcommand;
+import io.quorate.cli.local.DataDirectoryOption;
 import io.quorate.cli.local.LocalCluster;
 import io.quorate.text.Suggestions;
 import java.io.IOException;
@@ -42,13 +42,13 @@ import picocli.CommandLine.Parameters;
       "  quorate drill run rolling-restart --max-gap 500ms --report upgrade.html",
       "  quorate drill run step-down --endpoints db1:7400,db2:7400 -o json"
     })
-final class DrillRunCommand extends Verb {
+final class DrillRunCommand extends Subcommand {
   /** The default deadline of a call: beyond, an application with default settings sees failures. */
   private static final Duration DEFAULT_MAX_GAP = Duration.ofSeconds(5);
 
   private static final int SEEDS = 1_000_000;
 
-  @Mixin private DataFolder data = new DataFolder();
+  @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
   @Parameters(paramLabel = "NAME", description = "The drill; `quorate drill list` shows them.")
   private String name = "";

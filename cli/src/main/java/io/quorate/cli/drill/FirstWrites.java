@@ -18,7 +18,7 @@ record FirstWrites(List<Optional<Long>> all) {
   }
 
   /** In nanoseconds of the history's clock, when it was acknowledged. */
-  static FirstWrites of(History history, List<Strike> strikes) {
+  static FirstWrites of(History history, List<InjectedFault> strikes) {
     var writes =
         history.operations().stream()
             .filter(each -> each.ok() && each.mutates())
@@ -27,21 +27,21 @@ record FirstWrites(List<Optional<Long>> all) {
     return new FirstWrites(strikes.stream().map(strike -> after(strike, writes)).toList());
   }
 
-  private static Optional<Long> after(Strike strike, List<Operation> writes) {
+  private static Optional<Long> after(InjectedFault strike, List<Operation> writes) {
     return writes.stream()
         .filter(write -> counts(write, strike))
         .map(Operation::returnedAt)
         .findFirst();
   }
 
-  private static boolean counts(Operation write, Strike strike) {
+  private static boolean counts(Operation write, InjectedFault strike) {
     return strike.newLeader()
         ? write.returnedAt() >= strike.atNanos() && !strike.node().equals(write.details().node())
         : write.invokedAt() >= strike.atNanos();
   }
 
   /** The longest wait; empty when one of the strikes was followed by no write. */
-  Optional<Long> worstMs(List<Strike> strikes) {
+  Optional<Long> worstMs(List<InjectedFault> strikes) {
     var worst = 0L;
     for (var i = 0; i < strikes.size(); i++) {
       var at = all.get(i);

@@ -177,7 +177,8 @@ final class Workload {
   }
 
   /** Waits until so many writes were acknowledged as the strike asks for; whether they were. */
-  boolean awaitAcknowledged(int count, Strike since, Duration timeout) throws InterruptedException {
+  boolean awaitAcknowledged(int count, InjectedFault since, Duration timeout)
+      throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
     while (acknowledged.stream().filter(each -> counts(each, since)).count() < count) {
       if (System.nanoTime() >= deadline) return false;
@@ -186,7 +187,7 @@ final class Workload {
     return true;
   }
 
-  private static boolean counts(Acknowledged write, Strike strike) {
+  private static boolean counts(Acknowledged write, InjectedFault strike) {
     return strike.newLeader()
         ? write.returnedAt() >= strike.atNanos() && !write.node().equals(strike.node())
         : write.invokedAt() >= strike.atNanos();

@@ -2,10 +2,10 @@ package io.quorate.cli.history;
 
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Verb;
+import io.quorate.cli.Subcommand;
+import io.quorate.cli.history.check.CheckResult;
 import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.Initial;
-import io.quorate.cli.history.check.Report;
+import io.quorate.cli.history.check.InitialState;
 import io.quorate.cli.history.check.Violation;
 import io.quorate.cli.history.read.History;
 import io.quorate.cli.history.read.HistoryReader;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "  quorate history check history.jsonl",
       "  gunzip -c history.jsonl.gz | quorate history check -o json -"
     })
-final class HistoryCheck extends Verb {
+final class HistoryCheck extends Subcommand {
   @Parameters(
       arity = "1..*",
       paramLabel = "FILE",
@@ -48,7 +48,7 @@ final class HistoryCheck extends Verb {
       names = "--initial",
       paramLabel = "absent|unknown",
       description = "Keys before the first operation: absent (default), or unknown.")
-  private Initial initial = Initial.ABSENT;
+  private InitialState initial = InitialState.ABSENT;
 
   @Option(
       names = "--limit",
@@ -90,7 +90,10 @@ final class HistoryCheck extends Verb {
 
   /** An unknown is not linearizable: it is not known to be. */
   private static Json.Fields json(
-      History history, List<Report> reports, List<Violation> violations, List<String> unknowns) {
+      History history,
+      List<CheckResult> reports,
+      List<Violation> violations,
+      List<String> unknowns) {
     return Json.fields()
         .add("linearizable", violations.isEmpty() && unknowns.isEmpty())
         .add("operations", (long) history.operations().size())
@@ -132,7 +135,10 @@ final class HistoryCheck extends Verb {
   }
 
   private void text(
-      History history, List<Report> reports, List<Violation> violations, List<String> unknowns) {
+      History history,
+      List<CheckResult> reports,
+      List<Violation> violations,
+      List<String> unknowns) {
     for (var violation : violations.subList(0, Math.min(limit, violations.size()))) {
       var key = violation.key();
       output()

@@ -1,6 +1,6 @@
 package io.quorate.cli.history;
 
-import io.quorate.cli.Noun;
+import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code quorate history}: what programs recorded of their operations. */
@@ -8,4 +8,4 @@ import picocli.CommandLine.Command;
     name = "history",
     description = "Checks what programs recorded of their operations.",
     subcommands = HistoryCheck.class)
-public final class HistoryCommand extends Noun {}
+public final class HistoryCommand extends CommandGroup {}

@@ -2,7 +2,7 @@ package io.quorate.cli.local;
 
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.output.Json;
-import io.quorate.server.config.Intended;
+import io.quorate.server.config.IntendedRole;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -44,13 +44,13 @@ record ClusterFile(Path folder, int basePort, Map<String, String> settings, List
       Path folder, int voters, int learners, int basePort, Map<String, String> settings) {
     var cluster = new ClusterFile(folder, basePort, settings, List.of());
     for (var i = 0; i < voters + learners; i++) {
-      cluster = cluster.plus(i < voters ? Intended.VOTER : Intended.LEARNER);
+      cluster = cluster.plus(i < voters ? IntendedRole.VOTER : IntendedRole.LEARNER);
     }
     return cluster;
   }
 
   /** With one node more. */
-  ClusterFile plus(Intended intended) {
+  ClusterFile plus(IntendedRole intended) {
     var all = new ArrayList<>(nodes);
     var name = "n" + (nodes.size() + 1);
     var port = basePort + STRIDE * nodes.size();
@@ -70,18 +70,18 @@ record ClusterFile(Path folder, int basePort, Map<String, String> settings, List
   }
 
   long voters() {
-    return count(Intended.VOTER);
+    return count(IntendedRole.VOTER);
   }
 
   long learners() {
-    return count(Intended.LEARNER);
+    return count(IntendedRole.LEARNER);
   }
 
   long witnesses() {
-    return count(Intended.WITNESS);
+    return count(IntendedRole.WITNESS);
   }
 
-  private long count(Intended intended) {
+  private long count(IntendedRole intended) {
     return nodes.stream().filter(node -> node.intended() == intended).count();
   }
 
@@ -164,8 +164,10 @@ record ClusterFile(Path folder, int basePort, Map<String, String> settings, List
     var port = Integer.parseInt(grpc.substring(grpc.lastIndexOf(':') + 1));
     var intended =
         Boolean.TRUE.equals(fields.get("witness"))
-            ? Intended.WITNESS
-            : Boolean.TRUE.equals(fields.get("learner")) ? Intended.LEARNER : Intended.VOTER;
+            ? IntendedRole.WITNESS
+            : Boolean.TRUE.equals(fields.get("learner"))
+                ? IntendedRole.LEARNER
+                : IntendedRole.VOTER;
     return new LocalNode(
         name,
         intended,

@@ -36,7 +36,7 @@ public final class CommandTraining {
         var _ = cluster.stop(cluster.nodes(), Duration.ofSeconds(10));
       }
     } finally {
-      Folders.delete(folder);
+      Directories.delete(folder);
     }
     System.exit(code);
   }

@@ -1,7 +1,7 @@
 package io.quorate.cli.local;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.Tool;
+import io.quorate.cli.ToolName;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,7 +22,7 @@ record DeadNode(LocalNode node) {
             + (settings.isEmpty()
                 ? ""
                 : "\nIf a setting is the cause, `"
-                    + Tool.NAME
+                    + ToolName.NAME
                     + " up --unset KEY` takes it back; set are: "
                     + String.join(", ", new TreeMap<>(settings).keySet())));
   }

@@ -2,7 +2,7 @@ package io.quorate.cli.local;
 
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Verb;
+import io.quorate.cli.Subcommand;
 import io.quorate.cli.output.Json;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
         "Stops the local cluster: SIGTERM to all, SIGKILL for those that are still there after the"
             + " grace.",
     footer = {"", "Example:", "  quorate down --wipe"})
-public final class DownCommand extends Verb {
-  @Mixin private DataFolder data = new DataFolder();
+public final class DownCommand extends Subcommand {
+  @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
   @Option(names = "--wipe", description = "Deletes the nodes' data, configuration and logs too.")
   private boolean wipe;

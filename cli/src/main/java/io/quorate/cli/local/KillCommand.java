@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
     name = "kill",
     description = "Ends a local node at once, as a power cut would (SIGKILL).",
     footer = {"", "Example:", "  quorate kill n2"})
-public final class KillCommand extends NodeVerb {
+public final class KillCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
     cluster.kill(node, cluster.process(node));

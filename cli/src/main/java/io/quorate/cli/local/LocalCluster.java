@@ -3,7 +3,7 @@ package io.quorate.cli.local;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Terminal;
-import io.quorate.cli.Tool;
+import io.quorate.cli.ToolName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +68,7 @@ public final class LocalCluster {
                     "there is no local cluster in "
                         + folder
                         + "; `%s up` starts one, --data names another folder"
-                            .formatted(Tool.NAME)));
+                            .formatted(ToolName.NAME)));
   }
 
   ClusterFile file() {
@@ -107,7 +107,7 @@ public final class LocalCluster {
             () ->
                 CommandFailure.failed(
                     node.name()
-                        + " is not running; `%s start ".formatted(Tool.NAME)
+                        + " is not running; `%s start ".formatted(ToolName.NAME)
                         + node.name()
                         + "` starts it"));
   }
@@ -145,7 +145,7 @@ public final class LocalCluster {
     if (!hasData() && "false".equals(file.settings().get(ClusterFile.ALLOW_BOOTSTRAP))) {
       throw CommandFailure.failed(
           "no node in %s has data, and %s is false; to create a new, empty cluster, run `%s down --wipe --data %s` first"
-              .formatted(file.folder(), ClusterFile.ALLOW_BOOTSTRAP, Tool.NAME, file.folder()));
+              .formatted(file.folder(), ClusterFile.ALLOW_BOOTSTRAP, ToolName.NAME, file.folder()));
     }
   }
 
@@ -188,7 +188,7 @@ public final class LocalCluster {
       if (NodeProcess.isPaused(running.get())) {
         throw CommandFailure.failed(
             "%s is paused; `%s resume %s` lets it go on"
-                .formatted(node.name(), Tool.NAME, node.name()));
+                .formatted(node.name(), ToolName.NAME, node.name()));
       }
       return false;
     }
@@ -314,7 +314,7 @@ public final class LocalCluster {
 
   /** Deletes what {@code up} has made, and the folder itself if nothing else is in it. */
   public void wipe() throws IOException {
-    for (var node : file.nodes()) Folders.delete(node.folder());
+    for (var node : file.nodes()) Directories.delete(node.folder());
     Files.deleteIfExists(ClusterFile.path(file.folder()));
     try (var rest = Files.list(file.folder())) {
       if (rest.findAny().isPresent()) return;

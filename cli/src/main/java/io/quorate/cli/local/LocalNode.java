@@ -1,7 +1,7 @@
 package io.quorate.cli.local;
 
 import io.quorate.cli.output.Json;
-import io.quorate.server.config.Intended;
+import io.quorate.server.config.IntendedRole;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,7 +21,7 @@ import java.util.List;
  *     /proc
  */
 public record LocalNode(
-    String name, Intended intended, int basePort, Path folder, long pid, long startedMs) {
+    String name, IntendedRole intended, int basePort, Path folder, long pid, long startedMs) {
   static final String HOST = "127.0.0.1";
 
   /** gRPC, Raft, HTTP. */
@@ -29,7 +29,7 @@ public record LocalNode(
 
   /** Whether it has no vote once it has joined. */
   public boolean learner() {
-    return intended == Intended.LEARNER;
+    return intended == IntendedRole.LEARNER;
   }
 
   public String grpc() {
@@ -95,7 +95,7 @@ public record LocalNode(
         .add("log", log().toString())
         .add("config", config().toString())
         .add("learner", learner())
-        .add("witness", intended == Intended.WITNESS)
+        .add("witness", intended == IntendedRole.WITNESS)
         .add("started_ms", startedMs == 0 ? null : startedMs);
   }
 }

@@ -1,7 +1,7 @@
 package io.quorate.cli.local;
 
 import io.quorate.cli.output.Json;
-import io.quorate.server.config.Intended;
+import io.quorate.server.config.IntendedRole;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -89,7 +89,7 @@ final class NodeConfig {
   }
 
   private static List<LocalNode> voters(ClusterFile cluster) {
-    return cluster.nodes().stream().filter(node -> node.intended() == Intended.VOTER).toList();
+    return cluster.nodes().stream().filter(node -> node.intended() == IntendedRole.VOTER).toList();
   }
 
   private static String members(ClusterFile cluster, LocalNode node) {

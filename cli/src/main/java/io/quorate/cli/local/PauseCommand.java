@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
     name = "pause",
     description = "Freezes a local node (SIGSTOP); its connections stay open and nothing answers.",
     footer = {"", "Example:", "  quorate pause n2"})
-public final class PauseCommand extends NodeVerb {
+public final class PauseCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
     NodeProcess.signal("STOP", cluster.process(node));

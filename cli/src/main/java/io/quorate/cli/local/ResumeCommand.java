@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
     name = "resume",
     description = "Resumes a paused local node (SIGCONT).",
     footer = {"", "Example:", "  quorate resume n2"})
-public final class ResumeCommand extends NodeVerb {
+public final class ResumeCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
     NodeProcess.signal("CONT", cluster.process(node));

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
         "Starts a local node again and waits until it answers and nothing keeps it from starting"
             + " (--timeout, default 30s).",
     footer = {"", "Example:", "  quorate start n2"})
-public final class StartCommand extends NodeVerb {
+public final class StartCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
     var timeout = root().timeoutOr(Duration.ofSeconds(30));

@@ -1,8 +1,8 @@
 package io.quorate.cli.local;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.server.Node;
-import io.quorate.server.config.Intended;
+import io.quorate.server.config.IntendedRole;
+import io.quorate.server.node.Node;
 import io.quorate.store.RocksLibrary;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ public final class TrainingRun {
       e.printStackTrace();
     }
     try {
-      Folders.delete(folder);
+      Directories.delete(folder);
     } catch (IOException nodesStillWriteThere) {
       nodesStillWriteThere.printStackTrace();
     }
@@ -57,7 +57,7 @@ public final class TrainingRun {
     var local = new ArrayList<LocalNode>();
     for (var port : freePorts(NODES)) {
       var name = "n" + (local.size() + 1);
-      local.add(new LocalNode(name, Intended.VOTER, port, folder.resolve(name), 0, 0));
+      local.add(new LocalNode(name, IntendedRole.VOTER, port, folder.resolve(name), 0, 0));
     }
     var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
     var cluster = new ClusterFile(folder, local.getFirst().basePort(), settings, local);

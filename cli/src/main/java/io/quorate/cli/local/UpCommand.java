@@ -1,15 +1,15 @@
 package io.quorate.cli.local;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Tool;
-import io.quorate.cli.Verb;
+import io.quorate.cli.Subcommand;
+import io.quorate.cli.ToolName;
 import io.quorate.cli.backup.BackupProgress;
-import io.quorate.cli.backup.Choice;
+import io.quorate.cli.backup.BackupSelector;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Plural;
-import io.quorate.server.backup.Backups;
-import io.quorate.server.backup.Restore;
-import io.quorate.server.config.Intended;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.config.IntendedRole;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
       "A second up on the same folder starts what is down. --timeout is 60s by default."
     },
     footer = {"", "Example:", "  quorate up --nodes 3 --learners 1"})
-public final class UpCommand extends Verb {
+public final class UpCommand extends Subcommand {
   private static final List<String> MODES = List.of("consensus", ClusterFile.PRIMARY_REPLICA);
   private static final int DEFAULT_NODES = 3;
   private static final int DEFAULT_BASE_PORT = 7400;
@@ -49,7 +49,7 @@ public final class UpCommand extends Verb {
   private static final String CLUSTER = "cluster";
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
-  @Mixin private DataFolder data = new DataFolder();
+  @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
   @Option(
       names = "--nodes",
@@ -141,9 +141,9 @@ public final class UpCommand extends Verb {
 
   private void restore(LocalCluster cluster, String place) throws IOException {
     try (var progress = new BackupProgress(terminal())) {
-      var backups = Backups.at(place, keyFile, progress);
-      var backup = Choice.latest(backups, output());
-      new Restore(backups, backup)
+      var backups = BackupStore.at(place, keyFile, progress);
+      var backup = BackupSelector.latest(backups, output());
+      new RestoreJob(backups, backup)
           .into(NodeConfig.ofVoters(cluster.file(), terminal().environment()));
       output()
           .note(
@@ -194,7 +194,7 @@ public final class UpCommand extends Verb {
     }
     requireQuorum(asked, voters + others - 1);
     var file = ClusterFile.of(data.path(), voters, others, port, settings);
-    return requireRoom(witness ? file.plus(Intended.WITNESS) : file);
+    return requireRoom(witness ? file.plus(IntendedRole.WITNESS) : file);
   }
 
   /** A witness has no data, so no write waits for it. */
@@ -300,8 +300,8 @@ public final class UpCommand extends Verb {
                       node.http(),
                       node.pid(),
                       // Who is the primary may have changed: status tells.
-                      node.intended() == Intended.WITNESS
-                              || (node.intended() == Intended.LEARNER
+                      node.intended() == IntendedRole.WITNESS
+                              || (node.intended() == IntendedRole.LEARNER
                                   && !file.mode().equals(ClusterFile.PRIMARY_REPLICA))
                           ? "  " + node.intended().word()
                           : ""));
@@ -317,13 +317,13 @@ public final class UpCommand extends Verb {
     var folder = data.isDefault() ? "" : " --data " + file.folder();
     return "Try next:\n"
         + elsewhere
-        + "  %s kv put user:1 Ada\n".formatted(Tool.NAME)
-        + "  %s kv get user:1\n".formatted(Tool.NAME)
-        + "  %s status\n".formatted(Tool.NAME)
-        + "  %s kill n1".formatted(Tool.NAME)
+        + "  %s kv put user:1 Ada\n".formatted(ToolName.NAME)
+        + "  %s kv get user:1\n".formatted(ToolName.NAME)
+        + "  %s status\n".formatted(ToolName.NAME)
+        + "  %s kill n1".formatted(ToolName.NAME)
         + folder
         + "\n"
-        + "  %s down".formatted(Tool.NAME)
+        + "  %s down".formatted(ToolName.NAME)
         + folder
         + "\n";
   }

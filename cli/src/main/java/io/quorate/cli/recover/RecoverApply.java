@@ -1,6 +1,6 @@
 package io.quorate.cli.recover;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.replication.PromotionOutput;
 import io.quorate.client.QuorateClient;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
       "Start every voter that can still be started first: with a majority nothing is lost."
     },
     footer = {"", "Example:", "  quorate recover plan && quorate recover apply --accept-loss"})
-final class RecoverApply extends ClientVerb {
+final class RecoverApply extends ClientCommand {
   @Option(
       names = "--accept-loss",
       description = "Writes that only the missing members have may be lost.")

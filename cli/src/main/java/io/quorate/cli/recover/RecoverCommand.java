@@ -1,6 +1,6 @@
 package io.quorate.cli.recover;
 
-import io.quorate.cli.Noun;
+import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code quorate recover}. */
@@ -8,4 +8,4 @@ import picocli.CommandLine.Command;
     name = "recover",
     description = "Goes on when most of the voters are gone for good.",
     subcommands = {RecoverPlan.class, RecoverApply.class, RecoverVerify.class})
-public final class RecoverCommand extends Noun {}
+public final class RecoverCommand extends CommandGroup {}

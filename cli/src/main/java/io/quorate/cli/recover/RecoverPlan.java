@@ -1,6 +1,6 @@
 package io.quorate.cli.recover;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.replication.PromotionOutput;
 import io.quorate.client.QuorateClient;
@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
       "Lists up to 100 keys whose writes come into force, though they may not be acknowledged."
     },
     footer = {"", "Example:", "  quorate recover plan"})
-final class RecoverPlan extends ClientVerb {
+final class RecoverPlan extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     PromotionOutput.print(output(), client.admin().planRecovery());

@@ -1,6 +1,6 @@
 package io.quorate.cli.recover;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.ClusterStatus;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
       "Exit code 3 while something is missing."
     },
     footer = {"", "Example:", "  quorate recover verify"})
-final class RecoverVerify extends ClientVerb {
+final class RecoverVerify extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var status = client.admin().status();

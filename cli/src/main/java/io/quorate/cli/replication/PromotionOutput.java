@@ -1,20 +1,20 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.data.PendingOutput;
+import io.quorate.cli.data.UncommittedOutput;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Output;
-import io.quorate.client.Promotion;
+import io.quorate.client.PromotionResult;
 
 /** Prints what became of the cluster's leadership, or would. */
 public final class PromotionOutput {
   private PromotionOutput() {}
 
   /** The plan before the deed, for people. */
-  public static void announce(Output output, Promotion plan) {
+  public static void announce(Output output, PromotionResult plan) {
     output.note("Plan: " + plan.message() + ".");
   }
 
-  public static void print(Output output, Promotion promotion) {
+  public static void print(Output output, PromotionResult promotion) {
     if (output.json()) {
       var fields =
           Json.fields()
@@ -24,11 +24,16 @@ public final class PromotionOutput {
               .add("epoch", promotion.epoch())
               .add("unavailable_ms", promotion.unavailable().toMillis())
               .add("message", promotion.message());
-      promotion.pending().ifPresent(pending -> fields.add("pending", PendingOutput.json(pending)));
+      promotion
+          .pending()
+          .ifPresent(pending -> fields.add("pending", UncommittedOutput.json(pending)));
       output.document(fields);
     } else {
       output.line(promotion.message() + ".");
-      promotion.pending().map(PendingOutput::lines).ifPresent(lines -> lines.forEach(output::line));
+      promotion
+          .pending()
+          .map(UncommittedOutput::lines)
+          .ifPresent(lines -> lines.forEach(output::line));
     }
   }
 }

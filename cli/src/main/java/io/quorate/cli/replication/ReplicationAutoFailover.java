@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
       "Nothing is lost. Needs three members that answer to be of use."
     },
     footer = {"", "Example:", "  quorate replication auto-failover on"})
-final class ReplicationAutoFailover extends ClientVerb {
+final class ReplicationAutoFailover extends ClientCommand {
   /** Whether members elect their leader. */
   enum Switch {
     ON,

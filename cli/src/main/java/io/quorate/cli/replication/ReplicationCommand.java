@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.Noun;
+import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code quorate replication}: the primary and its replicas. */
@@ -17,4 +17,4 @@ import picocli.CommandLine.Command;
       ReplicationResync.class,
       ReplicationAutoFailover.class
     })
-public final class ReplicationCommand extends Noun {}
+public final class ReplicationCommand extends CommandGroup {}

@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
       "  quorate replication configure 10.0.0.2:7400 --role replica --primary 10.0.0.1:7400",
       "  quorate replication configure 10.0.0.1:7400 --role primary --log-size 2000000"
     })
-final class ReplicationConfigure extends ClientVerb {
+final class ReplicationConfigure extends ClientCommand {
   /** What a node may be in replication. */
   enum Role {
     PRIMARY,

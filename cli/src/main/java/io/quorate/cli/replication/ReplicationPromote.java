@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
       "  quorate replication promote --node n2 --plan   says what it would cost",
       "  quorate replication promote --node n2"
     })
-final class ReplicationPromote extends ClientVerb {
+final class ReplicationPromote extends ClientCommand {
   @Option(
       names = "--node",
       paramLabel = "NODE",

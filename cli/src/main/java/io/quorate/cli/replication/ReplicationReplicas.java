@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
       "  quorate replication replicas",
       "  quorate replication replicas --check || echo 'look at the replicas'"
     })
-final class ReplicationReplicas extends ClientVerb {
+final class ReplicationReplicas extends ClientCommand {
   @Option(
       names = "--check",
       description = "Exit code 3 when a replica is disconnected, unreachable, syncing or lagging.")

@@ -1,12 +1,12 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.Resync;
+import io.quorate.client.ResyncStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
           + " only copy."
     },
     footer = {"", "Example:", "  quorate replication resync n2 && quorate scrub"})
-final class ReplicationResync extends ClientVerb {
+final class ReplicationResync extends ClientCommand {
   private static final int POLL_MS = 500;
 
   @Parameters(paramLabel = "NODE", description = "The node.")
@@ -31,13 +31,13 @@ final class ReplicationResync extends ClientVerb {
     var resync = client.admin().beginResync(node);
     output().note(node + ": " + resync.message());
     try (var progress = new ProgressLine(terminal(), "%,d bytes copied"::formatted)) {
-      while (resync.state() == Resync.State.RUNNING) {
+      while (resync.state() == ResyncStatus.State.RUNNING) {
         progress.show(resync.bytesReceived());
         Thread.sleep(POLL_MS);
         resync = client.admin().resync(node);
       }
     }
-    if (resync.state() != Resync.State.DONE) {
+    if (resync.state() != ResyncStatus.State.DONE) {
       throw CommandFailure.failed(node + ": " + resync.message());
     }
     if (output().json()) {

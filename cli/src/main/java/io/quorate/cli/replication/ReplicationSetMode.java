@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
       "  quorate replication mode semi-sync",
       "  quorate replication mode sync --sync-quorum 2"
     })
-final class ReplicationSetMode extends ClientVerb {
+final class ReplicationSetMode extends ClientCommand {
   @Parameters(
       paramLabel = "async|semi-sync|sync",
       description = "A write waits for no replica, for one, or for the sync quorum.")

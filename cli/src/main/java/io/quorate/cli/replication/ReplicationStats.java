@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
     name = "stats",
     description = "Shows what has gone from the primary to its replicas since it started.",
     footer = {"", "Example:", "  quorate replication stats -o json"})
-final class ReplicationStats extends ClientVerb {
+final class ReplicationStats extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var replication = new Replication(client.admin().statusFromAllEndpoints());

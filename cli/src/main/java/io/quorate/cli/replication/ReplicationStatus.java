@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientVerb;
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.NodeStatus;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
       "Exit code 3 when there is no primary."
     },
     footer = {"", "Example:", "  quorate replication status"})
-final class ReplicationStatus extends ClientVerb {
+final class ReplicationStatus extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var replication = new Replication(client.admin().statusFromAllEndpoints());

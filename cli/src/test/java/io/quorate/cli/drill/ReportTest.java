@@ -27,7 +27,7 @@ class ReportTest {
   private DrillReport report(String maxGap, List<String> troubles) {
     history.ok(1, "n1", 950, 990).ok(2, "n2", 1_001, 1_300).ok(3, "n2", 1_301, 1_310);
     history.read(Histories.PROBE, "p3", 3, 1_400, 1_410);
-    var strikes = List.of(new Strike("n1", true, true, 1_000_000_000));
+    var strikes = List.of(new InjectedFault("n1", true, true, 1_000_000_000));
     var election =
         new Election(
             NOON.plusMillis(1_250),
@@ -48,11 +48,11 @@ class ReportTest {
         Drill.LEADER_KILL,
         42,
         new io.quorate.cli.Durations().convert(maxGap),
-        new Clocks(0, NOON),
+        new Timestamp(0, NOON),
         strikes,
         List.of(1_305_000_000L),
         List.of(election),
-        Measured.of(history.at(folder.resolve("h.jsonl")), Histories.PROBE, strikes),
+        DrillMeasurements.of(history.at(folder.resolve("h.jsonl")), Histories.PROBE, strikes),
         Histories.PROBE,
         folder.resolve("h.jsonl"),
         List.of(),

@@ -12,10 +12,10 @@ import io.quorate.proto.internal.v1.Look;
 import io.quorate.proto.internal.v1.TakeOverReply;
 import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.server.Node;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.link.TakeOverCalls;
-import io.quorate.server.rpc.NodeChannels;
+import io.quorate.server.node.Node;
+import io.quorate.server.transport.peer.PromotionClient;
+import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -162,7 +162,7 @@ class ReplicationPromoteTest {
   }
 
   private TakeOverReply ask(String node, TakeOverRequest.Builder request) {
-    return new TakeOverCalls(channels).ask(node, request.build(), SOON).join();
+    return new PromotionClient(channels).ask(node, request.build(), SOON).join();
   }
 
   /**

@@ -1,11 +1,11 @@
 package io.quorate.client.internal;
 
-/** One sending of a {@link Call} over one {@link Link}. Only touched by the loop. */
+/** One sending of a {@link Call} over one {@link Connection}. Only touched by the loop. */
 final class Attempt {
   private static final long NOT_SENT = 0;
 
   final Call call;
-  final Link link;
+  final Connection link;
   final long began;
 
   /** When silence stops being normal; moved when the node proves to be alive. */
@@ -19,7 +19,7 @@ final class Attempt {
 
   private long sent;
 
-  Attempt(Call call, Link link, long began, long patience) {
+  Attempt(Call call, Connection link, long began, long patience) {
     this.call = call;
     this.link = link;
     this.began = began;

@@ -2,10 +2,9 @@ package io.quorate.client.internal;
 
 import io.quorate.client.Bytes;
 import io.quorate.client.ConcernNotMetException;
+import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentPage;
-import io.quorate.client.DocumentsDeleted;
-import io.quorate.client.DocumentsWritten;
 import io.quorate.client.KeyValue;
 import io.quorate.client.MultiGetResult;
 import io.quorate.client.Op;
@@ -14,6 +13,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
+import io.quorate.client.WriteDocumentsResult;
 import io.quorate.client.WriteInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,15 +53,15 @@ final class Batches<T, R> {
     this.limit = maxItems;
   }
 
-  static Batches<Document, DocumentsWritten> upserts(List<Document> documents) {
+  static Batches<Document, WriteDocumentsResult> upserts(List<Document> documents) {
     return new Batches<>(
         documents,
         MAX_ITEMS,
-        document -> DocumentWire.put("", List.of(document)).getSerializedSize(),
+        document -> DocumentCodec.put("", List.of(document)).getSerializedSize(),
         true);
   }
 
-  static Batches<String, DocumentsDeleted> deletes(List<String> ids) {
+  static Batches<String, DeleteDocumentsResult> deletes(List<String> ids) {
     return new Batches<>(ids, MAX_ITEMS, String::length, true);
   }
 
@@ -103,10 +103,10 @@ final class Batches<T, R> {
             (result, failure) -> {
               if (failure == null) {
                 succeeded(batch, result);
-              } else if (Core.unwrap(failure) instanceof QuorateException cause) {
+              } else if (ClientContext.unwrap(failure) instanceof QuorateException cause) {
                 shrinkOrThrow(batch, cause);
               } else {
-                throw new CompletionException(Core.unwrap(failure));
+                throw new CompletionException(ClientContext.unwrap(failure));
               }
               return done < items.size();
             })
@@ -150,14 +150,14 @@ final class Batches<T, R> {
         failure);
   }
 
-  static DocumentsWritten written(List<DocumentsWritten> parts) {
-    return new DocumentsWritten(
+  static WriteDocumentsResult written(List<WriteDocumentsResult> parts) {
+    return new WriteDocumentsResult(
         parts.stream().flatMap(part -> part.versions().stream()).toList(), last(parts).write());
   }
 
-  static DocumentsDeleted deleted(List<DocumentsDeleted> parts) {
-    return new DocumentsDeleted(
-        parts.stream().mapToLong(DocumentsDeleted::deleted).sum(), last(parts).write());
+  static DeleteDocumentsResult deleted(List<DeleteDocumentsResult> parts) {
+    return new DeleteDocumentsResult(
+        parts.stream().mapToLong(DeleteDocumentsResult::deleted).sum(), last(parts).write());
   }
 
   static DocumentPage page(List<DocumentPage> parts) {

@@ -19,8 +19,8 @@ final class Call {
   static final long NEVER = Long.MAX_VALUE;
 
   final Request request;
-  final Scope scope;
-  final CompletableFuture<Answer> answer = new CompletableFuture<>();
+  final CallScope scope;
+  final CompletableFuture<Response> answer = new CompletableFuture<>();
   final long started = System.nanoTime();
 
   /** Attempts that may still be answered, oldest first. */
@@ -52,12 +52,12 @@ final class Call {
   @Nullable Error lastError;
 
   /** Where the last attempt went; the next one goes elsewhere if it can. */
-  @Nullable Node lastNode;
+  @Nullable Endpoint lastNode;
 
   /** When something is due though nothing has come, as nanoseconds from {@link #started}. */
   long dueAt;
 
-  Call(Request request, Scope scope) {
+  Call(Request request, CallScope scope) {
     this.request = request;
     this.scope = scope;
     this.dueAt = deadline();

@@ -23,12 +23,12 @@ final class Channels {
   private static final int WINDOW_BYTES = 4 << 20;
 
   /** Of every call on them. */
-  final OwnGroup group = new OwnGroup();
+  final ClusterIdentity group = new ClusterIdentity();
 
-  private final Loop loop;
+  private final ClientEventLoop loop;
   private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();
 
-  Channels(Loop loop) {
+  Channels(ClientEventLoop loop) {
     this.loop = loop;
   }
 
@@ -52,7 +52,7 @@ final class Channels {
 
   /**
    * What gRPC would do, but log a warning at each attempt for as long as the client lives. Blocks
-   * for as long as the system's resolver takes: only for threads of {@link Loop#names}.
+   * for as long as the system's resolver takes: only for threads of {@link ClientEventLoop#names}.
    */
   static InetAddress resolve(String address) throws UnknownHostException {
     return InetAddress.getByName(address.substring(0, address.lastIndexOf(':')));

@@ -2,13 +2,13 @@ package io.quorate.client.internal;
 
 import com.google.protobuf.ByteString;
 import io.quorate.client.Bytes;
-import io.quorate.client.Evidence;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Lease;
 import io.quorate.client.LeaseInfo;
 import io.quorate.client.OpResult;
 import io.quorate.client.OperationId;
-import io.quorate.client.Token;
+import io.quorate.client.ResponseHeader;
 import io.quorate.client.Topology;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteInfo;
@@ -29,8 +29,9 @@ final class Decode {
     return Bytes.copyOf(bytes.asReadOnlyByteBuffer());
   }
 
-  static Token token(io.quorate.proto.v1.Token token) {
-    return new Token(bytes(token.getGroup()), token.getEpoch(), token.getTerm(), token.getIndex());
+  static ConsistencyToken token(io.quorate.proto.v1.Token token) {
+    return new ConsistencyToken(
+        bytes(token.getGroup()), token.getEpoch(), token.getTerm(), token.getIndex());
   }
 
   static KeyValue keyValue(io.quorate.proto.v1.KeyValue kv) {
@@ -51,8 +52,8 @@ final class Decode {
     return result.getFound() ? Optional.of(keyValue(result.getKv())) : Optional.empty();
   }
 
-  static Evidence evidence(io.quorate.proto.v1.Evidence evidence) {
-    return new Evidence(
+  static ResponseHeader evidence(io.quorate.proto.v1.Evidence evidence) {
+    return new ResponseHeader(
         evidence.getNode(),
         evidence.getRole(),
         evidence.getEpoch(),
@@ -123,7 +124,7 @@ final class Decode {
       }
       case COLLECTION ->
           new OpResult.CollectionChange(
-              DocumentWire.collection(result.getCollection().getCollection()));
+              DocumentCodec.collection(result.getCollection().getCollection()));
       case PUT_DOCUMENTS -> new OpResult.PutDocuments(result.getPutDocuments().getVersionsList());
       case DELETE_DOCUMENTS ->
           new OpResult.DeleteDocuments(

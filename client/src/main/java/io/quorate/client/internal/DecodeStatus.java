@@ -2,8 +2,8 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
-import io.quorate.client.Resync;
-import io.quorate.client.Scrub;
+import io.quorate.client.ResyncStatus;
+import io.quorate.client.ScrubReport;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
@@ -102,18 +102,18 @@ final class DecodeStatus {
         rule.getAutoFailover());
   }
 
-  static Resync resync(io.quorate.proto.v1.ResyncReply reply) {
-    return new Resync(
+  static ResyncStatus resync(io.quorate.proto.v1.ResyncReply reply) {
+    return new ResyncStatus(
         reply.getState().isEmpty()
-            ? Resync.State.NONE
-            : Resync.State.valueOf(reply.getState().toUpperCase(Locale.ROOT)),
+            ? ResyncStatus.State.NONE
+            : ResyncStatus.State.valueOf(reply.getState().toUpperCase(Locale.ROOT)),
         reply.getMessage(),
         reply.getBytesReceived(),
         reply.getBytesTotal());
   }
 
-  static Scrub scrub(io.quorate.proto.v1.ScrubReport report) {
-    return new Scrub(
+  static ScrubReport scrub(io.quorate.proto.v1.ScrubReport report) {
+    return new ScrubReport(
         result(report.getResult()),
         report.getIndex(),
         report.getRecords(),
@@ -123,16 +123,20 @@ final class DecodeStatus {
         report.getDifferencesList().stream().map(DecodeStatus::difference).toList(),
         report.getMore(),
         report.getNodesList().stream()
-            .map(node -> new Scrub.Node(node.getId(), result(node.getResult()), node.getReason()))
+            .map(
+                node ->
+                    new ScrubReport.Node(node.getId(), result(node.getResult()), node.getReason()))
             .toList());
   }
 
-  private static Scrub.Result result(String word) {
-    return word.isEmpty() ? Scrub.Result.NONE : Scrub.Result.valueOf(word.toUpperCase(Locale.ROOT));
+  private static ScrubReport.Result result(String word) {
+    return word.isEmpty()
+        ? ScrubReport.Result.NONE
+        : ScrubReport.Result.valueOf(word.toUpperCase(Locale.ROOT));
   }
 
-  private static Scrub.Difference difference(io.quorate.proto.v1.Difference difference) {
-    return new Scrub.Difference(
+  private static ScrubReport.Difference difference(io.quorate.proto.v1.Difference difference) {
+    return new ScrubReport.Difference(
         difference.getKind(),
         difference.getCollection(),
         Decode.bytes(difference.getKey()),

@@ -18,7 +18,7 @@ final class DeleteFilters {
   /** Encodes the filter, or throws {@link IllegalArgumentException} if it is such a filter. */
   static Fields encode(Filter filter) {
     Objects.requireNonNull(filter, "filter is null; use Filter.all() to delete all documents");
-    var fields = DocumentWire.fields(filter.json());
+    var fields = DocumentCodec.fields(filter.json());
     if (!filter.equals(Filter.all()) && (isAlways(true, fields) || hasEmptyAll(fields))) {
       throw new IllegalArgumentException(
           "filter %s has an empty list or map that can make it match every document; use Filter.all() to delete all documents"

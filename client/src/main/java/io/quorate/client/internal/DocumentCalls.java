@@ -5,12 +5,11 @@ import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.Consistency;
+import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
-import io.quorate.client.DocumentsDeleted;
-import io.quorate.client.DocumentsWritten;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.Failure;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.Filter;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.OpResult;
@@ -19,6 +18,7 @@ import io.quorate.client.Precondition;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
+import io.quorate.client.WriteDocumentsResult;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.Document;
@@ -49,34 +49,37 @@ import java.util.function.Supplier;
  * @param name of the collection
  */
 record DocumentCalls(KvCalls kv, String name) {
-  private static final DocumentsDeleted NONE_DELETED = new DocumentsDeleted(0, Optional.empty());
+  private static final DeleteDocumentsResult NONE_DELETED =
+      new DeleteDocumentsResult(0, Optional.empty());
 
-  static CompletableFuture<List<CollectionInfo>> list(KvCalls kv, View view, Scope scope) {
+  static CompletableFuture<List<CollectionInfo>> list(
+      KvCalls kv, CallOptions view, CallScope scope) {
     return list(kv, view, "", new ArrayList<>(), scope);
   }
 
   private static CompletableFuture<List<CollectionInfo>> list(
-      KvCalls kv, View view, String from, List<CollectionInfo> found, Scope scope) {
+      KvCalls kv, CallOptions view, String from, List<CollectionInfo> found, CallScope scope) {
     var list = ListCollections.newBuilder().setFrom(from);
     return kv.read(view, ReadRequest.newBuilder().setListCollections(list), scope)
         .thenCompose(
             reply -> {
               var page = reply.getCollections();
-              page.getCollectionsList().forEach(each -> found.add(DocumentWire.collection(each)));
+              page.getCollectionsList().forEach(each -> found.add(DocumentCodec.collection(each)));
               return page.getNext().isEmpty()
                   ? CompletableFuture.completedFuture(List.copyOf(found))
                   : list(kv, view, page.getNext(), found, scope);
             });
   }
 
-  CompletableFuture<CollectionInfo> create(View view, CollectionOptions options, Scope scope) {
+  CompletableFuture<CollectionInfo> create(
+      CallOptions view, CollectionOptions options, CallScope scope) {
     var create =
-        CreateCollection.newBuilder().setCollection(DocumentWire.collection(name, options));
+        CreateCollection.newBuilder().setCollection(DocumentCodec.collection(name, options));
     return change(view, Operation.newBuilder().setCreateCollection(create), scope);
   }
 
   CompletableFuture<CollectionInfo> createIfAbsent(
-      View view, CollectionOptions options, Scope scope) {
+      CallOptions view, CollectionOptions options, CallScope scope) {
     return describe(view.with(Consistency.LINEARIZABLE), scope)
         .thenCompose(
             existing ->
@@ -96,7 +99,7 @@ record DocumentCalls(KvCalls kv, String name) {
     }
     var message = "collection %s exists with %s, not %s".formatted(name, found, wanted);
     throw new PreconditionFailedException(
-        Failure.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0);
+        ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0);
   }
 
   /** A failed precondition wrote nothing, so retrying is safe. The deadline ends the retries. */
@@ -104,42 +107,42 @@ record DocumentCalls(KvCalls kv, String name) {
       CompletableFuture<T> write, Supplier<CompletableFuture<T>> retry) {
     return write.exceptionallyCompose(
         failure ->
-            Core.unwrap(failure) instanceof PreconditionFailedException
+            ClientContext.unwrap(failure) instanceof PreconditionFailedException
                 ? retry.get()
                 : CompletableFuture.failedFuture(failure));
   }
 
-  CompletableFuture<CollectionInfo> drop(View view, Scope scope) {
+  CompletableFuture<CollectionInfo> drop(CallOptions view, CallScope scope) {
     var drop = DropCollection.newBuilder().setName(name);
     return change(view, Operation.newBuilder().setDropCollection(drop), scope);
   }
 
   private CompletableFuture<CollectionInfo> change(
-      View view, Operation.Builder operation, Scope scope) {
+      CallOptions view, Operation.Builder operation, CallScope scope) {
     return kv.write(view, operation.build(), scope)
         .thenApply(
             written ->
-                DocumentWire.collection(
+                DocumentCodec.collection(
                     written.reply().getResult().getCollection().getCollection()));
   }
 
-  CompletableFuture<Optional<CollectionInfo>> describe(View view, Scope scope) {
+  CompletableFuture<Optional<CollectionInfo>> describe(CallOptions view, CallScope scope) {
     var list = ListCollections.newBuilder().setName(name);
     return kv.read(view, ReadRequest.newBuilder().setListCollections(list), scope)
         .thenApply(
             reply ->
                 reply.getCollections().getCollectionsList().stream()
                     .findFirst()
-                    .map(DocumentWire::collection));
+                    .map(DocumentCodec::collection));
   }
 
-  CompletableFuture<DocumentsWritten> put(
-      View view, PutDocuments documents, Precondition precondition, Scope scope) {
+  CompletableFuture<WriteDocumentsResult> put(
+      CallOptions view, PutDocuments documents, Precondition precondition, CallScope scope) {
     var put = documents.toBuilder().setPrecondition(Encode.precondition(precondition));
     return kv.write(view, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
-                new DocumentsWritten(
+                new WriteDocumentsResult(
                     written.reply().getResult().getPutDocuments().getVersionsList(),
                     written.info()));
   }
@@ -154,26 +157,26 @@ record DocumentCalls(KvCalls kv, String name) {
     return new Precondition(false, version, 0);
   }
 
-  CompletableFuture<DocumentsWritten> updateMetadata(
-      View view, String id, Map<String, ?> set, List<String> remove, Scope scope) {
+  CompletableFuture<WriteDocumentsResult> updateMetadata(
+      CallOptions view, String id, Map<String, ?> set, List<String> remove, CallScope scope) {
     var fields = io.quorate.client.Document.of(id, new float[0], set).metadata();
     for (var field : remove) {
       if (fields.containsKey(field)) {
         throw new IllegalArgumentException("field \"" + field + "\" is both set and removed");
       }
     }
-    return updateMetadata(view, id, DocumentWire.fields(fields), Set.copyOf(remove), scope);
+    return updateMetadata(view, id, DocumentCodec.fields(fields), Set.copyOf(remove), scope);
   }
 
-  private CompletableFuture<DocumentsWritten> updateMetadata(
-      View view, String id, Fields set, Set<String> remove, Scope scope) {
+  private CompletableFuture<WriteDocumentsResult> updateMetadata(
+      CallOptions view, String id, Fields set, Set<String> remove, CallScope scope) {
     return read(view.with(Consistency.LINEARIZABLE), List.of(id), scope)
         .thenCompose(
             reply -> {
               if (reply.getDocuments().getDocumentsCount() == 0) {
                 var message = "there is no document " + id + " in " + name;
                 throw new NotFoundException(
-                    Failure.of(ErrorCode.NOT_FOUND, Outcome.NOT_APPLIED, message));
+                    ErrorDetails.of(ErrorCode.NOT_FOUND, Outcome.NOT_APPLIED, message));
               }
               var stored = reply.getDocuments().getDocuments(0);
               var put =
@@ -197,15 +200,15 @@ record DocumentCalls(KvCalls kv, String name) {
         .build();
   }
 
-  CompletableFuture<DocumentPage> get(View view, List<String> ids, Scope scope) {
+  CompletableFuture<DocumentPage> get(CallOptions view, List<String> ids, CallScope scope) {
     return read(view, ids, scope).thenApply(DocumentCalls::page);
   }
 
-  private CompletableFuture<ReadReply> read(View view, List<String> ids, Scope scope) {
+  private CompletableFuture<ReadReply> read(CallOptions view, List<String> ids, CallScope scope) {
     var get =
         GetDocuments.newBuilder()
             .setCollection(name)
-            .addAllIds(DocumentWire.ids(ids))
+            .addAllIds(DocumentCodec.ids(ids))
             .setVectors(true);
     return kv.read(view, ReadRequest.newBuilder().setGetDocuments(get), scope);
   }
@@ -214,15 +217,16 @@ record DocumentCalls(KvCalls kv, String name) {
     var list = reply.getDocuments();
     var next = list.getNextPage().toByteArray();
     return new DocumentPage(
-        list.getDocumentsList().stream().map(DocumentWire::document).toList(),
+        list.getDocumentsList().stream().map(DocumentCodec::document).toList(),
         next.length == 0
             ? Optional.empty()
             : Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(next)),
         Decode.evidence(reply.getEvidence()));
   }
 
-  CompletableFuture<DocumentsDeleted> delete(View view, List<String> ids, Scope scope) {
-    var distinct = DocumentWire.ids(ids).stream().distinct().toList();
+  CompletableFuture<DeleteDocumentsResult> delete(
+      CallOptions view, List<String> ids, CallScope scope) {
+    var distinct = DocumentCodec.ids(ids).stream().distinct().toList();
     return distinct.isEmpty()
         ? CompletableFuture.completedFuture(NONE_DELETED)
         : delete(view, distinct, Fields.getDefaultInstance(), NONE_DELETED, true, scope);
@@ -234,13 +238,13 @@ record DocumentCalls(KvCalls kv, String name) {
    * @param before what the same call has deleted so far
    * @param isLast whether the call ends with these IDs
    */
-  private CompletableFuture<DocumentsDeleted> delete(
-      View view,
+  private CompletableFuture<DeleteDocumentsResult> delete(
+      CallOptions view,
       List<String> ids,
       Fields filter,
-      DocumentsDeleted before,
+      DeleteDocumentsResult before,
       boolean isLast,
-      Scope scope) {
+      CallScope scope) {
     var delete =
         DeleteDocuments.newBuilder()
             .setCollection(name)
@@ -253,7 +257,7 @@ record DocumentCalls(KvCalls kv, String name) {
             written -> {
               var chunk = written.reply().getResult().getDeleteDocuments();
               var total =
-                  new DocumentsDeleted(
+                  new DeleteDocumentsResult(
                       before.deleted() + chunk.getDeleted(), Optional.of(written.info()));
               var rest = ids.subList(ids.size() - chunk.getRemaining(), ids.size());
               scope.restartTimeout();
@@ -264,7 +268,8 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   /** Looks for them, and deletes those that match when it is their turn. */
-  CompletableFuture<DocumentsDeleted> delete(View view, Filter filter, Scope scope) {
+  CompletableFuture<DeleteDocumentsResult> delete(
+      CallOptions view, Filter filter, CallScope scope) {
     var query =
         QueryDocuments.newBuilder()
             .setCollection(name)
@@ -276,8 +281,11 @@ record DocumentCalls(KvCalls kv, String name) {
     return delete(fresh, query, NONE_DELETED, scope);
   }
 
-  private CompletableFuture<DocumentsDeleted> delete(
-      View view, QueryDocuments.Builder query, DocumentsDeleted before, Scope scope) {
+  private CompletableFuture<DeleteDocumentsResult> delete(
+      CallOptions view,
+      QueryDocuments.Builder query,
+      DeleteDocumentsResult before,
+      CallScope scope) {
     return kv.read(view, ReadRequest.newBuilder().setQueryDocuments(query), scope)
         .exceptionallyCompose(failure -> failed(before, failure, false))
         .thenCompose(
@@ -298,8 +306,8 @@ record DocumentCalls(KvCalls kv, String name) {
 
   /** What the failure of a part means for the whole. */
   private static <T> CompletableFuture<T> failed(
-      DocumentsDeleted before, Throwable failure, boolean isLast) {
-    var cause = Core.unwrap(failure);
+      DeleteDocumentsResult before, Throwable failure, boolean isLast) {
+    var cause = ClientContext.unwrap(failure);
     var isWhole =
         cause instanceof ConcernNotMetException unmet
             ? isLast
@@ -312,11 +320,11 @@ record DocumentCalls(KvCalls kv, String name) {
             : KvCalls.partly("%,d documents or more".formatted(before.deleted()), cause));
   }
 
-  CompletableFuture<DocumentPage> query(View view, DocumentQuery query, Scope scope) {
+  CompletableFuture<DocumentPage> query(CallOptions view, DocumentQuery query, CallScope scope) {
     var message =
         QueryDocuments.newBuilder()
             .setCollection(name)
-            .setFilter(DocumentWire.fields(query.filter().json()))
+            .setFilter(DocumentCodec.fields(query.filter().json()))
             .setOrderBy(query.orderBy())
             .setDescending(query.descending())
             .setLimit(query.limit())
@@ -327,12 +335,12 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   CompletableFuture<SearchResult> search(
-      View view, float[] vector, String text, SearchOptions options, Scope scope) {
+      CallOptions view, float[] vector, String text, SearchOptions options, CallScope scope) {
     var search =
         SearchDocuments.newBuilder()
             .setCollection(name)
             .setK(options.k())
-            .setFilter(DocumentWire.fields(options.filter().json()))
+            .setFilter(DocumentCodec.fields(options.filter().json()))
             .setVectors(options.vectors())
             .setIdsOnly(options.idsOnly())
             .setExact(options.exact())
@@ -345,6 +353,6 @@ record DocumentCalls(KvCalls kv, String name) {
     }
     return kv.read(view, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
-            reply -> DocumentWire.result(reply.getSearch(), Decode.evidence(reply.getEvidence())));
+            reply -> DocumentCodec.result(reply.getSearch(), Decode.evidence(reply.getEvidence())));
   }
 }

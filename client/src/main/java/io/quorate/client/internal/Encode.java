@@ -28,7 +28,7 @@ final class Encode {
     return ByteString.copyFrom(bytes.asByteBuffer());
   }
 
-  static Token token(io.quorate.client.Token token) {
+  static Token token(io.quorate.client.ConsistencyToken token) {
     return Token.newBuilder()
         .setGroup(bytes(token.group()))
         .setEpoch(token.epoch())
@@ -149,12 +149,12 @@ final class Encode {
     } else if (op instanceof Op.Get get) {
       message.setGet(Get.newBuilder().setKey(bytes(get.key())));
     } else if (op instanceof Op.PutDocuments put) {
-      message.setPutDocuments(DocumentWire.put(put.collection(), put.documents()));
+      message.setPutDocuments(DocumentCodec.put(put.collection(), put.documents()));
     } else if (op instanceof Op.DeleteDocuments delete) {
       message
           .getDeleteDocumentsBuilder()
           .setCollection(delete.collection())
-          .addAllIds(DocumentWire.ids(delete.ids()));
+          .addAllIds(DocumentCodec.ids(delete.ids()));
     }
     return message.build();
   }

@@ -3,14 +3,14 @@ package io.quorate.client.internal;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.quorate.client.AbandonedException;
+import io.quorate.client.AbortedException;
 import io.quorate.client.CancelledException;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.DataCorruptException;
 import io.quorate.client.DiskFullException;
 import io.quorate.client.EpochChangedException;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.Failure;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.InternalException;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.NotFoundException;
@@ -21,11 +21,11 @@ import io.quorate.client.PageExpiredException;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateTimeoutException;
-import io.quorate.client.RefusedException;
 import io.quorate.client.SessionExpiredException;
 import io.quorate.client.StalenessNotMetException;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.UnavailableException;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteLostException;
 import io.quorate.client.WrongClusterException;
 import io.quorate.proto.v1.Error;
@@ -47,7 +47,7 @@ final class Failures {
   private Failures() {}
 
   /** The exception of the failure's code; {@code error} adds what some of them tell besides. */
-  static QuorateException exception(Failure failure, Error error) {
+  static QuorateException exception(ErrorDetails failure, Error error) {
     return switch (failure.code()) {
       case NOT_LEADER -> new NotLeaderException(failure);
       case UNAVAILABLE -> new UnavailableException(failure);
@@ -56,7 +56,7 @@ final class Failures {
       case LEADERSHIP_LOST, STALE_SEQUENCE -> new OutcomeUnknownException(failure);
       case CONCERN_NOT_MET -> concernNotMet(failure, error);
       case SESSION_EXPIRED -> new SessionExpiredException(failure);
-      case ABANDONED -> new AbandonedException(failure);
+      case ABANDONED -> new AbortedException(failure);
       case WRITE_LOST -> new WriteLostException(failure);
       case EPOCH_CHANGED -> new EpochChangedException(failure);
       case PAGE_EXPIRED -> new PageExpiredException(failure);
@@ -66,7 +66,7 @@ final class Failures {
       case NOT_FOUND -> new NotFoundException(failure);
       case PRECONDITION_FAILED ->
           new PreconditionFailedException(failure, error.getCurrentVersion());
-      case REFUSED -> new RefusedException(failure);
+      case REFUSED -> new UnsafeOperationException(failure);
       case DATA_CORRUPT -> new DataCorruptException(failure);
       case DISK_FULL -> new DiskFullException(failure);
       case INTERNAL -> new InternalException(failure);
@@ -75,7 +75,7 @@ final class Failures {
     };
   }
 
-  private static ConcernNotMetException concernNotMet(Failure failure, Error error) {
+  private static ConcernNotMetException concernNotMet(ErrorDetails failure, Error error) {
     var write = error.hasWrite() ? Optional.of(error.getWrite()) : Optional.<WriteReply>empty();
     return new ConcernNotMetException(
         failure,
@@ -86,7 +86,7 @@ final class Failures {
         write.flatMap(reply -> failure.operationId().map(id -> Decode.writeInfo(reply, id))));
   }
 
-  static QuorateException exception(Failure failure) {
+  static QuorateException exception(ErrorDetails failure) {
     return exception(failure, NOTHING);
   }
 

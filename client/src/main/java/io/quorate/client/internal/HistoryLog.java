@@ -7,7 +7,6 @@ import io.quorate.client.Consistency;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
-import io.quorate.client.Evidence;
 import io.quorate.client.GetResult;
 import io.quorate.client.HistoryRecording;
 import io.quorate.client.KeyValue;
@@ -20,13 +19,14 @@ import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ResponseHeader;
 import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteInfo;
 import io.quorate.history.BytesText;
 import io.quorate.history.Completion;
 import io.quorate.history.OperationKind;
-import io.quorate.history.Recorded;
+import io.quorate.history.RecordedOperation;
 import io.quorate.history.Recorder;
 import io.quorate.history.RecorderOptions;
 import io.quorate.history.Version;
@@ -77,7 +77,7 @@ final class HistoryLog implements AutoCloseable {
     }
   }
 
-  Pending<PutResult> put(Bytes key, Bytes value, PutOptions options, Scope scope) {
+  Pending<PutResult> put(Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var text = value(value);
     var put =
         options.precondition().absent()
@@ -97,7 +97,7 @@ final class HistoryLog implements AutoCloseable {
     };
   }
 
-  Pending<DeleteResult> delete(Bytes key, DeleteOptions options, Scope scope) {
+  Pending<DeleteResult> delete(Bytes key, DeleteOptions options, CallScope scope) {
     var delete = invoke(OperationKind.DELETE, key, null, expected(options.precondition()));
     return (result, failure) -> {
       if (result == null) {
@@ -119,7 +119,7 @@ final class HistoryLog implements AutoCloseable {
     };
   }
 
-  Pending<GetResult> get(Bytes key, Consistency consistency, Scope scope) {
+  Pending<GetResult> get(Bytes key, Consistency consistency, CallScope scope) {
     var read = invoke(OperationKind.READ, key, null);
     return (result, failure) -> {
       if (result == null) {
@@ -164,14 +164,14 @@ final class HistoryLog implements AutoCloseable {
   /** The result of a transaction that stays although its concern was not met. */
   private static @Nullable TransactionResult unmet(@Nullable Throwable failure) {
     return failure != null
-            && Core.unwrap(failure) instanceof ConcernNotMetException unmet
+            && ClientContext.unwrap(failure) instanceof ConcernNotMetException unmet
             && unmet.result().orElse(null) instanceof OpResult.Transaction done
         ? new TransactionResult(done.succeeded(), done.results(), unmet.write().orElseThrow())
         : null;
   }
 
   /** An operation of a transaction, and the end of the lease of its key, if it has one. */
-  private record Step(@Nullable Recorded recorded, @Nullable Recorded leaseEnd) {
+  private record Step(@Nullable RecordedOperation recorded, @Nullable RecordedOperation leaseEnd) {
     void notTaken() {
       if (recorded != null) {
         recorded.fail();
@@ -222,24 +222,25 @@ final class HistoryLog implements AutoCloseable {
     settle(step.leaseEnd(), null);
   }
 
-  private Recorded invoke(String f, Bytes key, @Nullable Object value) {
+  private RecordedOperation invoke(String f, Bytes key, @Nullable Object value) {
     return invoke(f, key, value, null);
   }
 
-  private Recorded invoke(String f, Bytes key, @Nullable Object value, @Nullable Version expected) {
+  private RecordedOperation invoke(
+      String f, Bytes key, @Nullable Object value, @Nullable Version expected) {
     return recorder.invoke(f, text(key), value, expected);
   }
 
-  private Recorded range(Bytes start, Bytes end) {
+  private RecordedOperation range(Bytes start, Bytes end) {
     return recorder.invoke(OperationKind.DELETE_RANGE, null, List.of(text(start), text(end)));
   }
 
   /** The lease of a key may end, and take it along, whenever it likes. */
-  private Recorded leaseEnd(Bytes key) {
+  private RecordedOperation leaseEnd(Bytes key) {
     return invoke(OperationKind.DELETE, key, null);
   }
 
-  private static void settle(@Nullable Recorded write, @Nullable Throwable failure) {
+  private static void settle(@Nullable RecordedOperation write, @Nullable Throwable failure) {
     if (write == null) {
       return;
     }
@@ -250,13 +251,13 @@ final class HistoryLog implements AutoCloseable {
     }
   }
 
-  private static void failed(Recorded write, @Nullable Throwable failure) {
+  private static void failed(RecordedOperation write, @Nullable Throwable failure) {
     failed(write, failure, 1);
   }
 
-  private static void failed(Recorded write, @Nullable Throwable failure, long attempts) {
+  private static void failed(RecordedOperation write, @Nullable Throwable failure, long attempts) {
     var completion = unsuccessful(failure).sent(attempts);
-    if (failure != null && Core.unwrap(failure) instanceof ConcernNotMetException) {
+    if (failure != null && ClientContext.unwrap(failure) instanceof ConcernNotMetException) {
       write.ok(completion);
     } else if (isNotApplied(failure)) {
       write.fail(completion);
@@ -266,7 +267,7 @@ final class HistoryLog implements AutoCloseable {
   }
 
   private static Completion unsuccessful(@Nullable Throwable failure) {
-    var cause = failure == null ? null : Core.unwrap(failure);
+    var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof PreconditionFailedException refused) {
       return Completion.refused(new Version(0, refused.currentVersion()));
     }
@@ -282,14 +283,14 @@ final class HistoryLog implements AutoCloseable {
 
   private static boolean isNotApplied(@Nullable Throwable failure) {
     return failure != null
-        && Core.unwrap(failure) instanceof QuorateException known
+        && ClientContext.unwrap(failure) instanceof QuorateException known
         && known.outcome() == Outcome.NOT_APPLIED;
   }
 
   private void read(
-      Recorded read,
+      RecordedOperation read,
       Optional<KeyValue> found,
-      Evidence evidence,
+      ResponseHeader evidence,
       Consistency consistency,
       long attempts) {
     var name = consistency.toString().split(":", 2)[0].toLowerCase(Locale.ROOT);

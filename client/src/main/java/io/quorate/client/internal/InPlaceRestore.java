@@ -1,13 +1,13 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.ErrorCode;
-import io.quorate.client.Failure;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
-import io.quorate.client.Promotion;
+import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RestorePoint;
-import io.quorate.client.Resync;
+import io.quorate.client.ResyncStatus;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncRequest;
@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * Takes a cluster back to a backup: first each node copies that for itself, while all goes on; then
  * they go over together. Only who asks for it keeps it going: when that stops, nothing has changed.
  */
-record InPlaceRestore(Unary unary, Duration timeout, RestorePoint backup) {
+record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -33,10 +33,10 @@ record InPlaceRestore(Unary unary, Duration timeout, RestorePoint backup) {
         .setBackupIndex(backup.index());
   }
 
-  Promotion run(List<NodeStatus> nodes, Consumer<Map<String, Resync>> progress) {
+  PromotionResult run(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     try {
       copy(nodes, progress);
-      return new Promotions(unary, timeout).ask(request().setAcceptLoss(true));
+      return new PromotionCalls(unary, timeout).ask(request().setAcceptLoss(true));
     } catch (QuorateException failure) {
       if (failure.outcome() == Outcome.NOT_APPLIED) { // else members may need it
         nodes.forEach(node -> ask(node, ResyncRequest.newBuilder().setDiscard(true)));
@@ -45,23 +45,24 @@ record InPlaceRestore(Unary unary, Duration timeout, RestorePoint backup) {
     }
   }
 
-  private void copy(List<NodeStatus> nodes, Consumer<Map<String, Resync>> progress) {
+  private void copy(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     var begin =
         ResyncRequest.newBuilder().setBegin(true).setPlace(backup.place()).setBackup(backup.id());
-    var copies = new TreeMap<String, Resync>();
+    var copies = new TreeMap<String, ResyncStatus>();
     nodes.forEach(node -> copies.put(node.id(), ask(node, begin)));
     progress.accept(Map.copyOf(copies));
     while (copies.values().stream().anyMatch(InPlaceRestore::isRunning)) {
       LockSupport.parkNanos(POLL_NANOS);
       if (Thread.currentThread().isInterrupted()) {
         throw Failures.exception(
-            Failure.of(ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "interrupted before it began"));
+            ErrorDetails.of(
+                ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "interrupted before it began"));
       }
       for (var node : nodes) { // also those that are done: they keep the copy while they are asked
         copies.computeIfPresent(
             node.id(),
             (id, last) -> {
-              if (last.state() == Resync.State.FAILED) {
+              if (last.state() == ResyncStatus.State.FAILED) {
                 return last;
               }
               var copy = ask(node, ResyncRequest.newBuilder());
@@ -72,16 +73,17 @@ record InPlaceRestore(Unary unary, Duration timeout, RestorePoint backup) {
     }
   }
 
-  private static boolean isRunning(Resync copy) {
-    return copy.state() == Resync.State.RUNNING;
+  private static boolean isRunning(ResyncStatus copy) {
+    return copy.state() == ResyncStatus.State.RUNNING;
   }
 
-  private Resync ask(NodeStatus node, ResyncRequest.Builder request) {
+  private ResyncStatus ask(NodeStatus node, ResyncRequest.Builder request) {
     try {
       return DecodeStatus.resync(
           unary.askOf(node.address(), ClusterGrpc.getResyncMethod(), request.build(), PATIENCE));
     } catch (QuorateException failure) {
-      return new Resync(Resync.State.FAILED, String.valueOf(failure.getMessage()), 0, 0);
+      return new ResyncStatus(
+          ResyncStatus.State.FAILED, String.valueOf(failure.getMessage()), 0, 0);
     }
   }
 }

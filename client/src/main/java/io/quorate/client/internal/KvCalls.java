@@ -3,23 +3,23 @@ package io.quorate.client.internal;
 import io.quorate.client.Bytes;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.Consistency;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
-import io.quorate.client.Failure;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.GetResult;
 import io.quorate.client.MultiGetResult;
 import io.quorate.client.OpResult;
 import io.quorate.client.OperationId;
+import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
 import io.quorate.client.OutcomeUnknownException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
-import io.quorate.client.Resolution;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.ScanPage;
-import io.quorate.client.Token;
 import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteInfo;
@@ -47,14 +47,14 @@ import org.jspecify.annotations.Nullable;
 class KvCalls {
   private static final long RELEASE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final Core core;
+  private final ClientContext core;
 
-  KvCalls(Core core) {
+  KvCalls(ClientContext core) {
     this.core = core;
   }
 
   CompletableFuture<PutResult> put(
-      View view, Bytes key, Bytes value, PutOptions options, Scope scope) {
+      CallOptions view, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var put =
         Put.newBuilder()
             .setKey(Encode.bytes(key))
@@ -77,7 +77,8 @@ class KvCalls {
             });
   }
 
-  CompletableFuture<DeleteResult> delete(View view, Bytes key, DeleteOptions options, Scope scope) {
+  CompletableFuture<DeleteResult> delete(
+      CallOptions view, Bytes key, DeleteOptions options, CallScope scope) {
     var delete =
         Delete.newBuilder()
             .setKey(Encode.bytes(key))
@@ -107,17 +108,19 @@ class KvCalls {
   }
 
   /** An empty end means to the last key. */
-  CompletableFuture<DeleteRangeResult> deleteRange(View view, Bytes start, Bytes end, Scope scope) {
+  CompletableFuture<DeleteRangeResult> deleteRange(
+      CallOptions view, Bytes start, Bytes end, CallScope scope) {
     return deleteRange(view, start, end, scope, 0);
   }
 
   private CompletableFuture<DeleteRangeResult> deleteRange(
-      View view, Bytes start, Bytes end, Scope scope, long before) {
+      CallOptions view, Bytes start, Bytes end, CallScope scope, long before) {
     var operation =
         Operation.newBuilder().setDeleteRange(Encode.deleteRange(start, end, 0)).build();
     return write(view, operation, scope)
         .exceptionallyCompose(
-            failure -> CompletableFuture.failedFuture(ofRange(before, Core.unwrap(failure))))
+            failure ->
+                CompletableFuture.failedFuture(ofRange(before, ClientContext.unwrap(failure))))
         .thenCompose(
             written -> {
               var result = written.reply().getResult().getDeleteRange();
@@ -159,10 +162,10 @@ class KvCalls {
   /** Returns the failure of a call of which only some requests were applied. */
   static QuorateException incomplete(String progress, Throwable failure) {
     if (!(failure instanceof QuorateException cause)) {
-      return Core.bug(failure);
+      return ClientContext.bug(failure);
     }
     return new OutcomeUnknownException(
-        new Failure(
+        new ErrorDetails(
             cause.code(),
             Outcome.UNKNOWN,
             progress + ": " + cause.getMessage(),
@@ -175,7 +178,7 @@ class KvCalls {
   }
 
   CompletableFuture<TransactionResult> transaction(
-      View view, Transaction transaction, Scope scope) {
+      CallOptions view, Transaction transaction, CallScope scope) {
     var operation = Operation.newBuilder().setTransaction(Encode.transaction(transaction)).build();
     return write(view, operation, scope)
         .thenApply(
@@ -192,7 +195,7 @@ class KvCalls {
   record Written(WriteReply reply, WriteInfo info) {}
 
   /** Once, in the session. */
-  CompletableFuture<Written> write(View view, Operation operation, Scope scope) {
+  CompletableFuture<Written> write(CallOptions view, Operation operation, CallScope scope) {
     var request = new Request.Write(operation, Encode.concern(view.concern()), true);
     return core.calls
         .submit(request, scope)
@@ -208,7 +211,7 @@ class KvCalls {
   }
 
   /** Resolving bears repetition: it answers the same for ever. */
-  CompletableFuture<Resolution> resolve(OperationId id, Scope scope) {
+  CompletableFuture<OperationOutcome> resolve(OperationId id, CallScope scope) {
     var operation =
         Operation.newBuilder()
             .setResolve(
@@ -224,17 +227,17 @@ class KvCalls {
             });
   }
 
-  private static Resolution resolution(OperationId id, WriteReply reply) {
+  private static OperationOutcome resolution(OperationId id, WriteReply reply) {
     var resolved = reply.getResult().getResolve();
     var result = resolved.getResult();
     if (!resolved.getApplied()) {
-      return new Resolution(
+      return new OperationOutcome(
           id, Outcome.NOT_APPLIED, resolved.getIndex(), Optional.empty(), Optional.empty());
     }
     if (result.hasRejected()) {
       var error = Failures.error(result.getRejected(), reply.getNode());
       var failure =
-          new Failure(
+          new ErrorDetails(
               Failures.code(error.getCode()),
               Outcome.NOT_APPLIED,
               error.getMessage(),
@@ -244,7 +247,7 @@ class KvCalls {
               List.of(),
               Optional.of(id),
               null);
-      return new Resolution(
+      return new OperationOutcome(
           id,
           Outcome.NOT_APPLIED,
           resolved.getIndex(),
@@ -252,11 +255,11 @@ class KvCalls {
           Optional.of(Failures.exception(failure, error)));
     }
     OpResult done = Decode.result(result);
-    return new Resolution(
+    return new OperationOutcome(
         id, Outcome.APPLIED, resolved.getIndex(), Optional.of(done), Optional.empty());
   }
 
-  CompletableFuture<GetResult> get(View view, Bytes key, Scope scope) {
+  CompletableFuture<GetResult> get(CallOptions view, Bytes key, CallScope scope) {
     var read = ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(Encode.bytes(key)));
     return read(view, read, scope)
         .thenApply(
@@ -264,7 +267,7 @@ class KvCalls {
                 new GetResult(Decode.found(reply.getGet()), Decode.evidence(reply.getEvidence())));
   }
 
-  CompletableFuture<MultiGetResult> multiGet(View view, List<Bytes> keys, Scope scope) {
+  CompletableFuture<MultiGetResult> multiGet(CallOptions view, List<Bytes> keys, CallScope scope) {
     var get = MultiGet.newBuilder();
     keys.forEach(key -> get.addKeys(Encode.bytes(key)));
     return read(view, ReadRequest.newBuilder().setMultiGet(get), scope)
@@ -276,7 +279,7 @@ class KvCalls {
   }
 
   CompletableFuture<ScanPage> scanPage(
-      View view, ScanOptions options, @Nullable PageToken page, Scope scope) {
+      CallOptions view, ScanOptions options, @Nullable PageToken page, CallScope scope) {
     var scan = Encode.scan(options).toBuilder();
     if (page != null) {
       scan.setPage(page.page());
@@ -307,13 +310,14 @@ class KvCalls {
   }
 
   /** The node need not keep the state for further pages. Nobody waits for its answer. */
-  void release(View view, ScanOptions options, PageToken page) {
+  void release(CallOptions view, ScanOptions options, PageToken page) {
     var scan = Encode.scan(options).toBuilder().setPage(page.page()).setRelease(true);
     var read = options(view, null, ReadRequest.newBuilder().setScan(scan));
-    var unused = core.calls.submit(new Request.Page(read, page.node()), new Scope(RELEASE_NANOS));
+    var unused =
+        core.calls.submit(new Request.Page(read, page.node()), new CallScope(RELEASE_NANOS));
   }
 
-  CompletableFuture<ReadReply> read(View view, ReadRequest.Builder read, Scope scope) {
+  CompletableFuture<ReadReply> read(CallOptions view, ReadRequest.Builder read, CallScope scope) {
     var sent = core.token.get();
     var request = options(view, sent, read);
     return core.calls
@@ -322,11 +326,12 @@ class KvCalls {
         .whenComplete((reply, failure) -> lost(sent, request, failure));
   }
 
-  private static ReadRequest options(View view, @Nullable Token session, ReadRequest.Builder read) {
+  private static ReadRequest options(
+      CallOptions view, @Nullable ConsistencyToken session, ReadRequest.Builder read) {
     return read.setOptions(readOptions(view, session)).build();
   }
 
-  static ReadOptions readOptions(View view, @Nullable Token session) {
+  static ReadOptions readOptions(CallOptions view, @Nullable ConsistencyToken session) {
     var options = ReadOptions.newBuilder();
     var wanted = view.consistency();
     var token = view.token();
@@ -361,8 +366,9 @@ class KvCalls {
    * The history that the session's token was on is gone; the caller is told now, and later reads
    * start afresh. A token that the user gave says nothing of the session's own.
    */
-  private void lost(@Nullable Token sent, ReadRequest request, @Nullable Throwable failure) {
-    var cause = failure == null ? null : Core.unwrap(failure);
+  private void lost(
+      @Nullable ConsistencyToken sent, ReadRequest request, @Nullable Throwable failure) {
+    var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof WriteLostException
         && sent != null
         && Decode.token(request.getOptions().getToken()).equals(sent)) {

@@ -17,36 +17,37 @@ import java.util.concurrent.CompletableFuture;
 
 /** The operations on leases. The futures complete on the loop. */
 record LeaseCalls(KvCalls kv) {
-  CompletableFuture<Lease> grant(View view, long id, Duration ttl, Scope scope) {
+  CompletableFuture<Lease> grant(CallOptions view, long id, Duration ttl, CallScope scope) {
     var grant = LeaseGrant.newBuilder().setLeaseId(id).setTtlMs(ttl.toMillis());
     return write(view, Operation.newBuilder().setLeaseGrant(grant), scope);
   }
 
-  CompletableFuture<Lease> keepAlive(View view, long id, Scope scope) {
+  CompletableFuture<Lease> keepAlive(CallOptions view, long id, CallScope scope) {
     var keepAlive = LeaseKeepAlive.newBuilder().setLeaseId(id);
     return write(view, Operation.newBuilder().setLeaseKeepAlive(keepAlive), scope);
   }
 
-  private CompletableFuture<Lease> write(View view, Operation.Builder operation, Scope scope) {
+  private CompletableFuture<Lease> write(
+      CallOptions view, Operation.Builder operation, CallScope scope) {
     var sent = System.nanoTime();
     return kv.write(view, operation.build(), scope)
         .thenApply(written -> Decode.lease(written.reply().getResult().getLease(), sent));
   }
 
   /** How many keys went in the first entry; the server deletes the rest by itself. */
-  CompletableFuture<Long> revoke(View view, long id, Scope scope) {
+  CompletableFuture<Long> revoke(CallOptions view, long id, CallScope scope) {
     var revoke = LeaseRevoke.newBuilder().setLeaseId(id);
     return kv.write(view, Operation.newBuilder().setLeaseRevoke(revoke).build(), scope)
         .thenApply(written -> written.reply().getResult().getLease().getKeysDeleted());
   }
 
   /** As many reads as it takes, in one scope. */
-  CompletableFuture<List<LeaseInfo>> list(View view, Scope scope) {
+  CompletableFuture<List<LeaseInfo>> list(CallOptions view, CallScope scope) {
     return list(view, 0, new ArrayList<>(), scope);
   }
 
   private CompletableFuture<List<LeaseInfo>> list(
-      View view, long from, List<LeaseInfo> found, Scope scope) {
+      CallOptions view, long from, List<LeaseInfo> found, CallScope scope) {
     var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setFrom(from));
     var sent = System.nanoTime();
     return kv.read(view, list, scope)
@@ -60,7 +61,7 @@ record LeaseCalls(KvCalls kv) {
             });
   }
 
-  CompletableFuture<Optional<LeaseInfo>> get(View view, long id, Scope scope) {
+  CompletableFuture<Optional<LeaseInfo>> get(CallOptions view, long id, CallScope scope) {
     var get = ReadRequest.newBuilder().setLeaseGet(LeaseGet.newBuilder().setLeaseId(id));
     var sent = System.nanoTime();
     return kv.read(view, get, scope)

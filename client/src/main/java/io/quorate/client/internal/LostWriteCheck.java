@@ -1,10 +1,10 @@
 package io.quorate.client.internal;
 
 import com.google.protobuf.ByteString;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.EpochChangedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
-import io.quorate.client.Token;
 import io.quorate.client.WriteLostException;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Get;
@@ -24,18 +24,18 @@ final class LostWriteCheck {
   private static final ByteString ANY_KEY = ByteString.copyFromUtf8("?");
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private final Calls calls;
+  private final CallDispatcher calls;
   private final SessionToken token;
-  private final OwnGroup group;
+  private final ClusterIdentity group;
   private final List<Call> held = new ArrayList<>();
 
   /** The highest that a node has told. */
   private long term;
 
   /** What this client had seen when it last lost its connection to a leader. */
-  private @Nullable Token leaderLostAt;
+  private @Nullable ConsistencyToken leaderLostAt;
 
-  LostWriteCheck(Calls calls, SessionToken token, OwnGroup group) {
+  LostWriteCheck(CallDispatcher calls, SessionToken token, ClusterIdentity group) {
     this.calls = calls;
     this.token = token;
     this.group = group;
@@ -61,7 +61,7 @@ final class LostWriteCheck {
     return holds(read, doubtedTentative());
   }
 
-  private @Nullable Token doubtedTentative() {
+  private @Nullable ConsistencyToken doubtedTentative() {
     var write = token.firstTentative();
     var seen = write == null ? null : token.get();
     if (write == null || seen == null) {
@@ -75,7 +75,7 @@ final class LostWriteCheck {
         : null;
   }
 
-  private boolean holds(Call call, @Nullable Token write) {
+  private boolean holds(Call call, @Nullable ConsistencyToken write) {
     if (write == null || !isMeant(call)) {
       return false;
     }
@@ -111,7 +111,7 @@ final class LostWriteCheck {
     };
   }
 
-  private void look(Token write) {
+  private void look(ConsistencyToken write) {
     var options =
         ReadOptions.newBuilder()
             .setConsistency(Consistency.AT_LEAST)
@@ -123,14 +123,15 @@ final class LostWriteCheck {
         calls
             .submit(
                 new Request.Read(read.build(), ReadPreference.PRIMARY_PREFERRED),
-                new Scope(PATIENCE_NANOS))
+                new CallScope(PATIENCE_NANOS))
             .whenComplete((answer, failure) -> found(write, answer, failure));
   }
 
-  private void found(Token write, @Nullable Answer answer, @Nullable Throwable failure) {
+  private void found(
+      ConsistencyToken write, @Nullable Response answer, @Nullable Throwable failure) {
     var waiting = List.copyOf(held);
     held.clear();
-    var cause = failure == null ? null : Core.unwrap(failure);
+    var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof WriteLostException lost) {
       var untold = waiting.stream().filter(call -> !call.done).findFirst();
       if (untold.isEmpty()) {
@@ -141,7 +142,7 @@ final class LostWriteCheck {
       calls.fail(untold.get(), lost);
     } else if (cause != null && isFinal(cause) && token.isTentative(write)) {
       // Nothing is proved: the next call has it looked for again.
-      waiting.forEach(call -> calls.fail(call, Core.rethrown(cause)));
+      waiting.forEach(call -> calls.fail(call, ClientContext.rethrown(cause)));
       return;
     } else if (answer == null ? isFinal(cause) : answer.link().epoch() >= group.epoch()) {
       token.settle(write);

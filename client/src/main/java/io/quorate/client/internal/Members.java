@@ -40,12 +40,12 @@ final class Members {
   /** A node that restarts is back by then. */
   private static final long RESTART_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  private final Loop loop;
+  private final ClientEventLoop loop;
   private final Channels channels;
-  private final Link.Events events;
+  private final Connection.Events events;
   private final Set<String> seeds;
   private final boolean discover;
-  private final Map<String, Node> nodes = new LinkedHashMap<>();
+  private final Map<String, Endpoint> nodes = new LinkedHashMap<>();
   private final Backoff reconnect = new Backoff(40, 1_000);
   private final Backoff ejection = new Backoff(2_000, 5_000);
   private final Backoff elsewhere = new Backoff(1_000, 60_000);
@@ -66,9 +66,9 @@ final class Members {
   Members(
       Collection<String> seeds,
       boolean discover,
-      Loop loop,
+      ClientEventLoop loop,
       Channels channels,
-      Link.Events events) {
+      Connection.Events events) {
     this.seeds = new LinkedHashSet<>(seeds);
     this.discover = discover;
     this.loop = loop;
@@ -85,7 +85,7 @@ final class Members {
     if (!started) {
       started = true;
       for (var seed : seeds) {
-        var node = nodes.computeIfAbsent(seed, Node::new);
+        var node = nodes.computeIfAbsent(seed, Endpoint::new);
         node.member = !discover;
         connect(node);
       }
@@ -93,20 +93,20 @@ final class Members {
   }
 
   /** Members, or seeds while no member is up. */
-  List<Node> candidates() {
+  List<Endpoint> candidates() {
     var members =
         nodes.values().stream()
             .filter(node -> (node.member || node.standsIn) && node.isUp())
             .toList();
-    return members.isEmpty() ? nodes.values().stream().filter(Node::isUp).toList() : members;
+    return members.isEmpty() ? nodes.values().stream().filter(Endpoint::isUp).toList() : members;
   }
 
-  @Nullable Node at(String address) {
+  @Nullable Endpoint at(String address) {
     return nodes.get(address);
   }
 
   /** A node that is up, by whichever address; null when there is none. */
-  @Nullable Node connected(String idOrAddress) {
+  @Nullable Endpoint connected(String idOrAddress) {
     var node = nodes.get(idOrAddress);
     return node != null && node.isUp()
         ? node
@@ -120,7 +120,7 @@ final class Members {
    * The leader's node, whether it is up or not. The address that it advertises may be of no use
    * here where another one leads to it.
    */
-  @Nullable Node leader() {
+  @Nullable Endpoint leader() {
     var address = topology.leader().orElse(null);
     if (address == null) {
       return null;
@@ -133,7 +133,7 @@ final class Members {
     return other == null ? leader : other;
   }
 
-  private void connect(Node node) {
+  private void connect(Endpoint node) {
     if (closed || node.link != null || node.resolving || nodes.get(node.address()) != node) {
       return;
     }
@@ -146,7 +146,7 @@ final class Members {
     }
   }
 
-  private void resolve(Node node) {
+  private void resolve(Endpoint node) {
     String trouble = "";
     try {
       var unused = Channels.resolve(node.address());
@@ -159,7 +159,7 @@ final class Members {
     loop.run(() -> resolved(node, found));
   }
 
-  private void resolved(Node node, String trouble) {
+  private void resolved(Endpoint node, String trouble) {
     node.resolving = false;
     if (closed || node.link != null || nodes.get(node.address()) != node) {
       return;
@@ -170,9 +170,9 @@ final class Members {
     }
     // Each attempt begins anew, so it must get longer: the way may be long, this machine busy.
     var patienceMs = patienceMs(node);
-    Link link;
+    Connection link;
     try {
-      link = new Link(node, loop, channels, patienceMs, events);
+      link = new Connection(node, loop, channels, patienceMs, events);
     } catch (IllegalArgumentException noAddress) {
       node.trouble = String.valueOf(noAddress.getMessage());
       return;
@@ -190,12 +190,12 @@ final class Members {
             TimeUnit.MILLISECONDS.toNanos(patienceMs));
   }
 
-  private static long patienceMs(Node node) {
+  private static long patienceMs(Endpoint node) {
     return Math.min(MOST_PATIENCE_MS, FIRST_PATIENCE_MS * (1L << (2 * node.timeouts)));
   }
 
   /** Its link came up. */
-  void up(Link link) {
+  void up(Connection link) {
     log.debug("{} is up", link.node());
     closeBefore(link.epoch());
     link.node().suspect = false;
@@ -211,13 +211,13 @@ final class Members {
     for (var node : List.copyOf(nodes.values())) {
       var link = node.link;
       if (link != null && link.isUp() && link.epoch() < epoch) {
-        link.close(Link.IN_A_FORMER_EPOCH);
+        link.close(Connection.IN_A_FORMER_EPOCH);
       }
     }
   }
 
   /** Its link is gone; another will be tried. */
-  void down(Node node, String why) {
+  void down(Endpoint node, String why) {
     log.debug("{} is down: {}", node, why);
     node.trouble = why;
     node.link = null;
@@ -238,7 +238,7 @@ final class Members {
     if (nodes.get(node.address()) != node || closed) {
       return;
     }
-    var others = nodes.values().stream().anyMatch(Node::isHealthy);
+    var others = nodes.values().stream().anyMatch(Endpoint::isHealthy);
     var reachedElsewhere = !node.id.isEmpty() && connected(node.id) != null;
     var delay =
         (reachedElsewhere ? elsewhere : node.suspect && others ? ejection : reconnect)
@@ -247,18 +247,18 @@ final class Members {
     node.failures++;
     var unused = loop.schedule(() -> connect(node), delay);
     if (nodes.values().stream().noneMatch(each -> each.member && each.isUp())) {
-      seeds.forEach(seed -> connectNow(nodes.computeIfAbsent(seed, Node::new), node));
+      seeds.forEach(seed -> connectNow(nodes.computeIfAbsent(seed, Endpoint::new), node));
     }
   }
 
-  private void connectNow(Node node, Node except) {
+  private void connectNow(Endpoint node, Endpoint except) {
     if (node != except && node.failures == 0) {
       connect(node);
     }
   }
 
   /** It answered something: it is well. */
-  void answered(Node node) {
+  void answered(Endpoint node) {
     node.failures = 0;
     node.suspect = false;
   }
@@ -267,7 +267,7 @@ final class Members {
    * A node that should have answered by now: it is avoided until it gives a sign of life, and
    * ejected if it gives none.
    */
-  void suspect(Node node) {
+  void suspect(Endpoint node) {
     var link = node.link;
     if (node.suspect || link == null) {
       return;
@@ -296,7 +296,7 @@ final class Members {
    *
    * @return whether there is a new leader, or the old one for another term
    */
-  boolean update(Link from, io.quorate.proto.v1.Topology pushed) {
+  boolean update(Connection from, io.quorate.proto.v1.Topology pushed) {
     from.node().id = pushed.getSelf();
     if (from.epoch() > latestEpoch) {
       latestEpoch = from.epoch();
@@ -346,7 +346,7 @@ final class Members {
   private void adopt(List<Topology.Node> members) {
     if (discover) {
       nodes.values().forEach(node -> node.member = false);
-      members.forEach(each -> nodes.computeIfAbsent(each.address(), Node::new).member = true);
+      members.forEach(each -> nodes.computeIfAbsent(each.address(), Endpoint::new).member = true);
     }
     for (var described : members) {
       var node = nodes.get(described.address());
@@ -430,10 +430,10 @@ final class Members {
    * and those that do not answer have had the time for a restart. Null otherwise.
    */
   @Nullable Error stranger() {
-    if (nodes.values().stream().anyMatch(Node::isUp)) {
+    if (nodes.values().stream().anyMatch(Endpoint::isUp)) {
       return null;
     }
-    var strangers = nodes.values().stream().filter(Node::isStranger).toList();
+    var strangers = nodes.values().stream().filter(Endpoint::isStranger).toList();
     return !strangers.isEmpty()
             && (strangers.size() == nodes.size() || System.nanoTime() - lost > RESTART_NANOS)
         ? strangers.get(0).refusal

@@ -17,45 +17,47 @@ import java.util.concurrent.CompletableFuture;
 final class RecordedKvCalls extends KvCalls {
   private final HistoryLog log;
 
-  RecordedKvCalls(Core core, HistoryLog log) {
+  RecordedKvCalls(ClientContext core, HistoryLog log) {
     super(core);
     this.log = log;
   }
 
   @Override
   CompletableFuture<PutResult> put(
-      View view, Bytes key, Bytes value, PutOptions options, Scope scope) {
+      CallOptions view, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var record = log.put(key, value, options, scope);
     return super.put(view, key, value, options, scope).whenComplete(record::done);
   }
 
   @Override
-  CompletableFuture<DeleteResult> delete(View view, Bytes key, DeleteOptions options, Scope scope) {
+  CompletableFuture<DeleteResult> delete(
+      CallOptions view, Bytes key, DeleteOptions options, CallScope scope) {
     var record = log.delete(key, options, scope);
     return super.delete(view, key, options, scope).whenComplete(record::done);
   }
 
   @Override
-  CompletableFuture<DeleteRangeResult> deleteRange(View view, Bytes start, Bytes end, Scope scope) {
+  CompletableFuture<DeleteRangeResult> deleteRange(
+      CallOptions view, Bytes start, Bytes end, CallScope scope) {
     var record = log.deleteRange(start, end);
     return super.deleteRange(view, start, end, scope).whenComplete(record::done);
   }
 
   @Override
   CompletableFuture<TransactionResult> transaction(
-      View view, Transaction transaction, Scope scope) {
+      CallOptions view, Transaction transaction, CallScope scope) {
     var record = log.transaction(transaction);
     return super.transaction(view, transaction, scope).whenComplete(record::done);
   }
 
   @Override
-  CompletableFuture<GetResult> get(View view, Bytes key, Scope scope) {
+  CompletableFuture<GetResult> get(CallOptions view, Bytes key, CallScope scope) {
     var record = log.get(key, view.consistency(), scope);
     return super.get(view, key, scope).whenComplete(record::done);
   }
 
   @Override
-  CompletableFuture<MultiGetResult> multiGet(View view, List<Bytes> keys, Scope scope) {
+  CompletableFuture<MultiGetResult> multiGet(CallOptions view, List<Bytes> keys, CallScope scope) {
     var record = log.multiGet(keys, view.consistency());
     return super.multiGet(view, keys, scope).whenComplete(record::done);
   }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Remote access to the files of one rollback on the node that stores them. */
-record RollbackFiles(Unary unary, String address, Rollback rollback, Duration timeout) {
-  static List<Rollback> list(Unary unary, String address, Duration timeout) {
+record RollbackFiles(UnaryCalls unary, String address, Rollback rollback, Duration timeout) {
+  static List<Rollback> list(UnaryCalls unary, String address, Duration timeout) {
     var all = RollbackRequest.getDefaultInstance();
     return unary.askOf(address, ClusterGrpc.getRollbacksMethod(), all, timeout).getRollbacksList();
   }

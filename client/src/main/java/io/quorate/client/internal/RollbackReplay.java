@@ -6,15 +6,15 @@ import io.quorate.client.Compare;
 import io.quorate.client.Document;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.KeyValue;
-import io.quorate.client.LostDocument;
-import io.quorate.client.LostKey;
-import io.quorate.client.LostRecord;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Op;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
 import io.quorate.client.Rollback;
+import io.quorate.client.RolledBackDocument;
+import io.quorate.client.RolledBackKey;
+import io.quorate.client.RolledBackRecord;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
 import io.quorate.proto.v1.ChangeHeader;
@@ -47,9 +47,9 @@ final class RollbackReplay {
    *
    * @param modifyIndex of the current value; 0 if there is none
    */
-  private record Compared(LostRecord lost, long modifyIndex, ChangeHeader origin) {}
+  private record Compared(RolledBackRecord lost, long modifyIndex, ChangeHeader origin) {}
 
-  private final KvView kv;
+  private final KvImpl kv;
   private final RollbackFiles files;
   private final ReplayConflicts conflicts;
 
@@ -71,7 +71,7 @@ final class RollbackReplay {
    * @param kv must read linearizably
    * @param all the rollbacks of all reachable nodes, newest first
    */
-  RollbackReplay(KvView kv, Rollback rollback, List<RollbackFiles> all) {
+  RollbackReplay(KvImpl kv, Rollback rollback, List<RollbackFiles> all) {
     this.kv = kv;
     this.files = find(rollback, all);
     var own = files.rollback();
@@ -127,13 +127,13 @@ final class RollbackReplay {
     }
   }
 
-  void show(Consumer<LostRecord> consumer) {
+  void show(Consumer<RolledBackRecord> consumer) {
     compare(compared -> consumer.accept(compared.lost));
   }
 
   /** Returns the records that were not written although the cluster lacks their value. */
-  List<LostRecord> replay(boolean allowUnverified) {
-    var skipped = new ArrayList<LostRecord>();
+  List<RolledBackRecord> replay(boolean allowUnverified) {
+    var skipped = new ArrayList<RolledBackRecord>();
     var writes = new ArrayList<ChangeHeader>();
     compare(
         compared -> {
@@ -155,7 +155,7 @@ final class RollbackReplay {
   }
 
   /** Writes a record unless it changed after it was read. Returns it if it was not written. */
-  private Optional<LostRecord> write(Compared compared, Consumer<ChangeHeader> written) {
+  private Optional<RolledBackRecord> write(Compared compared, Consumer<ChangeHeader> written) {
     var lost = compared.lost;
     var unchanged = modifyIndex(lost).equalTo(compared.modifyIndex);
     try {
@@ -179,7 +179,7 @@ final class RollbackReplay {
     }
   }
 
-  static void force(KvView kv, LostRecord lost) {
+  static void force(KvImpl kv, RolledBackRecord lost) {
     if (lost.status() == ReplayStatus.SETTLED) {
       throw new IllegalArgumentException(
           "the operation that wrote this record was retried or resolved and cannot be replayed;"
@@ -206,7 +206,7 @@ final class RollbackReplay {
     var status = record.getLeaseId() == 0 ? ReplayStatus.READY : ReplayStatus.LEASED;
     return check(
         record,
-        new LostKey(key, lost, now.map(KeyValue::value), record.getLeaseId(), status, ""),
+        new RolledBackKey(key, lost, now.map(KeyValue::value), record.getLeaseId(), status, ""),
         now.map(KeyValue::modifyIndex).orElse(0L));
   }
 
@@ -215,29 +215,30 @@ final class RollbackReplay {
     var id = record.getKey().toStringUtf8();
     var lost =
         record.hasDocument()
-            ? Optional.of(DocumentWire.document(record.getDocument()))
+            ? Optional.of(DocumentCodec.document(record.getDocument()))
             : Optional.<Document>empty();
     var exists = true;
     var now = Optional.<Document>empty();
     try {
-      now = new CollectionView(kv.core(), new DocumentCalls(kv.kv(), name), kv.view()).get(id);
+      now = new CollectionImpl(kv.core(), new DocumentCalls(kv.kv(), name), kv.view()).get(id);
     } catch (NotFoundException e) {
       exists = false;
     }
     var status = exists ? ReplayStatus.READY : ReplayStatus.NO_COLLECTION;
     return check(
         record,
-        new LostDocument(name, id, lost, now, exists, status, ""),
+        new RolledBackDocument(name, id, lost, now, exists, status, ""),
         now.map(Document::modifyIndex).orElse(0L));
   }
 
-  private Compared check(io.quorate.proto.v1.LostRecord record, LostRecord lost, long modifyIndex) {
+  private Compared check(
+      io.quorate.proto.v1.LostRecord record, RolledBackRecord lost, long modifyIndex) {
     var status = lost.isAsLost() ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
     return new Compared(with(lost, status, ""), modifyIndex, conflicts.origin(record));
   }
 
   private ReplayStatus status(
-      io.quorate.proto.v1.LostRecord record, LostRecord lost, long modifyIndex) {
+      io.quorate.proto.v1.LostRecord record, RolledBackRecord lost, long modifyIndex) {
     // After the read, so that the changes include whatever produced the value that was read.
     readNewChanges();
     if (conflicts.isSettled(record)) {
@@ -275,12 +276,12 @@ final class RollbackReplay {
     }
   }
 
-  private static LostRecord with(LostRecord lost, ReplayStatus status, String error) {
-    if (lost instanceof LostKey key) {
-      return new LostKey(key.key(), key.lost(), key.now(), key.leaseId(), status, error);
+  private static RolledBackRecord with(RolledBackRecord lost, ReplayStatus status, String error) {
+    if (lost instanceof RolledBackKey key) {
+      return new RolledBackKey(key.key(), key.lost(), key.now(), key.leaseId(), status, error);
     }
-    var document = (LostDocument) lost;
-    return new LostDocument(
+    var document = (RolledBackDocument) lost;
+    return new RolledBackDocument(
         document.collection(),
         document.id(),
         document.lost(),
@@ -290,20 +291,20 @@ final class RollbackReplay {
         error);
   }
 
-  private static Compare.OfNumber modifyIndex(LostRecord lost) {
-    return lost instanceof LostDocument document
+  private static Compare.OfNumber modifyIndex(RolledBackRecord lost) {
+    return lost instanceof RolledBackDocument document
         ? Compare.modifyIndex(document.collection(), document.id())
-        : Compare.modifyIndex(((LostKey) lost).key());
+        : Compare.modifyIndex(((RolledBackKey) lost).key());
   }
 
-  private static Op operation(LostRecord lost) {
-    if (lost instanceof LostDocument document) {
+  private static Op operation(RolledBackRecord lost) {
+    if (lost instanceof RolledBackDocument document) {
       return document
           .lost()
           .<Op>map(found -> Op.upsert(document.collection(), found))
           .orElseGet(() -> Op.deleteDocuments(document.collection(), document.id()));
     }
-    var key = (LostKey) lost;
+    var key = (RolledBackKey) lost;
     return key.lost()
         .<Op>map(value -> Op.put(key.key(), value))
         .orElseGet(() -> Op.delete(key.key()));

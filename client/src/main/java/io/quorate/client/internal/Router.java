@@ -27,7 +27,7 @@ final class Router {
   }
 
   /** Null when there is none to send it to now. */
-  @Nullable Node pick(Call call) {
+  @Nullable Endpoint pick(Call call) {
     if (call.request instanceof Request.Page page) {
       return members.connected(page.node());
     }
@@ -41,7 +41,7 @@ final class Router {
     return pick(ReadPreference.PRIMARY_PREFERRED, call.lastNode);
   }
 
-  private @Nullable Node pick(ReadPreference preference, @Nullable Node last) {
+  private @Nullable Endpoint pick(ReadPreference preference, @Nullable Endpoint last) {
     var leader = members.leader();
     if (preference == ReadPreference.PRIMARY_PREFERRED
         && leader != null
@@ -50,7 +50,7 @@ final class Router {
       return leader; // The common case, without looking at the others.
     }
     var candidates = members.candidates();
-    Predicate<Node> primary = node -> node == leader;
+    Predicate<Endpoint> primary = node -> node == leader;
     return switch (preference) {
       case PRIMARY -> leader != null && leader.isUp() ? leader : null;
       case PRIMARY_PREFERRED -> preferring(candidates, primary, last);
@@ -63,8 +63,8 @@ final class Router {
     };
   }
 
-  private @Nullable Node preferring(
-      List<Node> candidates, Predicate<Node> wanted, @Nullable Node last) {
+  private @Nullable Endpoint preferring(
+      List<Endpoint> candidates, Predicate<Endpoint> wanted, @Nullable Endpoint last) {
     var first =
         matching(candidates, wanted.and(node -> node.isHealthy() && node.serving && node != last));
     return inTurn(first.isEmpty() ? candidates : first, last);
@@ -74,7 +74,7 @@ final class Router {
    * The next one, but not {@code last}, one that is suspected or one that does not serve, if there
    * are others.
    */
-  private @Nullable Node inTurn(List<Node> candidates, @Nullable Node last) {
+  private @Nullable Endpoint inTurn(List<Endpoint> candidates, @Nullable Endpoint last) {
     if (candidates.isEmpty()) {
       return null;
     }
@@ -88,7 +88,7 @@ final class Router {
   }
 
   /** Of three nodes with weights 1, 1 and 2, the last one has two turns of four. */
-  private Node byWeight(List<Node> nodes) {
+  private Endpoint byWeight(List<Endpoint> nodes) {
     var turns = nodes.stream().mapToInt(node -> Math.max(1, node.readWeight)).sum();
     var left = Math.floorMod(turn++, turns);
     for (var node : nodes) {
@@ -100,7 +100,7 @@ final class Router {
     throw new IllegalStateException("no node to choose from");
   }
 
-  private @Nullable Node nearest(List<Node> candidates, @Nullable Node last) {
+  private @Nullable Endpoint nearest(List<Endpoint> candidates, @Nullable Endpoint last) {
     if (last != null || ThreadLocalRandom.current().nextDouble() < EXPLORE) {
       return inTurn(candidates, last);
     }
@@ -109,7 +109,7 @@ final class Router {
         .orElseGet(() -> inTurn(candidates, null));
   }
 
-  private static List<Node> matching(List<Node> nodes, Predicate<Node> wanted) {
+  private static List<Endpoint> matching(List<Endpoint> nodes, Predicate<Endpoint> wanted) {
     return nodes.stream().filter(wanted).toList();
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.client.internal;
 
-import io.quorate.client.Token;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Reply;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -12,24 +12,26 @@ import org.jspecify.annotations.Nullable;
  * threads.
  */
 final class SessionToken {
-  private final AtomicReference<@Nullable Token> highest = new AtomicReference<>();
+  private final AtomicReference<@Nullable ConsistencyToken> highest = new AtomicReference<>();
 
   /**
    * Of the last write of keys or documents that was acknowledged in each epoch, while it may be
    * lost.
    */
-  private final ConcurrentSkipListMap<Long, Token> written = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Long, ConsistencyToken> written =
+      new ConcurrentSkipListMap<>();
 
   /**
    * Of the last put in each term that was acknowledged before its commit. Kept apart from the rest,
    * which no change of leader loses.
    */
-  private final ConcurrentSkipListMap<Long, Token> tentative = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Long, ConsistencyToken> tentative =
+      new ConcurrentSkipListMap<>();
 
   /** The last term of which tentative puts were told as lost. */
   private volatile long cutTerm = -1;
 
-  @Nullable Token get() {
+  @Nullable ConsistencyToken get() {
     var committed = highest.get();
     var last = tentative.lastEntry();
     return last == null
@@ -38,26 +40,26 @@ final class SessionToken {
   }
 
   /** Of the tentative put of the oldest term; null = there is none. */
-  @Nullable Token firstTentative() {
+  @Nullable ConsistencyToken firstTentative() {
     var first = tentative.firstEntry();
     return first == null ? null : first.getValue();
   }
 
-  boolean isTentative(Token write) {
+  boolean isTentative(ConsistencyToken write) {
     return write.equals(tentative.get(write.term()));
   }
 
   /** Of a write that was acknowledged before this epoch, and may not be in it; null = none is. */
-  @Nullable Token doubted(long epoch) {
+  @Nullable ConsistencyToken doubted(long epoch) {
     var first = written.firstEntry();
     return first == null || first.getKey() >= epoch ? null : first.getValue();
   }
 
   /** That write is still there. */
-  void settle(Token write) {
+  void settle(ConsistencyToken write) {
     if (tentative.remove(write.term(), write)) {
       saw(write);
-      written.merge(write.epoch(), write, Token::max);
+      written.merge(write.epoch(), write, ConsistencyToken::max);
     } else {
       written.remove(write.epoch(), write);
     }
@@ -71,13 +73,13 @@ final class SessionToken {
       saw(Decode.token(evidence.getToken()));
     } else if (reply.getWrite().getTentative()) {
       var token = Decode.token(reply.getWrite().getToken());
-      tentative.merge(token.term(), token, Token::max);
+      tentative.merge(token.term(), token, ConsistencyToken::max);
     } else {
       var write = reply.hasWrite() ? reply.getWrite() : reply.getError().getWrite();
       var token = Decode.token(write.getToken());
       saw(token);
       if (token.index() != 0 && hasChangedData(write.getResult())) {
-        written.merge(token.epoch(), token, Token::max);
+        written.merge(token.epoch(), token, ConsistencyToken::max);
       }
     }
   }
@@ -95,7 +97,7 @@ final class SessionToken {
     };
   }
 
-  void saw(Token token) {
+  void saw(ConsistencyToken token) {
     if (token.index() != 0) {
       highest.accumulateAndGet(
           token, (old, seen) -> old == null || seen == null ? seen : old.max(seen));
@@ -107,7 +109,7 @@ final class SessionToken {
    *
    * @param epoch of the cluster; what was seen in earlier ones is told only once
    */
-  void forget(Token lost, long epoch) {
+  void forget(ConsistencyToken lost, long epoch) {
     if (tentative.remove(lost.term()) != null) {
       cutTerm = lost.term();
     }

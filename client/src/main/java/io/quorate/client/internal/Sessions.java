@@ -2,7 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ClientSettings;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.Failure;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.OperationId;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Sessions {
   private final ClientSettings settings;
-  private final Calls calls;
+  private final CallDispatcher calls;
   private final List<Call> waiting = new ArrayList<>();
   private @Nullable Session current;
-  private @Nullable Scope opening;
+  private @Nullable CallScope opening;
 
-  Sessions(ClientSettings settings, Calls calls) {
+  Sessions(ClientSettings settings, CallDispatcher calls) {
     this.settings = settings;
     this.calls = calls;
   }
@@ -60,13 +60,13 @@ final class Sessions {
         Operation.newBuilder()
             .setOpenSession(OpenSession.newBuilder().setClient(settings.clientName()))
             .build();
-    var scope = new Scope(settings.timeout().toNanos());
+    var scope = new CallScope(settings.timeout().toNanos());
     opening = scope;
     var unused =
         calls.submit(new Request.Write(operation, null, false), scope).whenComplete(this::opened);
   }
 
-  private void opened(@Nullable Answer answer, @Nullable Throwable failed) {
+  private void opened(@Nullable Response answer, @Nullable Throwable failed) {
     opening = null;
     var failure = failed;
     if (answer != null) {
@@ -75,7 +75,7 @@ final class Sessions {
         // Sequences without a session would not be remembered by anybody.
         failure =
             Failures.exception(
-                Failure.of(
+                ErrorDetails.of(
                     ErrorCode.INTERNAL, Outcome.UNKNOWN, "the node answered without a session id"));
       } else {
         current =
@@ -158,7 +158,7 @@ final class Sessions {
    * Closes the session on the server, unless operations are in flight or wait there to be resolved;
    * null when there is nothing to do.
    */
-  @Nullable CompletableFuture<Answer> close(long patienceNanos) {
+  @Nullable CompletableFuture<Response> close(long patienceNanos) {
     var session = current;
     current = null;
     if (session == null || !session.isSettled()) {
@@ -168,6 +168,6 @@ final class Sessions {
         Operation.newBuilder()
             .setCloseSession(CloseSession.newBuilder().setSessionId(session.id()))
             .build();
-    return calls.submit(new Request.Write(operation, null, false), new Scope(patienceNanos));
+    return calls.submit(new Request.Write(operation, null, false), new CallScope(patienceNanos));
   }
 }

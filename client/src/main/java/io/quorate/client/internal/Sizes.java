@@ -5,7 +5,7 @@ import io.quorate.client.Op;
 import io.quorate.client.Transaction;
 import java.util.List;
 
-/** How many bytes of keys and values a call carries, for {@link Admission}. */
+/** How many bytes of keys and values a call carries, for {@link InFlightLimiter}. */
 final class Sizes {
   private Sizes() {}
 
@@ -21,7 +21,7 @@ final class Sizes {
 
   private static long of(Op op) {
     if (op instanceof Op.PutDocuments put) {
-      return DocumentWire.put(put.collection(), put.documents()).getSerializedSize();
+      return DocumentCodec.put(put.collection(), put.documents()).getSerializedSize();
     }
     return op instanceof Op.Put put ? put.key().size() + put.value().size() : 64;
   }

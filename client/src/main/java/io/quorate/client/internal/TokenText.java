@@ -1,20 +1,20 @@
 package io.quorate.client.internal;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.quorate.client.Token;
+import io.quorate.client.ConsistencyToken;
 import java.util.Base64;
 
 /** A token as text: base64url of the protocol's message, so that every language can read it. */
 public final class TokenText {
   private TokenText() {}
 
-  public static String format(Token token) {
+  public static String format(ConsistencyToken token) {
     return Base64.getUrlEncoder()
         .withoutPadding()
         .encodeToString(Encode.token(token).toByteArray());
   }
 
-  public static Token parse(String text) {
+  public static ConsistencyToken parse(String text) {
     try {
       var message = io.quorate.proto.v1.Token.parseFrom(Base64.getUrlDecoder().decode(text));
       if (message.getIndex() != 0 || message.getTerm() != 0) {

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.DocumentsDeleted;
+import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.Failure;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.OutcomeUnknownException;
 import io.quorate.client.TooLargeException;
@@ -22,20 +22,20 @@ class BatchesTest {
 
   private final List<String> applied = new ArrayList<>();
 
-  private DocumentsDeleted apply(List<String> batch, int maxItems, String neverFits) {
+  private DeleteDocumentsResult apply(List<String> batch, int maxItems, String neverFits) {
     if (batch.size() > maxItems || batch.contains(neverFits)) {
       throw new TooLargeException(
-          Failure.of(ErrorCode.TOO_LARGE, Outcome.NOT_APPLIED, "too large"));
+          ErrorDetails.of(ErrorCode.TOO_LARGE, Outcome.NOT_APPLIED, "too large"));
     }
     applied.addAll(batch);
-    return new DocumentsDeleted(batch.size(), Optional.empty());
+    return new DeleteDocumentsResult(batch.size(), Optional.empty());
   }
 
   @Test
   void splitsByCount() {
     var parts = Batches.deletes(IDS).send(batch -> apply(batch, 1000, ""));
     assertEquals(
-        List.of(1000L, 1000L, 500L), parts.stream().map(DocumentsDeleted::deleted).toList());
+        List.of(1000L, 1000L, 500L), parts.stream().map(DeleteDocumentsResult::deleted).toList());
   }
 
   @Test

@@ -14,7 +14,7 @@ class ChannelsTest {
   /** Whoever asks one node for its status opens a channel of its own. */
   @Test
   void manyThreadsMayOpenAtOnce() {
-    var loop = new Loop(null);
+    var loop = new ClientEventLoop(null);
     var channels = new Channels(loop);
     var threads = Executors.newFixedThreadPool(THREADS);
     try {

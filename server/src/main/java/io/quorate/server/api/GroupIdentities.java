@@ -21,7 +21,7 @@ public final class GroupIdentities {
   public static GroupIdentity of(String clusterId, long epoch, String cluster) {
     return GroupIdentity.newBuilder()
         .setProtocol(PROTOCOL)
-        .setGroupId(GroupToken.bytes(clusterId))
+        .setGroupId(GroupIdCodec.bytes(clusterId))
         .setEpoch(epoch)
         .setCluster(cluster)
         .build();
@@ -56,6 +56,6 @@ public final class GroupIdentities {
 
   private static String text(GroupIdentity of) {
     return "\"%s\" (epoch %d, group %s)"
-        .formatted(of.getCluster(), of.getEpoch(), GroupToken.text(of.getGroupId()));
+        .formatted(of.getCluster(), of.getEpoch(), GroupIdCodec.text(of.getGroupId()));
   }
 }

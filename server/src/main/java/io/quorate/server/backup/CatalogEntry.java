@@ -50,7 +50,12 @@ public record CatalogEntry(
   }
 
   static CatalogEntry of(
-      Backup backup, String manifest, long sequence, Kind kind, String keyId, Timeline timeline) {
+      BackupManifest backup,
+      String manifest,
+      long sequence,
+      Kind kind,
+      String keyId,
+      Timeline timeline) {
     return new CatalogEntry(
         FORMAT,
         sequence,
@@ -66,7 +71,7 @@ public record CatalogEntry(
   }
 
   /** Derives the entry of a backup that has none, assuming that its cluster never lost entries. */
-  static CatalogEntry derive(Backup backup, String manifest, String keyId) {
+  static CatalogEntry derive(BackupManifest backup, String manifest, String keyId) {
     var span = new TermHistory.Span(0, backup.term(), backup.index());
     return of(
         backup, manifest, 0, Kind.UNKNOWN, keyId, Timeline.of(backup.groupId(), List.of(span)));

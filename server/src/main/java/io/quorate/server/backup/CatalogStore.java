@@ -33,7 +33,7 @@ final class CatalogStore {
   private static final Pattern NAME =
       Pattern.compile(PREFIX + "([0-9]{10,18})\\.([0-9a-f]{16})\\.json");
 
-  private final BackupPlace place;
+  private final Repository place;
   private final String keyId;
 
   /** Stored entries by their name, and derived entries by the name of their manifest. */
@@ -41,14 +41,14 @@ final class CatalogStore {
 
   private final Map<String, Catalog.Unknown> unreadable = new HashMap<>();
 
-  CatalogStore(BackupPlace place, String keyId) {
+  CatalogStore(Repository place, String keyId) {
     this.place = place;
     this.keyId = keyId;
   }
 
   Catalog load() throws IOException {
     // An entry is written before its manifest and deleted after it, so list the manifests first.
-    Set<String> manifests = new HashSet<>(place.withoutKey().list(Backups.MANIFESTS).keySet());
+    Set<String> manifests = new HashSet<>(place.withoutKey().list(BackupStore.MANIFESTS).keySet());
     Set<String> names = place.withoutKey().list(PREFIX).keySet();
     cache.keySet().removeIf(name -> !names.contains(name) && !manifests.contains(name));
     unreadable.keySet().retainAll(manifests);
@@ -89,7 +89,7 @@ final class CatalogStore {
       if (!Sha256.of(json).startsWith(hash)) {
         throw new IllegalArgumentException("its content does not match the checksum in its name");
       }
-      entry = Backup.parse(json, CatalogEntry.FORMAT, CatalogEntry.class);
+      entry = BackupManifest.parse(json, CatalogEntry.FORMAT, CatalogEntry.class);
       cache.put(name, entry);
     }
     return entry;
@@ -97,7 +97,7 @@ final class CatalogStore {
 
   /** Caches what the manifest itself says about a backup that has no entry. */
   private void derive(String manifest) throws IOException {
-    Matcher parts = Backups.MANIFEST.matcher(manifest);
+    Matcher parts = BackupStore.MANIFEST.matcher(manifest);
     if (!parts.matches() || cache.containsKey(manifest) || unreadable.containsKey(manifest)) {
       return;
     }
@@ -105,8 +105,8 @@ final class CatalogStore {
     byte[] json;
     try {
       json = place.withoutKey().read(manifest);
-      if (Seal.isOn(json) == keyId.isEmpty()) {
-        unreadable.put(manifest, new Catalog.Unknown(id, manifest, Seal.isOn(json), ""));
+      if (BackupCipher.isOn(json) == keyId.isEmpty()) {
+        unreadable.put(manifest, new Catalog.Unknown(id, manifest, BackupCipher.isOn(json), ""));
         return;
       }
       json = keyId.isEmpty() ? json : place.read(manifest);
@@ -118,7 +118,8 @@ final class CatalogStore {
     }
     try {
       cache.put(
-          manifest, CatalogEntry.derive(Backups.parseManifest(manifest, json), manifest, keyId));
+          manifest,
+          CatalogEntry.derive(BackupStore.parseManifest(manifest, json), manifest, keyId));
     } catch (RequestException e) {
       String damage = e.error().getMessage();
       unreadable.put(manifest, new Catalog.Unknown(id, manifest, !keyId.isEmpty(), damage));
@@ -127,10 +128,10 @@ final class CatalogStore {
 
   /** Stores an entry. Needs no lock; concurrent writers may use the same sequence number. */
   void add(CatalogEntry entry) throws IOException {
-    byte[] json = Backup.toJson(entry);
+    byte[] json = BackupManifest.toJson(entry);
     String name =
         String.format(Locale.ROOT, "%s%010d.%.16s.json", PREFIX, entry.sequence(), Sha256.of(json));
-    try (var scratch = new LocalScratch()) {
+    try (var scratch = new ScratchDirectory()) {
       Path file = Files.write(scratch.folder().resolve("entry.json"), json);
       place.withoutKey().put(name, file);
     }

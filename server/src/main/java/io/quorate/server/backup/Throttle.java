@@ -1,10 +1,10 @@
 package io.quorate.server.backup;
 
 import com.google.common.util.concurrent.RateLimiter;
-import io.quorate.server.transfer.CheckpointSource;
-import io.quorate.server.transfer.Chunk;
-import io.quorate.server.transfer.ChunkStream;
-import io.quorate.server.transfer.Manifest;
+import io.quorate.server.replication.snapshot.CheckpointSource;
+import io.quorate.server.replication.snapshot.Chunk;
+import io.quorate.server.replication.snapshot.ChunkStream;
+import io.quorate.server.replication.snapshot.Manifest;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -15,7 +15,8 @@ record Address(String host, int port) {
       throw new IllegalArgumentException("an IPv6 address without brackets");
     }
     return new Address(
-        Types.HOST.parse().apply(host), Types.PORT.parse().apply(text.substring(colon + 1)));
+        SettingTypes.HOST.parse().apply(host),
+        SettingTypes.PORT.parse().apply(text.substring(colon + 1)));
   }
 
   @Override

@@ -36,23 +36,23 @@ public final class ConfigExplain {
       Map<String, String> environment,
       Map<String, String> overrides,
       long writeBytesPerSecond) {
-    Sources sources = new Sources(file, environment, overrides);
-    Settings settings = Resolver.resolve(sources);
-    int keyWidth = Keys.ALL.stream().mapToInt(key -> key.name().length()).max().orElse(0);
+    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    ResolvedSettings settings = SettingResolver.resolve(sources);
+    int keyWidth = SettingCatalog.ALL.stream().mapToInt(key -> key.name().length()).max().orElse(0);
     int valueWidth =
-        Keys.ALL.stream()
+        SettingCatalog.ALL.stream()
             .mapToInt(key -> settings.print(key).length())
             .filter(width -> width <= 40)
             .max()
             .orElse(0);
     StringBuilder text = new StringBuilder();
     row(text, keyWidth, valueWidth, "KEY", "VALUE", "SOURCE");
-    for (Key<?> key : Keys.ALL) {
+    for (Setting<?> key : SettingCatalog.ALL) {
       row(text, keyWidth, valueWidth, key.name(), settings.print(key), settings.source(key).text());
     }
     settings.ineffective().forEach(each -> text.append('\n').append(each));
     return text.append(settings.ineffective().isEmpty() ? "\n" : "\n\n")
-        .append(new Meaning(NodeConfig.of(settings, sources), writeBytesPerSecond).text())
+        .append(new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).text())
         .toString();
   }
 
@@ -65,11 +65,11 @@ public final class ConfigExplain {
       Map<String, String> environment,
       Map<String, String> overrides,
       long writeBytesPerSecond) {
-    Sources sources = new Sources(file, environment, overrides);
-    Settings settings = Resolver.resolve(sources);
+    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    ResolvedSettings settings = SettingResolver.resolve(sources);
     ObjectNode document = JsonNodeFactory.instance.objectNode();
     ArrayNode rows = document.putArray("settings");
-    for (Key<?> key : Keys.ALL) {
+    for (Setting<?> key : SettingCatalog.ALL) {
       rows.addObject()
           .put("key", key.name())
           .put("value", settings.print(key))
@@ -79,7 +79,8 @@ public final class ConfigExplain {
     }
     settings.ineffective().forEach(document.putArray("obsolete")::add);
     document.set(
-        "meaning", new Meaning(NodeConfig.of(settings, sources), writeBytesPerSecond).json());
+        "meaning",
+        new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).json());
     return document.toString();
   }
 

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that can be set about a node, checked and complete: one record per feature. What each
- * key means stands in {@link Keys} and is printed by {@link ConfigExplain}. Sizes are bytes.
+ * key means stands in {@link SettingCatalog} and is printed by {@link ConfigExplain}. Sizes are
+ * bytes.
  *
  * @param cluster name of the cluster
  * @param advertiseHost the host by which others reach this node
@@ -26,7 +27,7 @@ public record NodeConfig(
     Listen listen,
     Http http,
     String advertiseHost,
-    List<Member> members,
+    List<InitialMember> members,
     Preset preset,
     boolean insecure,
     Replication replication,
@@ -45,14 +46,14 @@ public record NodeConfig(
     Election election,
     List<String> ineffective,
     Set<String> explicitKeys,
-    Sources sources) {
+    ConfigSources sources) {
 
   /**
    * This node.
    *
    * @param region where it is; empty = not said
    */
-  public record Node(String name, Path dataDir, Intended intended, String region) {}
+  public record Node(String name, Path dataDir, IntendedRole intended, String region) {}
 
   public record Listen(String host, int grpcPort, int raftPort, int httpPort) {}
 
@@ -208,8 +209,8 @@ public record NodeConfig(
    */
   public static NodeConfig load(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
-    Sources sources = new Sources(file, environment, overrides);
-    return of(Resolver.resolve(sources), sources);
+    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    return of(SettingResolver.resolve(sources), sources);
   }
 
   /** No other machine can reach this node. */
@@ -240,96 +241,99 @@ public record NodeConfig(
     return Hosts.address(advertiseHost, listen.httpPort);
   }
 
-  static NodeConfig of(Settings from, Sources sources) {
+  static NodeConfig of(ResolvedSettings from, ConfigSources sources) {
     return new NodeConfig(
-        from.get(Keys.CLUSTER),
+        from.get(SettingCatalog.CLUSTER),
         new Node(
-            from.get(Keys.NODE_NAME),
-            from.get(Keys.NODE_DATA_DIR),
-            from.get(Keys.NODE_INTENDED),
-            from.get(Keys.REGION)),
+            from.get(SettingCatalog.NODE_NAME),
+            from.get(SettingCatalog.NODE_DATA_DIR),
+            from.get(SettingCatalog.NODE_INTENDED),
+            from.get(SettingCatalog.REGION)),
         new Listen(
-            from.get(Keys.LISTEN_HOST),
-            from.get(Keys.LISTEN_GRPC_PORT),
-            from.get(Keys.LISTEN_RAFT_PORT),
-            from.get(Keys.LISTEN_HTTP_PORT)),
-        new Http(from.get(Keys.HTTP_TOKEN)),
-        from.get(Keys.ADVERTISE_HOST),
-        from.get(Keys.MEMBERS),
-        from.get(Keys.PRESET),
-        from.get(Keys.INSECURE),
+            from.get(SettingCatalog.LISTEN_HOST),
+            from.get(SettingCatalog.LISTEN_GRPC_PORT),
+            from.get(SettingCatalog.LISTEN_RAFT_PORT),
+            from.get(SettingCatalog.LISTEN_HTTP_PORT)),
+        new Http(from.get(SettingCatalog.HTTP_TOKEN)),
+        from.get(SettingCatalog.ADVERTISE_HOST),
+        from.get(SettingCatalog.MEMBERS),
+        from.get(SettingCatalog.PRESET),
+        from.get(SettingCatalog.INSECURE),
         replication(from),
         raft(from),
         new Membership(
-            from.get(Keys.REPLACE_AFTER),
-            from.get(Keys.FOUND_AFTER),
-            from.get(Keys.ALLOW_BOOTSTRAP)),
+            from.get(SettingCatalog.REPLACE_AFTER),
+            from.get(SettingCatalog.FOUND_AFTER),
+            from.get(SettingCatalog.ALLOW_BOOTSTRAP)),
         new State(
-            from.get(Keys.MEMTABLE),
-            from.get(Keys.BLOCK_CACHE),
-            from.get(Keys.RECORD_CACHE),
-            from.get(Keys.FLUSH_BYTES),
-            from.get(Keys.FLUSH_INTERVAL)),
-        new Limits(from.get(Keys.VALUE_BYTES), from.get(Keys.MESSAGE_BYTES)),
-        new Proposals(from.get(Keys.QUEUE_OPERATIONS), from.get(Keys.QUEUE_BYTES)),
+            from.get(SettingCatalog.MEMTABLE),
+            from.get(SettingCatalog.BLOCK_CACHE),
+            from.get(SettingCatalog.RECORD_CACHE),
+            from.get(SettingCatalog.FLUSH_BYTES),
+            from.get(SettingCatalog.FLUSH_INTERVAL)),
+        new Limits(from.get(SettingCatalog.VALUE_BYTES), from.get(SettingCatalog.MESSAGE_BYTES)),
+        new Proposals(
+            from.get(SettingCatalog.QUEUE_OPERATIONS), from.get(SettingCatalog.QUEUE_BYTES)),
         new Reads(
-            from.get(Keys.READ_WEIGHT), from.get(Keys.PINNED_PAGES), from.get(Keys.PINNED_REST)),
-        new Scrub(from.get(Keys.SCRUB_INTERVAL)),
-        new Transfer(from.get(Keys.TRANSFER_RATE)),
+            from.get(SettingCatalog.READ_WEIGHT),
+            from.get(SettingCatalog.PINNED_PAGES),
+            from.get(SettingCatalog.PINNED_REST)),
+        new Scrub(from.get(SettingCatalog.SCRUB_INTERVAL)),
+        new Transfer(from.get(SettingCatalog.TRANSFER_RATE)),
         new Disk(
-            from.get(Keys.BALLAST_BYTES),
-            from.get(Keys.MIN_FREE_BYTES),
-            from.get(Keys.STALL_TIMEOUT)),
+            from.get(SettingCatalog.BALLAST_BYTES),
+            from.get(SettingCatalog.MIN_FREE_BYTES),
+            from.get(SettingCatalog.STALL_TIMEOUT)),
         new ChangeLog(
-            from.get(Keys.CHANGES_OPERATIONS),
-            from.get(Keys.CHANGES_BYTES),
-            from.get(Keys.CHANGES_AGE)),
-        new Session(from.get(Keys.SESSION_TTL)),
+            from.get(SettingCatalog.CHANGES_OPERATIONS),
+            from.get(SettingCatalog.CHANGES_BYTES),
+            from.get(SettingCatalog.CHANGES_AGE)),
+        new Session(from.get(SettingCatalog.SESSION_TTL)),
         new Backup(
-            from.get(Keys.BACKUP_TO),
-            from.get(Keys.BACKUP_EVERY),
-            from.get(Keys.BACKUP_KEEP),
-            from.get(Keys.BACKUP_RATE),
-            from.get(Keys.BACKUP_KEY_FILE),
-            from.get(Keys.BACKUP_REPORT_URL)),
+            from.get(SettingCatalog.BACKUP_TO),
+            from.get(SettingCatalog.BACKUP_EVERY),
+            from.get(SettingCatalog.BACKUP_KEEP),
+            from.get(SettingCatalog.BACKUP_RATE),
+            from.get(SettingCatalog.BACKUP_KEY_FILE),
+            from.get(SettingCatalog.BACKUP_REPORT_URL)),
         new Election(
-            from.get(Keys.HANDOVER_TIMEOUT),
-            from.get(Keys.FAST_FAILOVER),
-            from.get(Keys.SUCCESSION),
-            from.get(Keys.WARM_UP)),
+            from.get(SettingCatalog.HANDOVER_TIMEOUT),
+            from.get(SettingCatalog.FAST_FAILOVER),
+            from.get(SettingCatalog.SUCCESSION),
+            from.get(SettingCatalog.WARM_UP)),
         from.ineffective(),
         from.explicit(),
         sources);
   }
 
-  private static Replication replication(Settings from) {
+  private static Replication replication(ResolvedSettings from) {
     return new Replication(
-        from.get(Keys.REPLICATION_ROLE),
-        from.get(Keys.PRIMARY_ADDRESS).map(Address::toString),
-        from.get(Keys.REPLICATION_MODE),
-        from.get(Keys.AUTO_FAILOVER),
-        from.get(Keys.ON_PROMOTION),
-        from.get(Keys.ON_DEMOTION),
-        from.get(Keys.SYNC_QUORUM),
-        from.get(Keys.FORWARD_WRITES),
-        from.get(Keys.LAGGING_AFTER),
-        from.get(Keys.MAX_LAG),
-        from.get(Keys.COMPRESSION),
-        from.get(Keys.REPLICA_TIMEOUT),
-        from.get(Keys.REPLICA_HEARTBEAT),
-        from.get(Keys.RECONNECT_DELAY),
-        from.get(Keys.REPLICATION_LOG_SIZE),
-        from.get(Keys.COMPARE_INTERVAL));
+        from.get(SettingCatalog.REPLICATION_ROLE),
+        from.get(SettingCatalog.PRIMARY_ADDRESS).map(Address::toString),
+        from.get(SettingCatalog.REPLICATION_MODE),
+        from.get(SettingCatalog.AUTO_FAILOVER),
+        from.get(SettingCatalog.ON_PROMOTION),
+        from.get(SettingCatalog.ON_DEMOTION),
+        from.get(SettingCatalog.SYNC_QUORUM),
+        from.get(SettingCatalog.FORWARD_WRITES),
+        from.get(SettingCatalog.LAGGING_AFTER),
+        from.get(SettingCatalog.MAX_LAG),
+        from.get(SettingCatalog.COMPRESSION),
+        from.get(SettingCatalog.REPLICA_TIMEOUT),
+        from.get(SettingCatalog.REPLICA_HEARTBEAT),
+        from.get(SettingCatalog.RECONNECT_DELAY),
+        from.get(SettingCatalog.REPLICATION_LOG_SIZE),
+        from.get(SettingCatalog.COMPARE_INTERVAL));
   }
 
-  private static Raft raft(Settings from) {
+  private static Raft raft(ResolvedSettings from) {
     return new Raft(
-        from.get(Keys.ELECTION_TIMEOUT_MIN),
-        from.get(Keys.ELECTION_TIMEOUT_MAX),
-        from.get(Keys.HEARTBEAT_INTERVAL),
-        from.get(Keys.REQUEST_TIMEOUT),
-        from.get(Keys.LOG_SEGMENT_SIZE),
-        from.get(Keys.LOG_KEEP_BYTES),
-        from.get(Keys.LOG_KEEP_TIME));
+        from.get(SettingCatalog.ELECTION_TIMEOUT_MIN),
+        from.get(SettingCatalog.ELECTION_TIMEOUT_MAX),
+        from.get(SettingCatalog.HEARTBEAT_INTERVAL),
+        from.get(SettingCatalog.REQUEST_TIMEOUT),
+        from.get(SettingCatalog.LOG_SEGMENT_SIZE),
+        from.get(SettingCatalog.LOG_KEEP_BYTES),
+        from.get(SettingCatalog.LOG_KEEP_TIME));
   }
 }

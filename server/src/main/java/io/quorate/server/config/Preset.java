@@ -1,8 +1,8 @@
 package io.quorate.server.config;
 
 /**
- * A set of time-outs and sizes that fit together. Those that are {@link Keys} can be overridden;
- * the others are {@link Tuning}.
+ * A set of time-outs and sizes that fit together. Those that are {@link SettingCatalog} can be
+ * overridden; the others are {@link Tuning}.
  */
 public enum Preset {
   /** One data centre, round trips below a millisecond or two. */

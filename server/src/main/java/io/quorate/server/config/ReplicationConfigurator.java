@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * before, and win over the file, not over variables and flags. Thread-safe.
  */
 public final class ReplicationConfigurator {
-  private static final Source SOURCE = new Source("POST /replication/configure");
+  private static final SettingSource SOURCE = new SettingSource("POST /replication/configure");
   private static final Set<String> TEXTS = Set.of("role", "bind_address", "master_address");
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -41,35 +41,35 @@ public final class ReplicationConfigurator {
   /**
    * Checks what the next start would say, and keeps the settings; durable on return.
    *
-   * @param json an object with {@code role}, and others of {@link Aliases#FIELDS}
+   * @param json an object with {@code role}, and others of {@link GuideAliases#FIELDS}
    * @throws ConfigException with every problem; nothing has changed then
    * @throws UncheckedIOException when the data folder cannot be written
    */
   public synchronized Reply configure(String json) {
     List<String> problems = new ArrayList<>();
-    List<Given> fields = fields(json, problems);
+    List<RawValue> fields = fields(json, problems);
     refuse(problems);
-    Settings next = Resolver.resolve(config.sources(), fields);
-    Map<String, Given> configured = Aliases.resolve(fields, problems);
-    for (Key<?> key : Keys.ALL) {
-      Given given = configured.get(key.name());
+    ResolvedSettings next = SettingResolver.resolve(config.sources(), fields);
+    Map<String, RawValue> configured = GuideAliases.resolve(fields, problems);
+    for (Setting<?> key : SettingCatalog.ALL) {
+      RawValue given = configured.get(key.name());
       if (given != null) {
         checkWins(key, given.text(), next, problems);
       }
     }
     refuse(problems);
     try {
-      new DataFolder(config.node().dataDir()).configure(configured);
+      new DataDirectoryInfo(config.node().dataDir()).configure(configured);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return new Reply(
         true,
-        next.get(Keys.REPLICATION_ROLE) == ReplicationRole.PRIMARY ? "Master" : "Replica",
+        next.get(SettingCatalog.REPLICATION_ROLE) == ReplicationRole.PRIMARY ? "Master" : "Replica",
         "Replication configured successfully. Server restart required.");
   }
 
-  private List<Given> fields(String json, List<String> problems) {
+  private List<RawValue> fields(String json, List<String> problems) {
     JsonNode body;
     try {
       body = JSON.readTree(json);
@@ -87,28 +87,29 @@ public final class ReplicationConfigurator {
       default ->
           problems.add("role: expected \"master\" or \"replica\", found " + body.path("role"));
     }
-    List<Given> fields = new ArrayList<>();
+    List<RawValue> fields = new ArrayList<>();
     for (Map.Entry<String, JsonNode> field : body.properties()) {
-      String name = Aliases.FIELDS.get(field.getKey());
+      String name = GuideAliases.FIELDS.get(field.getKey());
       boolean isText = TEXTS.contains(field.getKey());
       if (name == null) {
         problems.add(
             "%s: unknown field; there are %s"
                 .formatted(
-                    field.getKey(), String.join(", ", new TreeSet<>(Aliases.FIELDS.keySet()))));
+                    field.getKey(),
+                    String.join(", ", new TreeSet<>(GuideAliases.FIELDS.keySet()))));
       } else if (isText ? !field.getValue().isTextual() : !field.getValue().isIntegralNumber()) {
         problems.add(
             "%s: expected a %s, found %s"
                 .formatted(field.getKey(), isText ? "text" : "whole number", field.getValue()));
       } else {
-        fields.add(new Given(name, field.getValue().asText(), SOURCE));
+        fields.add(new RawValue(name, field.getValue().asText(), SOURCE));
       }
     }
     return fields;
   }
 
   private static <T> void checkWins(
-      Key<T> key, String wanted, Settings next, List<String> problems) {
+      Setting<T> key, String wanted, ResolvedSettings next, List<String> problems) {
     if (!key.type().parse().apply(wanted).equals(next.get(key))) {
       problems.add(
           "%s: it is %s by %s, which wins over what is configured here: change it there; found %s"
@@ -138,7 +139,7 @@ public final class ReplicationConfigurator {
   }
 
   private static String word(ReplicationRole role) {
-    return Keys.REPLICATION_ROLE.type().print().apply(role);
+    return SettingCatalog.REPLICATION_ROLE.type().print().apply(role);
   }
 
   private static void refuse(List<String> problems) {

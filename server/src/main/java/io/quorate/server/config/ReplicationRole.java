@@ -11,6 +11,6 @@ public enum ReplicationRole {
   PRIMARY,
   /** It joins the cluster that {@code replication.primary_address} leads to. */
   REPLICA,
-  /** It joins in the same way, votes, and keeps no data: {@link Intended#WITNESS}. */
+  /** It joins in the same way, votes, and keeps no data: {@link IntendedRole#WITNESS}. */
   WITNESS
 }

@@ -32,7 +32,7 @@ final class YamlFile {
   private final Path path;
   private final YAMLParser parser;
   private final List<String> problems;
-  private final Map<String, Given> values = new LinkedHashMap<>();
+  private final Map<String, RawValue> values = new LinkedHashMap<>();
 
   private YamlFile(Path path, YAMLParser parser, List<String> problems) {
     this.path = path;
@@ -40,7 +40,7 @@ final class YamlFile {
     this.problems = problems;
   }
 
-  static Map<String, Given> read(Path path, List<String> problems) {
+  static Map<String, RawValue> read(Path path, List<String> problems) {
     try (YAMLParser parser = YAML.createParser(Files.newBufferedReader(path))) {
       YamlFile file = new YamlFile(path, parser, problems);
       file.document();
@@ -94,7 +94,7 @@ final class YamlFile {
   private void object(String prefix) throws IOException {
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       String key = prefix + parser.currentName();
-      Source source = here();
+      SettingSource source = here();
       switch (parser.nextToken()) {
         case START_OBJECT -> object(key + ".");
         case START_ARRAY -> put(key, list(key), source);
@@ -125,14 +125,14 @@ final class YamlFile {
   }
 
   /** The same key both nested and dotted is one key given twice. */
-  private void put(String key, String text, Source source) {
-    Given earlier = values.putIfAbsent(key, new Given(key, text, source));
+  private void put(String key, String text, SettingSource source) {
+    RawValue earlier = values.putIfAbsent(key, new RawValue(key, text, source));
     if (earlier != null) {
       problems.add(key + ": given twice, at " + earlier.source() + " and " + source);
     }
   }
 
-  private Source here() {
-    return Source.file(path, parser.currentTokenLocation().getLineNr());
+  private SettingSource here() {
+    return SettingSource.file(path, parser.currentTokenLocation().getLineNr());
   }
 }

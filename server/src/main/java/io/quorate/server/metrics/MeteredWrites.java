@@ -5,8 +5,8 @@ import io.micrometer.core.instrument.Tags;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Writes;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.WriteApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,19 +19,19 @@ import java.util.concurrent.Executor;
  * Writes with a timer per operation and outcome. What the state refuses, as for a precondition,
  * counts under its code, too.
  */
-final class MeteredWrites implements Writes {
-  private final Writes writes;
+final class MeteredWrites implements WriteApi {
+  private final WriteApi writes;
   private final MeterRegistry registry;
-  private final Map<Operation.KindCase, Outcomes> outcomes = new ConcurrentHashMap<>();
+  private final Map<Operation.KindCase, OutcomeTimers> outcomes = new ConcurrentHashMap<>();
 
-  MeteredWrites(Writes writes, MeterRegistry registry) {
+  MeteredWrites(WriteApi writes, MeterRegistry registry) {
     this.writes = writes;
     this.registry = registry;
   }
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> requests, Call call, Executor answering) {
+      List<WriteRequest> requests, RequestContext call, Executor answering) {
     long start = System.nanoTime();
     List<CompletableFuture<WriteReply>> replies = writes.writeAll(requests, call, answering);
     List<CompletableFuture<WriteReply>> timed = new ArrayList<>(replies.size());
@@ -45,8 +45,8 @@ final class MeteredWrites implements Writes {
     return timed;
   }
 
-  private Outcomes outcomes(Operation.KindCase operation) {
-    return new Outcomes(
+  private OutcomeTimers outcomes(Operation.KindCase operation) {
+    return new OutcomeTimers(
         registry,
         "quorate.write",
         "Writes received by this node, until their answer",

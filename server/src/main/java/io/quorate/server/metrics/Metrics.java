@@ -18,11 +18,11 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.proto.v1.AtRisk;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicaStatus;
-import io.quorate.server.api.Reads;
+import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.ReplicaStates;
-import io.quorate.server.api.Writes;
-import io.quorate.server.consensus.Consensus;
-import io.quorate.server.state.Replica;
+import io.quorate.server.api.WriteApi;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.storage.state.StateAccess;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -111,7 +111,7 @@ public final class Metrics implements AutoCloseable {
   }
 
   /** Term, role and indexes. */
-  public void raft(Consensus replicator, Replica replica) {
+  public void raft(Consensus replicator, StateAccess replica) {
     gauge("quorate.raft.term", "Current term", replicator, it -> it.leadership().term());
     gauge(
         "quorate.raft.leader",
@@ -272,12 +272,12 @@ public final class Metrics implements AutoCloseable {
   }
 
   /** The same writes, timed and counted by operation and outcome. */
-  public Writes metered(Writes writes) {
+  public WriteApi metered(WriteApi writes) {
     return new MeteredWrites(writes, registry);
   }
 
   /** The same reads, timed and counted by operation, consistency and outcome. */
-  public Reads metered(Reads reads) {
+  public ReadApi metered(ReadApi reads) {
     return new MeteredReads(reads, registry);
   }
 

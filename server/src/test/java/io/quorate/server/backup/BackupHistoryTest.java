@@ -50,7 +50,7 @@ class BackupHistoryTest {
   }
 
   /** A backup in the model, with the ids of the backups that preceded it on its timeline. */
-  private record Made(Backup backup, int key, boolean scheduled, List<String> ancestors) {
+  private record Made(BackupManifest backup, int key, boolean scheduled, List<String> ancestors) {
     String id() {
       return backup.id();
     }
@@ -88,12 +88,12 @@ class BackupHistoryTest {
     }
 
     void create(boolean changeKey) throws Exception {
-      create(new BackupRun.Options(false, changeKey, 0));
+      create(new BackupJob.Options(false, changeKey, 0));
     }
 
-    private Backup create(BackupRun.Options options) throws Exception {
+    private BackupManifest create(BackupJob.Options options) throws Exception {
       node.put("key", "step " + steps.size());
-      Backup backup = new BackupRun(open(key), node, options).run(node.asSource()).backup();
+      BackupManifest backup = new BackupJob(open(key), node, options).run(node.asSource()).backup();
       steps.add("create %s with key %d".formatted(backup.id(), key));
       existing.add(new Made(backup, key, options.scheduled(), List.copyOf(timeline)));
       timeline.add(backup.id());
@@ -115,10 +115,10 @@ class BackupHistoryTest {
       }
       Made chosen = own.get(random.nextInt(own.size()));
       steps.add("restore %s in place, recorded: %b".formatted(chosen.id(), recorded));
-      Backups backups = open(chosen.key);
+      BackupStore backups = open(chosen.key);
       switchTo(SourceNode.inEpoch(++epoch, newDirectory(), backups, chosen.backup), chosen);
       if (recorded) {
-        new Restore(backups, chosen.backup).recordInPlace(epoch);
+        new RestoreJob(backups, chosen.backup).recordInPlace(epoch);
       } else {
         create(false);
       }
@@ -135,7 +135,7 @@ class BackupHistoryTest {
               Map.of(),
               Map.of(
                   "node.name", "n1", "node.data_dir", data + "", "members", "n1=127.0.0.1:7400"));
-      var restore = new Restore(open(chosen.key), chosen.backup);
+      var restore = new RestoreJob(open(chosen.key), chosen.backup);
       String group = restore.into(List.of(config));
       epoch = 1;
       switchTo(new SourceNode(data.resolve("groups").resolve(group), group, 2), chosen);
@@ -155,7 +155,7 @@ class BackupHistoryTest {
     }
 
     private void createAndPruneScheduled() throws Exception {
-      Backup made = create(BackupRun.Options.scheduled(0));
+      BackupManifest made = create(BackupJob.Options.scheduled(0));
       int keep = 1 + random.nextInt(2);
       steps.add("prune scheduled backups, keep " + keep);
       checkPruned(
@@ -174,7 +174,7 @@ class BackupHistoryTest {
 
     /** A backup expires once {@code keep} later ones on the timeline can be restored. */
     private void checkPruned(
-        Backups.Pruned pruned, int keep, Predicate<Made> scope, boolean unreadable) {
+        BackupStore.Pruned pruned, int keep, Predicate<Made> scope, boolean unreadable) {
       List<String> expected = new ArrayList<>();
       int later = 0;
       for (Made each : existing.reversed()) {
@@ -197,7 +197,7 @@ class BackupHistoryTest {
       assertEquals(latest.backup, open(latest.key).newest());
       assertThrows(RequestException.class, () -> open((latest.key + 1) % KEYS).newest());
       for (int with = 0; with < KEYS; with++) {
-        List<Backups.Listed> listed = open(with).list();
+        List<BackupStore.Listed> listed = open(with).list();
         assertEquals(existing.size(), listed.size());
         for (int i = 0; i < listed.size(); i++) {
           Made made = existing.get(i);
@@ -216,10 +216,10 @@ class BackupHistoryTest {
       return Files.createTempDirectory(temp, "node");
     }
 
-    private Backups open(int with) throws IOException {
+    private BackupStore open(int with) throws IOException {
       Path keyFile =
           with == 0 ? null : Files.writeString(temp.resolve("key"), ("" + with).repeat(64));
-      return Backups.at(temp.resolve("repository").toString(), keyFile, Progress.NONE);
+      return BackupStore.at(temp.resolve("repository").toString(), keyFile, ProgressListener.NONE);
     }
 
     @Override

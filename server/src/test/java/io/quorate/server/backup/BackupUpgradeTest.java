@@ -34,19 +34,19 @@ class BackupUpgradeTest {
 
   @Test
   void oldBackupsRestoreFollowTimelinesAndAreLeftAloneByTheSchedule() throws Exception {
-    Backups backups = open("plain", null);
-    Backup second = backups.newest();
+    BackupStore backups = open("plain", null);
+    BackupManifest second = backups.newest();
     assertEquals(2, second.index());
     backups.verify(second);
 
-    Backup first = backups.newest("--index 1", each -> each.index() == 1);
+    BackupManifest first = backups.newest("--index 1", each -> each.index() == 1);
     try (var node = SourceNode.inEpoch(2, temp.resolve("node"), backups, first)) {
-      new Restore(backups, first).recordInPlace(2);
+      new RestoreJob(backups, first).recordInPlace(2);
       assertEquals(first, backups.newest());
       assertEquals(List.of(second.id()), backups.abandonedSince(first));
       node.put("key", "after the upgrade");
-      var run = new BackupRun(backups, node, BackupRun.Options.scheduled(0));
-      Backup made = run.run(node.asSource()).backup();
+      var run = new BackupJob(backups, node, BackupJob.Options.scheduled(0));
+      BackupManifest made = run.run(node.asSource()).backup();
 
       assertEquals(List.of(), backups.pruneScheduled(1, made).backups());
       assertEquals(List.of(first.id(), second.id()), backups.prune(1, false).backups());
@@ -56,17 +56,17 @@ class BackupUpgradeTest {
 
   @Test
   void anOldRepositoryKnowsItsKey() throws Exception {
-    Backups encrypted = open("encrypted", "a");
+    BackupStore encrypted = open("encrypted", "a");
     encrypted.verify(encrypted.newest());
     try (var node = SourceNode.inEpoch(2, temp.resolve("node"), encrypted, encrypted.newest())) {
       node.put("key", "after the upgrade");
-      for (Backups wrong :
+      for (BackupStore wrong :
           List.of(open("encrypted", null), open("encrypted", "b"), open("plain", "a"))) {
-        assertThrows(RequestException.class, () -> new BackupRun(wrong, node).run(node.asSource()));
+        assertThrows(RequestException.class, () -> new BackupJob(wrong, node).run(node.asSource()));
       }
-      Backups changed = open("encrypted", "b");
-      var run = new BackupRun(changed, node, new BackupRun.Options(false, true, 0));
-      Backup made = run.run(node.asSource()).backup();
+      BackupStore changed = open("encrypted", "b");
+      var run = new BackupJob(changed, node, new BackupJob.Options(false, true, 0));
+      BackupManifest made = run.run(node.asSource()).backup();
 
       assertEquals(made, changed.newest());
       assertEquals(0, changed.prune(1, false).files());
@@ -75,8 +75,8 @@ class BackupUpgradeTest {
     }
   }
 
-  private Backups open(String name, @Nullable String digit) throws IOException {
+  private BackupStore open(String name, @Nullable String digit) throws IOException {
     Path key = digit == null ? null : Files.writeString(temp.resolve("key"), digit.repeat(64));
-    return Backups.at(temp.resolve(name).toString(), key, Progress.NONE);
+    return BackupStore.at(temp.resolve(name).toString(), key, ProgressListener.NONE);
   }
 }

@@ -4,14 +4,14 @@ import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
-import io.quorate.command.Proposed;
+import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
-import io.quorate.server.transfer.CheckpointServer;
-import io.quorate.server.transfer.CheckpointSource;
-import io.quorate.server.transfer.ChunkStream;
-import io.quorate.server.transfer.Manifest;
-import io.quorate.server.transfer.StateCheckpoints;
-import io.quorate.server.transfer.TransferConfig;
+import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.CheckpointSource;
+import io.quorate.server.replication.snapshot.ChunkStream;
+import io.quorate.server.replication.snapshot.Manifest;
+import io.quorate.server.replication.snapshot.StateCheckpoints;
+import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
@@ -53,10 +53,10 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   /**
    * Returns a node that continues from a backup in a later epoch, without telling the repository.
    */
-  static SourceNode inEpoch(long epoch, Path directory, Backups backups, Backup backup)
+  static SourceNode inEpoch(long epoch, Path directory, BackupStore backups, BackupManifest backup)
       throws IOException {
     Path copy = directory.resolve("copy");
-    new Restore(backups, backup).copyTo(copy, 0);
+    new RestoreJob(backups, backup).copyTo(copy, 0);
     new StateDirectory(directory.resolve("state")).install(Checkpoint.read(copy));
     return new SourceNode(
         directory, backup.groupId(), (epoch - 1) * TermHistory.TERMS_OF_AN_EPOCH + 1);
@@ -85,12 +85,13 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   /** In one entry. */
   void put(List<KvOperation.Put> puts) {
     long index = Math.max(0, engine.applied().index()) + 1;
-    engine.apply(term, index, new Entry(index, index, puts.stream().map(Proposed::of).toList()));
+    engine.apply(
+        term, index, new Entry(index, index, puts.stream().map(ProposedCommand::of).toList()));
     digests.put(index, engine.digest().root());
   }
 
-  BackupRun.Source asSource() {
-    return new BackupRun.Source("test", groupId, "n2", "n2:7400", engine.applied().index());
+  BackupJob.Source asSource() {
+    return new BackupJob.Source("test", groupId, "n2", "n2:7400", engine.applied().index());
   }
 
   @Override

@@ -45,7 +45,7 @@ class ConfigExplainTest {
     assertRow(text, "listen.raft_port", "7401", "listen.base_port + 1");
     assertRow(text, "advertise_host", "127.0.0.1", "listen.host");
     assertRow(text, "session.ttl", "1d", "default");
-    for (Key<?> key : Keys.ALL) {
+    for (Setting<?> key : SettingCatalog.ALL) {
       assertTrue(text.lines().anyMatch(line -> line.startsWith(key.name() + " ")), key.name());
     }
   }
@@ -115,7 +115,7 @@ class ConfigExplainTest {
   void jsonSaysTheSame() throws IOException {
     JsonNode json =
         new ObjectMapper().readTree(ConfigExplain.explainJson(file, ENVIRONMENT, Map.of(), MIB));
-    assertEquals(Keys.ALL.size(), json.get("settings").size());
+    assertEquals(SettingCatalog.ALL.size(), json.get("settings").size());
     JsonNode cluster = json.get("settings").get(0);
     assertEquals("cluster", cluster.get("key").asText());
     assertEquals("shop", cluster.get("value").asText());

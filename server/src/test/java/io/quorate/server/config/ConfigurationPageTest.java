@@ -17,30 +17,30 @@ class ConfigurationPageTest {
   void theTableOfKeysIsComplete() throws IOException {
     String page = Files.readString(Path.of("..", "docs", "configuration.md"));
     assertEquals(
-        Keys.ALL.stream().map(ConfigurationPageTest::row).collect(Collectors.joining()),
+        SettingCatalog.ALL.stream().map(ConfigurationPageTest::row).collect(Collectors.joining()),
         page.substring(page.indexOf(HEAD) + HEAD.length()));
   }
 
-  private static <T> String row(Key<T> key) {
+  private static <T> String row(Setting<T> key) {
     return "| `%s` | %s | %s |\n"
         .formatted(key.name(), fallback(key, key.fallback()), key.meaning());
   }
 
-  private static <T> String fallback(Key<T> key, Fallback<T> fallback) {
+  private static <T> String fallback(Setting<T> key, DefaultValue<T> fallback) {
     return switch (fallback) {
-      case Fallback.Required<T> _ -> "required";
-      case Fallback.Constant<T>(T value) -> print(key, value);
-      case Fallback.ByPreset<T>(T lan, T wan, T ci) ->
+      case DefaultValue.Required<T> _ -> "required";
+      case DefaultValue.Constant<T>(T value) -> print(key, value);
+      case DefaultValue.ByPreset<T>(T lan, T wan, T ci) ->
           lan.equals(wan) && wan.equals(ci)
               ? print(key, lan)
               : "%s; wan %s; ci %s".formatted(print(key, lan), print(key, wan), print(key, ci));
-      case Fallback.ByRole<T>(Fallback<T> without, Fallback<T> with) ->
+      case DefaultValue.ByRole<T>(DefaultValue<T> without, DefaultValue<T> with) ->
           fallback(key, without) + "; with a role: " + fallback(key, with);
-      case Fallback.Derived<T> derived -> "from " + derived.how();
+      case DefaultValue.Derived<T> derived -> "from " + derived.how();
     };
   }
 
-  private static <T> String print(Key<T> key, T value) {
+  private static <T> String print(Setting<T> key, T value) {
     String text = key.type().print().apply(value);
     return text.isEmpty() ? "nothing" : text;
   }

@@ -43,7 +43,7 @@ class DeployExamplesTest {
           config
               .members()
               .contains(
-                  new Member(
+                  new InitialMember(
                       config.node().name(), config.advertiseHost(), config.listen().grpcPort())),
           config.node().name() + " is not among the members");
     }

@@ -63,24 +63,25 @@ class NodeConfigTest {
   @Test
   void everyKeyHasItsOwnVariable() {
     assertEquals(
-        Keys.ALL.size(),
-        Keys.ALL.stream().map(Key::environmentName).distinct().count(),
+        SettingCatalog.ALL.size(),
+        SettingCatalog.ALL.stream().map(Setting::environmentName).distinct().count(),
         "two keys share a variable");
-    assertEquals("QUORATE_NODE_DATA_DIR", Keys.NODE_DATA_DIR.environmentName());
+    assertEquals("QUORATE_NODE_DATA_DIR", SettingCatalog.NODE_DATA_DIR.environmentName());
     assertTrue(
-        Keys.ALL.stream()
-            .noneMatch(key -> Environment.NOT_SETTINGS.contains(key.environmentName())));
+        SettingCatalog.ALL.stream()
+            .noneMatch(key -> EnvironmentSettings.NOT_SETTINGS.contains(key.environmentName())));
   }
 
   @Test
   void everyValueReadsBackAsItIsPrinted() {
     for (String preset : List.of("lan", "wan", "ci")) {
-      Settings settings =
-          Resolver.resolve(new Sources(null, NO_ENVIRONMENT, with("preset", preset)));
+      ResolvedSettings settings =
+          SettingResolver.resolve(new ConfigSources(null, NO_ENVIRONMENT, with("preset", preset)));
       Map<String, String> printed =
-          Keys.ALL.stream().collect(Collectors.toMap(Key::name, settings::print));
-      Settings reread = Resolver.resolve(new Sources(null, NO_ENVIRONMENT, printed));
-      for (Key<?> key : Keys.ALL) {
+          SettingCatalog.ALL.stream().collect(Collectors.toMap(Setting::name, settings::print));
+      ResolvedSettings reread =
+          SettingResolver.resolve(new ConfigSources(null, NO_ENVIRONMENT, printed));
+      for (Setting<?> key : SettingCatalog.ALL) {
         assertEquals(settings.get(key), reread.get(key), key.name());
       }
     }
@@ -105,9 +106,10 @@ class NodeConfigTest {
   @Test
   void membersAreAListOrCommas() throws IOException {
     Path file = write("members:\n  - n1=127.0.0.1:7400\n  - n2=[::1]:7410\n");
-    List<Member> fromFile = NodeConfig.load(file, NO_ENVIRONMENT, minimal()).members();
+    List<InitialMember> fromFile = NodeConfig.load(file, NO_ENVIRONMENT, minimal()).members();
     assertEquals(
-        List.of(new Member("n1", "127.0.0.1", 7400), new Member("n2", "::1", 7410)), fromFile);
+        List.of(new InitialMember("n1", "127.0.0.1", 7400), new InitialMember("n2", "::1", 7410)),
+        fromFile);
     assertEquals(
         fromFile,
         NodeConfig.load(
@@ -257,7 +259,9 @@ class NodeConfigTest {
                 + file
                 + ":2) has no effect since 0.2.0 and may be removed: the preset decides"),
         config.ineffective());
-    assertTrue(Keys.ALL.stream().noneMatch(key -> ObsoleteKeys.REASONS.containsKey(key.name())));
+    assertTrue(
+        SettingCatalog.ALL.stream()
+            .noneMatch(key -> ObsoleteSettings.REASONS.containsKey(key.name())));
   }
 
   @Test

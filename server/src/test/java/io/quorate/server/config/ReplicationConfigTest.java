@@ -38,7 +38,8 @@ class ReplicationConfigTest {
     assertEquals("127.0.0.1-15475", config.node().name());
     assertEquals(Path.of("quorate-15475").toAbsolutePath(), config.node().dataDir());
     assertEquals("127.0.0.1:15475", config.grpcAddress());
-    assertEquals(List.of(new Member("127.0.0.1-15475", "127.0.0.1", 15475)), config.members());
+    assertEquals(
+        List.of(new InitialMember("127.0.0.1-15475", "127.0.0.1", 15475)), config.members());
     assertEquals(ReplicationRole.PRIMARY, config.replication().role());
     assertEquals(ReplicationMode.SEMI_SYNC, config.replication().mode());
   }
@@ -52,7 +53,7 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_PRIMARY_ADDRESS=127.0.0.1:15475
             """);
     assertEquals(Optional.of("127.0.0.1:15475"), config.replication().primary());
-    assertEquals(Intended.WITNESS, config.node().intended());
+    assertEquals(IntendedRole.WITNESS, config.node().intended());
   }
 
   @Test
@@ -64,7 +65,7 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:15475
             """);
     assertEquals(Optional.of("127.0.0.1:15475"), config.replication().primary());
-    assertEquals(Intended.LEARNER, config.node().intended());
+    assertEquals(IntendedRole.LEARNER, config.node().intended());
     assertEquals(List.of(), config.members());
     assertEquals("127.0.0.1:7400", config.grpcAddress());
   }

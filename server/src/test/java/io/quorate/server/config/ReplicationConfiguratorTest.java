@@ -68,13 +68,14 @@ class ReplicationConfiguratorTest {
   @Test
   void aPrimaryThatGetsAnotherPortKeepsItsFolder() {
     NodeConfig config = NodeConfig.load(null, NOTHING, Map.of("replication.role", "primary"));
-    Sources sources = config.sources();
-    Settings next =
-        Resolver.resolve(
+    ConfigSources sources = config.sources();
+    ResolvedSettings next =
+        SettingResolver.resolve(
             sources,
-            List.of(new Given("replication.bind_address", "127.0.0.1:7001", Source.DEFAULT)));
-    assertEquals(7001, next.get(Keys.LISTEN_GRPC_PORT));
-    assertEquals(config.node().dataDir(), next.get(Keys.NODE_DATA_DIR));
+            List.of(
+                new RawValue("replication.bind_address", "127.0.0.1:7001", SettingSource.DEFAULT)));
+    assertEquals(7001, next.get(SettingCatalog.LISTEN_GRPC_PORT));
+    assertEquals(config.node().dataDir(), next.get(SettingCatalog.NODE_DATA_DIR));
   }
 
   @Test

@@ -23,17 +23,17 @@ import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Call;
-import io.quorate.server.api.Reads;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.Writes;
-import io.quorate.server.consensus.Committed;
-import io.quorate.server.consensus.Consensus;
-import io.quorate.server.consensus.GroupSpec;
-import io.quorate.server.consensus.Leadership;
-import io.quorate.server.consensus.Membership;
-import io.quorate.server.consensus.Role;
-import io.quorate.server.state.Replica;
+import io.quorate.server.api.WriteApi;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.Role;
+import io.quorate.server.storage.state.StateAccess;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 
 class MetricsTest {
   private static final String TAGS = "{cluster=\"shop\",node=\"n1\"}";
-  private static final Call CALL = Call.own(Duration.ofMinutes(1));
+  private static final RequestContext CALL = RequestContext.own(Duration.ofMinutes(1));
   private final Metrics metrics = new Metrics("shop", "n1", "id-1");
 
   @AfterEach
@@ -123,9 +123,9 @@ class MetricsTest {
 
   @Test
   void writesAreTimedByOutcome() {
-    Writes writes =
+    WriteApi writes =
         metrics.metered(
-            (Writes)
+            (WriteApi)
                 (requests, call, answering) ->
                     List.of(
                         CompletableFuture.completedFuture(WriteReply.getDefaultInstance()),
@@ -152,16 +152,16 @@ class MetricsTest {
         ReadReply.newBuilder()
             .setGet(io.quorate.proto.v1.GetResult.newBuilder().setFound(true))
             .build();
-    Reads reads =
+    ReadApi reads =
         metrics.metered(
-            new Reads() {
+            new ReadApi() {
               @Override
-              public CompletableFuture<ReadReply> read(ReadRequest request, Call call) {
+              public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
                 return CompletableFuture.completedFuture(reply);
               }
 
               @Override
-              public CompletableFuture<PinnedScan> scan(ScanRequest request, Call call) {
+              public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
                 return CompletableFuture.failedFuture(RequestException.unavailable("no"));
               }
             });
@@ -285,7 +285,7 @@ class MetricsTest {
   }
 
   /** Only what gauges read. */
-  private static final class FakeRaft implements Consensus, Replica {
+  private static final class FakeRaft implements Consensus, StateAccess {
     volatile Leadership leadership = new Leadership(Role.LEADER, 3, "id-1", true);
 
     @Override
@@ -334,7 +334,7 @@ class MetricsTest {
     }
 
     @Override
-    public CompletableFuture<Committed> propose(Entry entry) {
+    public CompletableFuture<CommittedEntry> propose(Entry entry) {
       throw new UnsupportedOperationException();
     }
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * and no thread: its next operation begins where its last one ended. After a failure it pauses.
  */
 final class ClosedLoop implements Generator {
-  private final Recording recording;
+  private final LoadRecorder recording;
   private final Clock clock;
   private final Executor afterPause;
   private final List<Caller> callers = new ArrayList<>();
@@ -23,10 +23,10 @@ final class ClosedLoop implements Generator {
 
   /** {@code afterPause} runs what it is given later. */
   ClosedLoop(
-      Plan plan,
+      LoadPlan plan,
       List<? extends Target> targets,
       int count,
-      Recording recording,
+      LoadRecorder recording,
       Clock clock,
       Executor afterPause) {
     this.recording = recording;
@@ -35,7 +35,7 @@ final class ClosedLoop implements Generator {
     var random = new SplittableRandom(plan.seed());
     var values = new Values(plan.valueSize(), random);
     for (var i = 0; i < count; i++) {
-      var choices = new Choices(plan, values, random.split());
+      var choices = new RandomChoices(plan, values, random.split());
       callers.add(new Caller(targets.get(i % targets.size()), choices));
     }
     idle = new CountDownLatch(count);
@@ -68,12 +68,12 @@ final class ClosedLoop implements Generator {
    */
   private final class Caller implements Runnable, BiConsumer<Object, Throwable> {
     private final Target target;
-    private final Choices choices;
+    private final RandomChoices choices;
     private final AtomicInteger turns = new AtomicInteger();
-    private Kind kind = Kind.PUT;
+    private OperationKind kind = OperationKind.PUT;
     private long began;
 
-    Caller(Target target, Choices choices) {
+    Caller(Target target, RandomChoices choices) {
       this.target = target;
       this.choices = choices;
     }

@@ -13,7 +13,7 @@ record Interval(
     long from,
     long to,
     PerKind<Histogram> latencies,
-    Map<Failed, Long> failures,
+    Map<FailureCategory, Long> failures,
     long notSent,
     long oldestFailure) {
 

@@ -8,7 +8,7 @@ public record Latency(double mean, long min, long p50, long p90, long p99, long 
 
   /** Of all of them together; empty when there is none. */
   static Optional<Latency> of(Histogram... parts) {
-    var all = Recording.histogram();
+    var all = LoadRecorder.histogram();
     for (var part : parts) all.add(part);
     if (all.getTotalCount() == 0) return Optional.empty();
     return Optional.of(

@@ -31,7 +31,8 @@ public final class Loader {
    *
    * @throws CompletionException with the cause of the first put that failed
    */
-  public static Loaded load(Plan plan, List<? extends Target> targets, BooleanSupplier stopped) {
+  public static Loaded load(
+      LoadPlan plan, List<? extends Target> targets, BooleanSupplier stopped) {
     var began = System.nanoTime();
     var random = new SplittableRandom(plan.seed());
     var values = new Values(plan.valueSize(), random);

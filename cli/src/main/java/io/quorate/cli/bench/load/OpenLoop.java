@@ -19,10 +19,10 @@ final class OpenLoop implements Generator {
   private static final double SECOND_NANOS = 1e9;
 
   private final List<? extends Target> targets;
-  private final Pace.Open pace;
-  private final Recording recording;
+  private final Schedule.Open pace;
+  private final LoadRecorder recording;
   private final Clock clock;
-  private final Choices choices;
+  private final RandomChoices choices;
   private final Thread thread =
       Thread.ofPlatform().daemon().name("bench-pace").unstarted(this::send);
 
@@ -36,13 +36,17 @@ final class OpenLoop implements Generator {
   private long next;
 
   OpenLoop(
-      Plan plan, List<? extends Target> targets, Pace.Open pace, Recording recording, Clock clock) {
+      LoadPlan plan,
+      List<? extends Target> targets,
+      Schedule.Open pace,
+      LoadRecorder recording,
+      Clock clock) {
     this.targets = targets;
     this.pace = pace;
     this.recording = recording;
     this.clock = clock;
     var random = new SplittableRandom(plan.seed());
-    choices = new Choices(plan, new Values(plan.valueSize(), random), random);
+    choices = new RandomChoices(plan, new Values(plan.valueSize(), random), random);
   }
 
   @Override
@@ -116,10 +120,10 @@ final class OpenLoop implements Generator {
   /** An operation in flight. */
   private final class Sent implements BiConsumer<Object, Throwable> {
     private final Target target;
-    private final Kind kind;
+    private final OperationKind kind;
     private final long due;
 
-    Sent(Target target, Kind kind, long due) {
+    Sent(Target target, OperationKind kind, long due) {
       this.target = target;
       this.kind = kind;
       this.due = due;

@@ -9,7 +9,7 @@ record PerKind<T>(T put, T get) {
     return new PerKind<>(maker.get(), maker.get());
   }
 
-  T of(Kind kind) {
+  T of(OperationKind kind) {
     return switch (kind) {
       case PUT -> put;
       case GET -> get;

@@ -8,22 +8,22 @@ import java.util.function.Predicate;
 
 /** What a run has shown. */
 public final class Report {
-  private final Ended ended;
-  private final List<Kind> kinds;
+  private final RunResult ended;
+  private final List<OperationKind> kinds;
   private final Totals inTime;
   private final Totals late;
   private final long unfinished;
   private final boolean warmUpOnly;
-  private final List<Second> perSecond;
+  private final List<SecondSample> perSecond;
 
   Report(
-      Ended ended,
-      List<Kind> kinds,
+      RunResult ended,
+      List<OperationKind> kinds,
       Totals inTime,
       Totals late,
       long unfinished,
       boolean warmUpOnly,
-      List<Second> perSecond) {
+      List<SecondSample> perSecond) {
     this.ended = ended;
     this.kinds = kinds;
     this.inTime = inTime;
@@ -33,13 +33,13 @@ public final class Report {
     this.perSecond = List.copyOf(perSecond);
   }
 
-  public Ended ended() {
+  public RunResult ended() {
     return ended;
   }
 
   /** It did not last as long as it should have, or the store was gone at its end. */
   public boolean partial() {
-    return ended != Ended.DONE;
+    return ended != RunResult.DONE;
   }
 
   /** It ended before the warm-up did: all figures are those of the warm-up. */
@@ -47,7 +47,7 @@ public final class Report {
     return warmUpOnly;
   }
 
-  public List<Kind> kinds() {
+  public List<OperationKind> kinds() {
     return kinds;
   }
 
@@ -61,7 +61,7 @@ public final class Report {
     return kinds.stream().mapToLong(this::operations).sum();
   }
 
-  public long operations(Kind kind) {
+  public long operations(OperationKind kind) {
     return inTime.operations(kind);
   }
 
@@ -69,7 +69,7 @@ public final class Report {
     return rate(operations());
   }
 
-  public double opsPerSecond(Kind kind) {
+  public double opsPerSecond(OperationKind kind) {
     return rate(operations(kind));
   }
 
@@ -85,13 +85,13 @@ public final class Report {
   /** Of all that succeeded, late or not; empty when none did. */
   public Optional<Latency> latency() {
     return Latency.of(
-        inTime.latencies(Kind.PUT),
-        inTime.latencies(Kind.GET),
-        late.latencies(Kind.PUT),
-        late.latencies(Kind.GET));
+        inTime.latencies(OperationKind.PUT),
+        inTime.latencies(OperationKind.GET),
+        late.latencies(OperationKind.PUT),
+        late.latencies(OperationKind.GET));
   }
 
-  public Optional<Latency> latency(Kind kind) {
+  public Optional<Latency> latency(OperationKind kind) {
     return Latency.of(inTime.latencies(kind), late.latencies(kind));
   }
 
@@ -100,16 +100,16 @@ public final class Report {
     return count(failed -> true);
   }
 
-  public long errors(Kind kind) {
+  public long errors(OperationKind kind) {
     return count(failed -> failed.kind() == kind);
   }
 
   /** Puts that failed and may have happened nevertheless. */
   public long unknown() {
-    return count(Failed::unknown);
+    return count(FailureCategory::unknown);
   }
 
-  private long count(Predicate<Failed> wanted) {
+  private long count(Predicate<FailureCategory> wanted) {
     var all = 0L;
     for (var totals : List.of(inTime, late)) {
       for (var failure : totals.failures().entrySet()) {
@@ -141,7 +141,7 @@ public final class Report {
   }
 
   /** All seconds, the warm-up included. */
-  public List<Second> perSecond() {
+  public List<SecondSample> perSecond() {
     return perSecond;
   }
 }

@@ -50,7 +50,7 @@ public final class ReportJson {
     return fields;
   }
 
-  private static Json.Fields second(Second second) {
+  private static Json.Fields second(SecondSample second) {
     return Json.fields()
         .add("second", second.number())
         .add("warm_up", second.warmUp())

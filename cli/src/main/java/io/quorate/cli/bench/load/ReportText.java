@@ -81,7 +81,7 @@ public final class ReportText {
   }
 
   /** One line for a second that has passed. */
-  public static String progress(Second second) {
+  public static String progress(SecondSample second) {
     return "%4d s  %,9.0f/s  p50 %s  p99 %s  max %s%s%s"
         .formatted(
             second.number(),

@@ -6,8 +6,8 @@ import org.HdrHistogram.Histogram;
 
 /** Intervals added up. Not for several threads. */
 final class Totals {
-  private final PerKind<Histogram> latencies = PerKind.each(Recording::histogram);
-  private final Map<Failed, Long> failures = new HashMap<>();
+  private final PerKind<Histogram> latencies = PerKind.each(LoadRecorder::histogram);
+  private final Map<FailureCategory, Long> failures = new HashMap<>();
   private long notSent;
   private long nanos;
 
@@ -20,16 +20,16 @@ final class Totals {
   }
 
   /** Of operations that succeeded. */
-  Histogram latencies(Kind kind) {
+  Histogram latencies(OperationKind kind) {
     return latencies.of(kind);
   }
 
   /** How many succeeded. */
-  long operations(Kind kind) {
+  long operations(OperationKind kind) {
     return latencies.of(kind).getTotalCount();
   }
 
-  Map<Failed, Long> failures() {
+  Map<FailureCategory, Long> failures() {
     return failures;
   }
 

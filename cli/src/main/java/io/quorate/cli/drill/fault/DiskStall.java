@@ -23,7 +23,7 @@ public final class DiskStall implements Fault {
   private final LocalCluster cluster;
   private final List<Path> ours;
   private @Nullable Path frozen;
-  private @Nullable Guard guard;
+  private @Nullable RecoveryWatchdog guard;
 
   /**
    * @param ours files that the drill itself writes meanwhile
@@ -139,7 +139,7 @@ public final class DiskStall implements Fault {
   public void prepare() throws IOException {
     var point = Mount.of(cluster.node(node).data(), Mount.all()).orElseThrow().point();
     frozen = point;
-    guard = Guard.start(fsfreeze() + " -u '" + point + "'", longest());
+    guard = RecoveryWatchdog.start(fsfreeze() + " -u '" + point + "'", longest());
   }
 
   @Override

@@ -39,7 +39,7 @@ public final class Partition implements Fault {
   private final String table;
   private @Nullable ControlGroup cutOff;
   private @Nullable ControlGroup others;
-  private @Nullable Guard guard;
+  private @Nullable RecoveryWatchdog guard;
   private Set<Connections.End> cut = Set.of();
 
   /** From all others. */
@@ -117,7 +117,7 @@ public final class Partition implements Fault {
     one.add(root, pid(cluster.node(node)));
     for (var other : otherNodes()) rest.add(root, pid(other));
     guard =
-        Guard.start(
+        RecoveryWatchdog.start(
             "%s delete table inet %s; %s; %s"
                 .formatted(nft(), table, one.dissolveCommands(), rest.dissolveCommands()),
             longest());

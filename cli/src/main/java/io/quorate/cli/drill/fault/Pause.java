@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class Pause implements Fault {
   private final String node;
   private final LocalCluster cluster;
-  private @Nullable Guard guard;
+  private @Nullable RecoveryWatchdog guard;
 
   public Pause(String node, LocalCluster cluster) {
     this.node = node;
@@ -28,7 +28,9 @@ public final class Pause implements Fault {
 
   @Override
   public void prepare() throws IOException {
-    guard = Guard.start("kill -CONT " + cluster.process(cluster.node(node)).pid(), longest());
+    guard =
+        RecoveryWatchdog.start(
+            "kill -CONT " + cluster.process(cluster.node(node)).pid(), longest());
   }
 
   @Override

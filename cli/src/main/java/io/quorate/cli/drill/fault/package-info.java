@@ -6,8 +6,8 @@
  * is. {@code undo} may be called at any time, also before {@code strike}, in the middle of it, and
  * from another thread when the drill is interrupted: it makes whole what it finds broken. Faults
  * that outlive a process of their own (a frozen node, a packet filter, a frozen file system) also
- * have a {@link io.quorate.cli.drill.fault.Guard}, which undoes them when the drill itself is
- * killed.
+ * have a {@link io.quorate.cli.drill.fault.RecoveryWatchdog}, which undoes them when the drill
+ * itself is killed.
  *
  * <p>Faults of this machine work on the processes of a local cluster ({@code
  * io.quorate.cli.local}); hand-overs work by the cluster's own calls, on any cluster.

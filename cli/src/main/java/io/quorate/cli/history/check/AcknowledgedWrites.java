@@ -17,15 +17,15 @@ public final class AcknowledgedWrites implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     history
         .byKey()
         .forEach((key, operations) -> check(key, Registers.linearizable(operations), report));
     return report.build();
   }
 
-  private static void check(String key, List<Operation> operations, Report.Builder report) {
+  private static void check(String key, List<Operation> operations, CheckResult.Builder report) {
     report.looked(operations.size());
     var acknowledged = new Acknowledged(operations);
     for (var read : operations) {

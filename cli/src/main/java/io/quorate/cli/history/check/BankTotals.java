@@ -21,8 +21,8 @@ public final class BankTotals implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     var readings =
         history.operations(OperationKind.BALANCES).stream()
             .filter(Operation::ok)

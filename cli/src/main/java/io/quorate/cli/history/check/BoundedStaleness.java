@@ -18,13 +18,13 @@ public final class BoundedStaleness implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     history.byKey().forEach((key, operations) -> check(key, Registers.of(operations), report));
     return report.build();
   }
 
-  private static void check(String key, List<Operation> operations, Report.Builder report) {
+  private static void check(String key, List<Operation> operations, CheckResult.Builder report) {
     var claims =
         operations.stream()
             .filter(each -> each.ok() && each.details().stalenessMs() != null)

@@ -41,8 +41,8 @@ public final class ChangeFeeds implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     var byKey = new LinkedHashMap<String, Map<String, List<Delivery>>>();
     var batches =
         history.operations(OperationKind.FEED).stream()
@@ -76,7 +76,7 @@ public final class ChangeFeeds implements Checker {
     return found;
   }
 
-  private static void order(String key, List<Delivery> feed, Report.Builder report) {
+  private static void order(String key, List<Delivery> feed, CheckResult.Builder report) {
     report.looked(feed.size());
     @Nullable Delivery before = null;
     var kinds = new ArrayList<String>();
@@ -107,7 +107,7 @@ public final class ChangeFeeds implements Checker {
   }
 
   private static void agreement(
-      String key, Map<String, List<Delivery>> feeds, Report.Builder report) {
+      String key, Map<String, List<Delivery>> feeds, CheckResult.Builder report) {
     var all = new TreeMap<Change, Delivery>();
     feeds.values().forEach(feed -> feed.forEach(each -> all.putIfAbsent(each.change(), each)));
     for (var feed : feeds.values()) {
@@ -136,7 +136,7 @@ public final class ChangeFeeds implements Checker {
   }
 
   /** Of a feed of everything: the positions of an entry follow each other from 0. */
-  private static void positions(Map<Change, Delivery> delivered, Report.Builder report) {
+  private static void positions(Map<Change, Delivery> delivered, CheckResult.Builder report) {
     @Nullable Delivery before = null;
     for (var delivery : delivered.values()) {
       var change = delivery.change();

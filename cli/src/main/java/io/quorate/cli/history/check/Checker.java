@@ -9,10 +9,10 @@ public interface Checker {
   String name();
 
   /** Looks at what it understands of a history and ignores the rest. */
-  Report check(History history);
+  CheckResult check(History history);
 
   /** All that need nothing but the history, for registers that began as {@code initial} says. */
-  static List<Checker> all(Initial initial) {
+  static List<Checker> all(InitialState initial) {
     return List.of(
         new LinearizableRegisters(initial),
         new AcknowledgedWrites(),

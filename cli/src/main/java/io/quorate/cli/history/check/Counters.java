@@ -15,9 +15,9 @@ import java.util.function.ToLongFunction;
  * one violation of each kind per key.
  */
 public final class Counters implements Checker {
-  private final Initial initial;
+  private final InitialState initial;
 
-  public Counters(Initial initial) {
+  public Counters(InitialState initial) {
     this.initial = initial;
   }
 
@@ -27,8 +27,8 @@ public final class Counters implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     history
         .byKey()
         .forEach(
@@ -44,8 +44,8 @@ public final class Counters implements Checker {
   }
 
   private void check(
-      String key, List<Operation> adds, List<Operation> operations, Report.Builder report) {
-    if (initial == Initial.UNKNOWN) {
+      String key, List<Operation> adds, List<Operation> operations, CheckResult.Builder report) {
+    if (initial == InitialState.UNKNOWN) {
       report.unknown("key " + key + ": a counter whose initial value is unknown cannot be judged");
       return;
     }

@@ -37,8 +37,8 @@ public final class LeaseExclusion implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     history
         .byKey()
         .forEach(
@@ -49,7 +49,8 @@ public final class LeaseExclusion implements Checker {
     return report.build();
   }
 
-  private static void exclusion(String key, List<Operation> operations, Report.Builder report) {
+  private static void exclusion(
+      String key, List<Operation> operations, CheckResult.Builder report) {
     var grants =
         operations.stream()
             .filter(each -> each.f().equals(OperationKind.ACQUIRE) && each.ok())
@@ -98,7 +99,7 @@ public final class LeaseExclusion implements Checker {
     return operation.source() + "#" + operation.process();
   }
 
-  private static void fences(String key, List<Operation> grants, Report.Builder report) {
+  private static void fences(String key, List<Operation> grants, CheckResult.Builder report) {
     var owners = new LinkedHashMap<Long, Operation>();
     for (var grant : grants) {
       var fence = fence(grant);
@@ -121,7 +122,8 @@ public final class LeaseExclusion implements Checker {
         report);
   }
 
-  private static void fencedWrites(String key, List<Operation> operations, Report.Builder report) {
+  private static void fencedWrites(
+      String key, List<Operation> operations, CheckResult.Builder report) {
     var writes =
         operations.stream()
             .filter(
@@ -140,7 +142,11 @@ public final class LeaseExclusion implements Checker {
 
   /** The fences of operations that do not overlap must not go down; they come by return. */
   private static void ordered(
-      String key, Iterable<Operation> operations, String kind, String why, Report.Builder report) {
+      String key,
+      Iterable<Operation> operations,
+      String kind,
+      String why,
+      CheckResult.Builder report) {
     var byReturn = new ArrayList<Operation>();
     operations.forEach(byReturn::add);
     var byInvoke = new ArrayList<>(byReturn);

@@ -27,15 +27,15 @@ public final class LinearizableRegisters implements Checker {
   /** Choices per key: a few seconds. */
   public static final long DEFAULT_BUDGET = 20_000_000;
 
-  private final Initial initial;
+  private final InitialState initial;
   private final long budget;
 
-  public LinearizableRegisters(Initial initial) {
+  public LinearizableRegisters(InitialState initial) {
     this(initial, DEFAULT_BUDGET);
   }
 
   /** {@code budget} bounds the search of each key, in choices. */
-  public LinearizableRegisters(Initial initial, long budget) {
+  public LinearizableRegisters(InitialState initial, long budget) {
     this.initial = initial;
     this.budget = budget;
   }
@@ -46,8 +46,8 @@ public final class LinearizableRegisters implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     history
         .byKey()
         .forEach(
@@ -67,7 +67,7 @@ public final class LinearizableRegisters implements Checker {
     return report.build();
   }
 
-  private void check(String key, List<Operation> operations, Report.Builder report) {
+  private void check(String key, List<Operation> operations, CheckResult.Builder report) {
     var plain = claims(key, operations);
     if (plain.isPresent()) {
       report.violation(plain.get());
@@ -100,7 +100,7 @@ public final class LinearizableRegisters implements Checker {
   /** What can be told without a search, and then in better words. */
   private Optional<Violation> claims(String key, List<Operation> operations) {
     var versions = new VersionClaims(key, operations).violation();
-    return versions.isPresent() || initial == Initial.UNKNOWN
+    return versions.isPresent() || initial == InitialState.UNKNOWN
         ? versions
         : neverWritten(key, operations);
   }
@@ -151,7 +151,7 @@ public final class LinearizableRegisters implements Checker {
   /** ABSENT; or everything that is observed before the first mutation must have happened. */
   private Set<Integer> initialStates(Register register) {
     var states = new LinkedHashSet<Integer>();
-    if (initial == Initial.ABSENT) {
+    if (initial == InitialState.ABSENT) {
       states.add(Register.ABSENT);
       return states;
     }

@@ -36,8 +36,8 @@ public final class ListAppend implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     var transactions =
         history.operations(OperationKind.TXN).stream().map(AppendTransaction::new).toList();
     report.looked(transactions.size());
@@ -51,7 +51,7 @@ public final class ListAppend implements Checker {
   }
 
   /** An acknowledged append that the longest read lacks although it began later. */
-  private static void lostWrites(ListOrders orders, Report.Builder report) {
+  private static void lostWrites(ListOrders orders, CheckResult.Builder report) {
     var seen = new HashMap<String, Set<Object>>();
     var reported = new HashSet<Element>();
     var latest = new HashMap<String, AppendTransaction>();
@@ -90,7 +90,8 @@ public final class ListAppend implements Checker {
   }
 
   /** Two that read the same state of a list and both appended to it. */
-  private static void lostUpdates(List<AppendTransaction> transactions, Report.Builder report) {
+  private static void lostUpdates(
+      List<AppendTransaction> transactions, CheckResult.Builder report) {
     record State(String key, List<?> elements) {}
     var first = new HashMap<State, AppendTransaction>();
     for (var transaction : transactions) {
@@ -116,7 +117,7 @@ public final class ListAppend implements Checker {
     }
   }
 
-  private static void cycles(ListOrders orders, Report.Builder report) {
+  private static void cycles(ListOrders orders, CheckResult.Builder report) {
     var committed =
         orders.transactions().stream()
             .filter(each -> each.operation.outcome() != Outcome.FAIL)

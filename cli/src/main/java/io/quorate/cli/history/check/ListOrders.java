@@ -19,9 +19,9 @@ final class ListOrders {
   final Map<Element, AppendTransaction> writers = new HashMap<>();
   private final Map<String, Seen> longest = new LinkedHashMap<>();
   private final List<AppendTransaction> transactions;
-  private final Report.Builder report;
+  private final CheckResult.Builder report;
 
-  ListOrders(List<AppendTransaction> transactions, Report.Builder report) {
+  ListOrders(List<AppendTransaction> transactions, CheckResult.Builder report) {
     this.transactions = transactions;
     this.report = report;
     transactions.forEach(this::addWriter);

@@ -87,7 +87,7 @@ final class Register {
   }
 
   /** Of operations that are reads, writes, cas and deletes of one key and did not fail. */
-  static Register of(String key, List<Operation> operations, Initial initial) {
+  static Register of(String key, List<Operation> operations, InitialState initial) {
     var done = new ArrayList<Operation>();
     var perhaps = new ArrayList<Operation>();
     for (var operation : operations) {
@@ -149,7 +149,7 @@ final class Register {
 
   /** Who wrote each version; null when that cannot be told. */
   private static @Nullable Writers resolve(
-      List<Operation> done, List<Operation> perhaps, Initial initial) {
+      List<Operation> done, List<Operation> perhaps, InitialState initial) {
     var writers = new TreeMap<Version, Operation>();
     for (var operation : done) {
       var version = operation.version();
@@ -185,7 +185,7 @@ final class Register {
     for (var orphan : orphans.entrySet()) {
       var possible = candidates.getOrDefault(orphan.getValue(), new ArrayDeque<>());
       var conditional = possible.stream().anyMatch(each -> each.f().equals(OperationKind.CAS));
-      var perhapsOlder = initial == Initial.UNKNOWN && !possible.isEmpty();
+      var perhapsOlder = initial == InitialState.UNKNOWN && !possible.isEmpty();
       if (perhapsOlder || (conditional && possible.size() > 1)) {
         return null;
       }

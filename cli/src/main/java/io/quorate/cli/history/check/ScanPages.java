@@ -22,8 +22,8 @@ public final class ScanPages implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     var scans = new LinkedHashMap<List<String>, List<Operation>>();
     for (var page : history.operations(OperationKind.SCAN)) {
       var scan = page.details().scan();
@@ -35,7 +35,7 @@ public final class ScanPages implements Checker {
     return report.build();
   }
 
-  private static void check(List<Operation> pages, Report.Builder report) {
+  private static void check(List<Operation> pages, CheckResult.Builder report) {
     report.looked(pages.size());
     pages.sort(Comparator.comparingLong(Operation::invokedAt));
     var first = pages.get(0);

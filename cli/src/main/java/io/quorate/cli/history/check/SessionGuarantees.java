@@ -25,8 +25,8 @@ public final class SessionGuarantees implements Checker {
   }
 
   @Override
-  public Report check(History history) {
-    var report = new Report.Builder(name());
+  public CheckResult check(History history) {
+    var report = new CheckResult.Builder(name());
     history
         .byKey()
         .forEach(
@@ -49,7 +49,7 @@ public final class SessionGuarantees implements Checker {
   }
 
   private static void check(
-      String key, List<Operation> session, Writers writers, Report.Builder report) {
+      String key, List<Operation> session, Writers writers, CheckResult.Builder report) {
     report.looked(session.size());
     var reads =
         session.stream()

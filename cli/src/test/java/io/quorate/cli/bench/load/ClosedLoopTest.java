@@ -9,10 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class ClosedLoopTest {
-  private static final Plan PLAN = new Plan(new Keys("bench/", 10), 8, 0.5, 1);
+  private static final LoadPlan PLAN = new LoadPlan(new Keys("bench/", 10), 8, 0.5, 1);
 
   private final FakeClock clock = new FakeClock();
-  private final Recording recording = new Recording(clock);
+  private final LoadRecorder recording = new LoadRecorder(clock);
   private final FakeTarget target = new FakeTarget();
   private final List<Runnable> paused = new ArrayList<>();
 

@@ -6,14 +6,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OpenLoopTest {
-  private static final Plan PLAN = new Plan(new Keys("bench/", 10), 8, 0, 1);
+  private static final LoadPlan PLAN = new LoadPlan(new Keys("bench/", 10), 8, 0, 1);
 
   private final FakeClock clock = new FakeClock();
-  private final Recording recording = new Recording(clock);
+  private final LoadRecorder recording = new LoadRecorder(clock);
   private final FakeTarget target = new FakeTarget();
 
   private OpenLoop begin(double rate, int most, Target... targets) {
-    var loop = new OpenLoop(PLAN, List.of(targets), new Pace.Open(rate, most), recording, clock);
+    var loop =
+        new OpenLoop(PLAN, List.of(targets), new Schedule.Open(rate, most), recording, clock);
     loop.begin();
     return loop;
   }

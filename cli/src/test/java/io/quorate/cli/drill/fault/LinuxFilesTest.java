@@ -68,9 +68,11 @@ class LinuxFilesTest {
     var folder = Files.createTempDirectory("guard");
     var undone = folder.resolve("undone");
     var watched = new ProcessBuilder("/bin/sleep", "60").start();
-    var guard = Guard.start("touch " + undone, Duration.ofSeconds(30), watched.toHandle());
+    var guard =
+        RecoveryWatchdog.start("touch " + undone, Duration.ofSeconds(30), watched.toHandle());
     var released =
-        Guard.start("touch " + folder.resolve("never"), Duration.ofSeconds(30), watched.toHandle());
+        RecoveryWatchdog.start(
+            "touch " + folder.resolve("never"), Duration.ofSeconds(30), watched.toHandle());
     assertTrue(guard.isAlive() && released.isAlive());
     released.release();
     watched.destroyForcibly().waitFor();

@@ -156,7 +156,7 @@ final class Ops {
     return with(new Details(null, null, null, null, null, null, null, null, index, scan, null));
   }
 
-  static List<String> kinds(Report report) {
+  static List<String> kinds(CheckResult report) {
     return report.violations().stream().map(Violation::kind).sorted().toList();
   }
 }

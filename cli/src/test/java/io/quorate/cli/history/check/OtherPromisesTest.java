@@ -24,7 +24,7 @@ class OtherPromisesTest {
 
   @Test
   void aCounterHasWhatWasAcknowledgedAndNotMoreThanWasAsked() {
-    var checker = new Counters(Initial.ABSENT);
+    var checker = new Counters(InitialState.ABSENT);
     var ops = add(add(new Ops(), 0, 1, 5, Outcome.OK), 2, Long.MAX_VALUE, 2, Outcome.INFO);
     add(add(ops, 2, 3, 100, Outcome.FAIL), 6, 7, -1, Outcome.OK);
     assertKinds(checker, ops.read(4, 5, 7L).read(4, 5, 5L).read(8, 9, 6L).read(8, 9, 4L));
@@ -35,7 +35,7 @@ class OtherPromisesTest {
   @Test
   void aCounterOfUnknownBeginningIsNotJudged() {
     var ops = add(new Ops(), 0, 1, 5, Outcome.OK).read(2, 3, 7L);
-    assertEquals(1, new Counters(Initial.UNKNOWN).check(ops.history()).unknowns().size());
+    assertEquals(1, new Counters(InitialState.UNKNOWN).check(ops.history()).unknowns().size());
   }
 
   private static Ops balances(Ops ops, long from, Map<String, Long> balances) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RegisterPropertyTest {
   private static final int ROUNDS = 20_000;
   private static final LinearizableRegisters CHECKER =
-      new LinearizableRegisters(Initial.ABSENT, 1_000_000);
+      new LinearizableRegisters(InitialState.ABSENT, 1_000_000);
 
   /** What the replies carry, and which operations there are. */
   enum Workload {
@@ -170,7 +170,7 @@ class RegisterPropertyTest {
         "test", number, f, "k", argument, result, outcome, from, to, number, number, details);
   }
 
-  private static Report check(List<Operation> operations) {
+  private static CheckResult check(List<Operation> operations) {
     return CHECKER.check(History.of(operations));
   }
 

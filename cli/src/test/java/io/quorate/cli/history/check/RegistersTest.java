@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 
 /** Histories of one register: what each of its checkers says of what is planted. */
 class RegistersTest {
-  private static Report linearizable(Ops ops) {
-    return new LinearizableRegisters(Initial.ABSENT).check(ops.history());
+  private static CheckResult linearizable(Ops ops) {
+    return new LinearizableRegisters(InitialState.ABSENT).check(ops.history());
   }
 
   private static void good(Ops ops) {
-    for (var checker : Checker.all(Initial.ABSENT)) {
+    for (var checker : Checker.all(InitialState.ABSENT)) {
       var report = checker.check(ops.history());
       assertTrue(report.holds(), report::toString);
     }
@@ -26,7 +26,7 @@ class RegistersTest {
 
   private static void bad(Ops ops, String... kinds) {
     var found =
-        Checker.all(Initial.ABSENT).stream()
+        Checker.all(InitialState.ABSENT).stream()
             .flatMap(checker -> Ops.kinds(checker.check(ops.history())).stream())
             .toList();
     assertEquals(List.of(kinds), found);
@@ -322,7 +322,7 @@ class RegistersTest {
 
   @Test
   void aKeyThatExistedBeforeMayHoldAnythingAtFirst() {
-    var checker = new LinearizableRegisters(Initial.UNKNOWN);
+    var checker = new LinearizableRegisters(InitialState.UNKNOWN);
     assertTrue(checker.check(new Ops().read(0, 1, "x").write(2, 3, "a").history()).holds());
     assertTrue(checker.check(new Ops().read(0, 1, "x").perhaps(2, "x").history()).holds());
     var expecting = new Ops().write(0, 1, "a").version(6).expecting(5);
@@ -343,7 +343,7 @@ class RegistersTest {
         ops.read(i, i + 40, value);
       }
     }
-    var report = new LinearizableRegisters(Initial.ABSENT, 5).check(ops.history());
+    var report = new LinearizableRegisters(InitialState.ABSENT, 5).check(ops.history());
     assertTrue(report.violations().isEmpty());
     assertFalse(report.holds());
     assertTrue(report.unknowns().get(0).contains("unknown: budget exceeded"), report::toString);

@@ -43,7 +43,7 @@ class TransactionsTest {
       return this;
     }
 
-    Report report() {
+    CheckResult report() {
       return new ListAppend().check(ops.history());
     }
   }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.history.check.Initial;
+import io.quorate.cli.history.check.InitialState;
 import io.quorate.cli.history.check.LinearizableRegisters;
 import io.quorate.history.Completion;
 import io.quorate.history.OperationKind;
@@ -106,7 +106,7 @@ class RecordedHistoryTest {
     }
     var history = History.read(file());
     assertEquals(16_000, history.operations().size());
-    var report = new LinearizableRegisters(Initial.ABSENT).check(history);
+    var report = new LinearizableRegisters(InitialState.ABSENT).check(history);
     assertTrue(report.holds(), report::toString);
   }
 
@@ -123,7 +123,7 @@ class RecordedHistoryTest {
     var history = History.read(file());
     assertTrue(history.droppedKeys().contains("a"));
     assertFalse(history.byKey().containsKey("a"));
-    var report = new LinearizableRegisters(Initial.ABSENT).check(history);
+    var report = new LinearizableRegisters(InitialState.ABSENT).check(history);
     assertFalse(report.holds());
     assertTrue(report.unknowns().get(0).contains("key a"), report::toString);
   }

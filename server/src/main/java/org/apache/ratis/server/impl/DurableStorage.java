@@ -1,9 +1,9 @@
 package org.apache.ratis.server.impl;
 
-import io.quorate.server.ratis.log.LogSegmentFile;
-import io.quorate.server.ratis.log.LoggedEntries;
-import io.quorate.server.ratis.log.TruncationMarker;
-import io.quorate.server.ratis.mend.PrivateField;
+import io.quorate.server.raft.ratis.log.LogSegmentFile;
+import io.quorate.server.raft.ratis.log.LoggedEntries;
+import io.quorate.server.raft.ratis.log.TruncationMarker;
+import io.quorate.server.raft.ratis.workaround.PrivateField;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package org.apache.ratis.server.storage;
 
-import io.quorate.server.ratis.mend.PrivateField;
+import io.quorate.server.raft.ratis.workaround.PrivateField;
 import io.quorate.store.DurableFiles;
 import java.io.File;
 import java.io.IOException;

@@ -1,0 +1,59 @@
+package io.quorate.chaos;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.client.Election;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Status names who leads next, and when the leader dies that node is elected. */
+@Tag(Tier.CONSENSUS)
+class ElectionPriorityIT {
+  private static final int KILLS = 3;
+
+  @Test
+  void theNodeThatStatusNamesTakesOver() throws Exception {
+    var cluster = Cluster.named("succession").build();
+    try {
+      for (var number = 1; number <= 3; number++) {
+        cluster.node(number).start("election.succession=" + number);
+      }
+      cluster.awaitWritable(Cluster.SOON);
+      for (var kill = 0; kill < KILLS; kill++) {
+        cluster.awaitAllServing();
+        cluster.awaitEqualDigests();
+        var leader = cluster.leader();
+        var next =
+            cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
+        Await.until(
+            next + " is named",
+            Cluster.SOON,
+            () -> successors(cluster).getFirst().equals(next.name()),
+            () -> successors(cluster).toString());
+        var term = cluster.status(leader).term();
+        leader.kill();
+        var election =
+            Await.value(
+                "another leads", Cluster.SOON, () -> firstAfter(cluster, term), cluster::describe);
+        assertEquals(next.name(), election.to(), election::toString);
+        leader.start("election.succession=" + leader.name().substring(1));
+      }
+    } finally {
+      cluster.close();
+    }
+  }
+
+  private static List<String> successors(Cluster cluster) {
+    return cluster.client().admin().status().successors();
+  }
+
+  private static Optional<Election> firstAfter(Cluster cluster, long term) {
+    return cluster.client().admin().elections(0).stream()
+        .filter(election -> election.term() > term)
+        .min(Comparator.comparingLong(Election::term));
+  }
+}

@@ -1,0 +1,154 @@
+package io.quorate.cli.data;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.quorate.cli.CommandFailure;
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Json;
+import io.quorate.client.CollectionInfo;
+import io.quorate.client.Document;
+import io.quorate.client.Filter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Documents, vectors and filters as people write them, in JSON. */
+final class DocumentParser {
+  private DocumentParser() {}
+
+  /** An object; {@code what} names it in the message when it is none. */
+  private static Map<String, ?> object(String what, String text) {
+    return object(what, parse(what, text));
+  }
+
+  private static Map<String, ?> object(String what, @Nullable Object json) {
+    if (json instanceof Map<?, ?> map) {
+      @SuppressWarnings("unchecked") // names of JSON are text
+      var fields = (Map<String, ?>) map;
+      return fields;
+    }
+    throw wrong(what, "must be a JSON object, such as {\"lang\": \"en\"}");
+  }
+
+  static Map<String, ?> metadata(String text) {
+    return flat("the metadata", parse("the metadata", text));
+  }
+
+  /** Rejects nested objects, as the HTTP API does: they would be read back in another shape. */
+  private static Map<String, ?> flat(String what, @Nullable Object json) {
+    var fields = object(what, json);
+    fields.forEach(
+        (name, value) -> {
+          if (value instanceof Map<?, ?>) {
+            throw wrong(
+                what,
+                "has an object in field \"%s\"; use a field for each of its values, such as \"%s.x\""
+                    .formatted(name, name));
+          }
+        });
+    return fields;
+  }
+
+  static Filter filter(String text) {
+    return Filter.of(object("the filter", text));
+  }
+
+  static float[] vector(String text) {
+    return vector("the vector", parse("the vector", text));
+  }
+
+  private static float[] vector(String what, @Nullable Object json) {
+    if (!(json instanceof List<?> list)) {
+      throw wrong(what, "must be a list of numbers, such as [0.5, -1]");
+    }
+    var vector = new float[list.size()];
+    for (var i = 0; i < vector.length; i++) {
+      if (!(list.get(i) instanceof Number number)) {
+        throw wrong(what, "must be a list of numbers; found " + Json.text(list.get(i)));
+      }
+      vector[i] = number.floatValue();
+    }
+    return vector;
+  }
+
+  /** {@code {"id", "metadata", "vector"}}. */
+  static Document document(String where, String text) {
+    return document(where, parse(where, text));
+  }
+
+  static Document document(String where, @Nullable Object json) {
+    var fields = object(where, json);
+    if (fields.containsKey("vector_omitted")) {
+      throw wrong(
+          where,
+          "was read without its vector, which writing it back would erase; query with --vectors");
+    }
+    var unknown = new TreeSet<>(fields.keySet());
+    unknown.removeAll(List.of("id", "metadata", "vector"));
+    if (!(fields.get("id") instanceof String id) || !unknown.isEmpty()) {
+      throw wrong(
+          where,
+          "must have an \"id\", and may have \"metadata\" and \"vector\""
+              + (unknown.isEmpty() ? "" : "; found " + unknown));
+    }
+    var vector = fields.get("vector");
+    var numbers = vector == null ? new float[0] : vector(where, vector);
+    var metadata = fields.get("metadata");
+    try {
+      return Document.of(id, numbers, metadata == null ? Map.of() : flat(where, metadata));
+    } catch (IllegalArgumentException e) {
+      throw wrong(where, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static @Nullable Object parse(String what, String text) {
+    try {
+      return Json.parse(text);
+    } catch (JsonProcessingException e) {
+      throw wrong(what, "is no JSON: " + Json.reason(e));
+    }
+  }
+
+  private static CommandFailure wrong(String what, String why) {
+    return CommandFailure.of(ExitCode.USAGE, "USAGE", what + " " + why);
+  }
+
+  static Json.Fields json(CollectionInfo collection) {
+    return Json.fields()
+        .add("name", collection.name())
+        .add("dimension", collection.options().dimension())
+        .add("metric", collection.options().metric().name().toLowerCase(Locale.ROOT))
+        .add("indexes", collection.options().indexes())
+        .add("texts", collection.options().texts())
+        .add("analyzer", collection.analyzer())
+        .add("documents", collection.documents())
+        .add(
+            "indexing",
+            collection.indexing().stream()
+                .map(
+                    index ->
+                        Json.fields()
+                            .add("content", index.content())
+                            .add("documents", index.documents())
+                            .add("remaining_ms", index.remaining().toMillis()))
+                .toList());
+  }
+
+  static Json.Fields json(Document document) {
+    var fields =
+        Json.fields()
+            .add("id", document.id())
+            .add("metadata", document.metadata())
+            .add("version", document.version());
+    var vector = document.vector();
+    if (vector.length > 0) {
+      var numbers = new ArrayList<Double>();
+      for (var number : vector) numbers.add(Double.valueOf(Float.toString(number)));
+      fields.add("vector", numbers);
+    }
+    if (document.vectorOmitted()) fields.add("vector_omitted", true);
+    return fields;
+  }
+}

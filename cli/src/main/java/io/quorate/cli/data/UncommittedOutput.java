@@ -1,0 +1,62 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.output.Json;
+import io.quorate.client.UncommittedWrites;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The writes that a recovery puts into force, by key. */
+public final class UncommittedOutput {
+  private static final ByteEncodingOptions FORMS = new ByteEncodingOptions();
+
+  private UncommittedOutput() {}
+
+  public static Json.Fields json(UncommittedWrites pending) {
+    return Json.fields()
+        .add("operations", pending.operations())
+        .add("targets", pending.targets().stream().map(UncommittedOutput::json).toList())
+        .add("truncated", pending.truncated());
+  }
+
+  private static Json.Fields json(UncommittedWrites.Target target) {
+    if (!target.collection().isEmpty()) {
+      return Json.fields()
+          .add("collection", target.collection())
+          .add("id", target.key().isEmpty() ? null : target.key().utf8());
+    }
+    var fields = FORMS.addKey(Json.fields(), target.key());
+    target.end().ifPresent(end -> fields.add("up_to", FORMS.addKey(Json.fields(), end)));
+    return fields;
+  }
+
+  public static List<String> lines(UncommittedWrites pending) {
+    if (pending.operations() == 0) {
+      return List.of("All writes that the members who answer have logged are committed.");
+    }
+    var lines = new ArrayList<String>();
+    lines.add(
+        "%d logged writes are not known to be committed. They come into force, although they may never have been acknowledged:"
+            .formatted(pending.operations()));
+    pending.targets().forEach(target -> lines.add("  " + text(target)));
+    if (pending.truncated()) lines.add("  and more");
+    return lines;
+  }
+
+  private static String text(UncommittedWrites.Target target) {
+    if (!target.collection().isEmpty()) {
+      return target.collection()
+          + ": "
+          + (target.key().isEmpty() ? "(any document)" : target.key().utf8());
+    }
+    var key = FORMS.keyLine(target.key());
+    return target
+        .end()
+        .map(
+            end ->
+                "keys from %s up to %s"
+                    .formatted(
+                        key.isEmpty() ? "the first" : key,
+                        end.isEmpty() ? "the last" : FORMS.keyLine(end)))
+        .orElse(key);
+  }
+}

@@ -1,0 +1,198 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.CollectionInfo;
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
+import io.quorate.client.Document;
+import io.quorate.client.ResponseHeader;
+import io.quorate.client.SearchResult;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Excerpt;
+import io.quorate.proto.v1.Field;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.Value;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Documents, their metadata and filters from this client's types to the protocol's, and back. */
+final class DocumentCodec {
+  /** Of maps and lists in each other. The protocol cannot read what is much deeper. */
+  private static final int MOST_LEVELS = 20;
+
+  private DocumentCodec() {}
+
+  static Collection collection(String name, CollectionOptions options) {
+    return Collection.newBuilder()
+        .setName(name)
+        .setDimension(options.dimension())
+        .setMetric(io.quorate.proto.v1.Metric.valueOf(options.metric().name()))
+        .addAllIndexes(options.indexes())
+        .addAllTexts(options.texts())
+        .build();
+  }
+
+  static CollectionInfo collection(Collection collection) {
+    var metric =
+        switch (collection.getMetric()) {
+          case DOT -> DistanceMetric.DOT;
+          case EUCLIDEAN -> DistanceMetric.EUCLIDEAN;
+          case COSINE, UNRECOGNIZED -> DistanceMetric.COSINE;
+        };
+    return new CollectionInfo(
+        collection.getName(),
+        new CollectionOptions(
+            collection.getDimension(),
+            metric,
+            collection.getIndexesList(),
+            collection.getTextsList()),
+        collection.getTextsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer()),
+        collection.getCreateIndex(),
+        collection.getDocuments(),
+        collection.getIndexingList().stream()
+            .map(
+                index ->
+                    new CollectionInfo.IndexProgress(
+                        index.getContent(),
+                        index.getDocuments(),
+                        Duration.ofMillis(index.getRemainingMs())))
+            .toList());
+  }
+
+  static PutDocuments put(String collection, List<Document> documents) {
+    var put = PutDocuments.newBuilder().setCollection(collection);
+    for (var document : documents) {
+      if (document.vectorOmitted() || document.metadataOmitted()) {
+        throw new IllegalArgumentException(
+            "document \"%s\" was read without its %s, which writing it back would erase; use updateMetadata, or read it with get"
+                .formatted(document.id(), document.metadataOmitted() ? "metadata" : "vector"));
+      }
+      var message = put.addDocumentsBuilder().setId(unicode("a document ID", document.id()));
+      message.setMetadata(fields(document.metadata()));
+      for (var number : document.vector()) {
+        message.addVector(number);
+      }
+    }
+    return put.build();
+  }
+
+  /** Checks document IDs before they are sent. */
+  static List<String> ids(List<String> ids) {
+    return ids.stream().map(id -> unicode("a document ID", id)).toList();
+  }
+
+  /** Protobuf would replace an unpaired surrogate with "?", which may name another document. */
+  private static String unicode(String what, String text) {
+    for (var i = 0; i < text.length(); ) {
+      var codePoint = text.codePointAt(i);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        throw new IllegalArgumentException(
+            "%s has an unpaired surrogate at index %d".formatted(what, i));
+      }
+      i += Character.charCount(codePoint);
+    }
+    return text;
+  }
+
+  /** Throws {@link IllegalArgumentException} for what has no place in it. */
+  static Fields fields(Map<?, ?> fields) {
+    return fields(fields, 0);
+  }
+
+  private static Fields fields(Map<?, ?> fields, int level) {
+    var message = Fields.newBuilder();
+    fields.forEach(
+        (name, value) ->
+            message.addFields(
+                Field.newBuilder()
+                    .setName(unicode("a field name", String.valueOf(name)))
+                    .setValue(value(String.valueOf(name), value, level + 1))));
+    return message.build();
+  }
+
+  private static Value value(String field, @Nullable Object value, int level) {
+    if (level > MOST_LEVELS) {
+      throw new IllegalArgumentException("too many filters in each other");
+    }
+    var message = Value.newBuilder();
+    if (value instanceof String text) {
+      message.setText(unicode("field \"" + field + "\"", text));
+    } else if (value instanceof Double number) {
+      message.setNumber(number);
+    } else if (value instanceof Long number) {
+      message.setInteger(number);
+    } else if (value instanceof Boolean truth) {
+      message.setBoolean(truth);
+    } else if (value instanceof Map<?, ?> map) {
+      message.setObject(fields(map, level));
+    } else if (value instanceof List<?> values) {
+      message.getListBuilder();
+      values.forEach(each -> message.getListBuilder().addValues(value(field, each, level + 1)));
+    } else if (value != null) {
+      throw new AssertionError("MetadataValues did not convert " + value.getClass());
+    }
+    return message.build();
+  }
+
+  static Document document(io.quorate.proto.v1.Document document) {
+    var vector = new float[document.getVectorCount()];
+    for (var i = 0; i < vector.length; i++) {
+      vector[i] = document.getVector(i);
+    }
+    var metadata = new TreeMap<String, @Nullable Object>();
+    document
+        .getMetadata()
+        .getFieldsList()
+        .forEach(field -> metadata.put(field.getName(), value(field.getValue())));
+    return Document.stored(
+            document.getId(),
+            vector,
+            metadata,
+            document.getVersion(),
+            document.getCreateIndex(),
+            document.getModifyIndex())
+        .withOmitted(document.getVectorOmitted(), document.getMetadataOmitted());
+  }
+
+  private static @Nullable Object value(Value value) {
+    return switch (value.getKindCase()) {
+      case TEXT -> value.getText();
+      case INTEGER -> value.getInteger();
+      case NUMBER -> value.getNumber();
+      case BOOLEAN -> value.getBoolean();
+      case LIST -> {
+        var list = new ArrayList<@Nullable Object>();
+        value.getList().getValuesList().forEach(each -> list.add(value(each)));
+        yield list;
+      }
+      case OBJECT, KIND_NOT_SET -> null;
+    };
+  }
+
+  static SearchResult result(io.quorate.proto.v1.SearchResult result, ResponseHeader evidence) {
+    return new SearchResult(
+        result.getHitsList().stream()
+            .map(
+                hit ->
+                    new SearchResult.Hit(
+                        document(hit.getDocument()),
+                        hit.getScore(),
+                        hit.getDistance(),
+                        hit.getExcerptsList().stream().map(DocumentCodec::excerpt).toList()))
+            .toList(),
+        result.getExact(),
+        evidence);
+  }
+
+  private static SearchResult.Excerpt excerpt(Excerpt excerpt) {
+    return new SearchResult.Excerpt(
+        excerpt.getField(),
+        excerpt.getPiecesList().stream()
+            .map(piece -> new SearchResult.Piece(piece.getText(), piece.getMatch()))
+            .toList());
+  }
+}

@@ -1,0 +1,144 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.AsyncKv;
+import io.quorate.client.Bytes;
+import io.quorate.client.Consistency;
+import io.quorate.client.ConsistencyToken;
+import io.quorate.client.DeleteOptions;
+import io.quorate.client.DeleteRangeResult;
+import io.quorate.client.DeleteResult;
+import io.quorate.client.GetResult;
+import io.quorate.client.KeyValue;
+import io.quorate.client.Kv;
+import io.quorate.client.MultiGetResult;
+import io.quorate.client.PutOptions;
+import io.quorate.client.PutResult;
+import io.quorate.client.ReadPreference;
+import io.quorate.client.ScanCursor;
+import io.quorate.client.ScanOptions;
+import io.quorate.client.ScanPage;
+import io.quorate.client.Transaction;
+import io.quorate.client.TransactionResult;
+import io.quorate.client.WriteConcern;
+import io.quorate.client.WriteInfo;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** {@link KvCalls} for users who wait. */
+record KvImpl(ClientContext core, KvCalls kv, CallOptions view) implements Kv {
+
+  private Kv with(CallOptions changed) {
+    return new KvImpl(core, kv, changed);
+  }
+
+  @Override
+  public Kv withConsistency(Consistency consistency) {
+    return with(view.with(consistency));
+  }
+
+  @Override
+  public Kv withToken(ConsistencyToken token) {
+    return with(view.seeing(token));
+  }
+
+  @Override
+  public Kv withPreference(ReadPreference preference) {
+    return with(view.with(preference));
+  }
+
+  @Override
+  public Kv withConcern(WriteConcern concern) {
+    return with(view.with(concern));
+  }
+
+  @Override
+  public Kv withTimeout(Duration timeout) {
+    return with(view.with(timeout));
+  }
+
+  @Override
+  public AsyncKv async() {
+    return new AsyncKvImpl(core, kv, view);
+  }
+
+  private <T> T run(long bytes, Function<CallScope, CompletableFuture<T>> body) {
+    return core.block(view.timeout(), bytes, body);
+  }
+
+  @Override
+  public PutResult put(Bytes key, Bytes value, PutOptions options) {
+    return run(key.size() + value.size(), scope -> kv.put(view, key, value, options, scope));
+  }
+
+  @Override
+  public GetResult get(Bytes key) {
+    return run(key.size(), scope -> kv.get(view, key, scope));
+  }
+
+  @Override
+  public MultiGetResult multiGet(List<Bytes> keys) {
+    return run(Sizes.of(keys), scope -> kv.multiGet(view, keys, scope));
+  }
+
+  @Override
+  public DeleteResult delete(Bytes key, DeleteOptions options) {
+    return run(key.size(), scope -> kv.delete(view, key, options, scope));
+  }
+
+  @Override
+  public DeleteRangeResult deleteRange(Bytes start, Bytes end) {
+    return delete(KvCalls.border(start), KvCalls.border(end));
+  }
+
+  @Override
+  public DeleteRangeResult deleteFrom(Bytes start) {
+    return delete(KvCalls.border(start), Bytes.EMPTY);
+  }
+
+  @Override
+  public DeleteRangeResult deleteAll() {
+    return delete(Bytes.EMPTY, Bytes.EMPTY);
+  }
+
+  private DeleteRangeResult delete(Bytes start, Bytes end) {
+    return run(start.size() + end.size(), scope -> kv.deleteRange(view, start, end, scope));
+  }
+
+  @Override
+  public ScanCursor scan(ScanOptions options) {
+    return new ScanCursorImpl(core, kv, view, options);
+  }
+
+  @Override
+  public ScanPage scanPage(ScanOptions options) {
+    return run(options.start().size(), scope -> kv.scanPage(view, options, null, scope));
+  }
+
+  @Override
+  public ScanPage scanPage(ScanOptions options, String page) {
+    var token = PageToken.parse(page);
+    return run(options.start().size(), scope -> kv.scanPage(view, options, token, scope));
+  }
+
+  @Override
+  public TransactionResult transaction(Transaction transaction) {
+    return run(Sizes.of(transaction), scope -> kv.transaction(view, transaction, scope));
+  }
+
+  @Override
+  public Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries) {
+    return entries.isEmpty()
+        ? Optional.empty()
+        : Batches.lastWrite(
+            Batches.puts(entries).send(batch -> transaction(Batches.transaction(batch))));
+  }
+
+  @Override
+  public List<Optional<KeyValue>> getAll(List<Bytes> keys) {
+    return Batches.values(Batches.keys(keys).send(this::multiGet));
+  }
+}

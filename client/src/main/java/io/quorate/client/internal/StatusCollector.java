@@ -1,0 +1,173 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.QuorateException;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.StatusRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** Asks all nodes for the cluster's status in parallel, and merges their views. Blocks. */
+record StatusCollector(UnaryCalls unary, Duration timeout) {
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
+
+  /** A node itself waits up to one second for members that do not answer. */
+  private static final Duration ANSWER_TIMEOUT = Duration.ofMillis(2500);
+
+  private static final Comparator<ClusterStatus> BY_AUTHORITY =
+      Comparator.comparingLong(ClusterStatus::getEpoch)
+          .thenComparing(view -> !view.getLeader().isEmpty())
+          .thenComparingLong(ClusterStatus::getTerm)
+          .thenComparing(StatusCollector::isFromLeader)
+          .thenComparingLong(
+              view -> view.getNodesList().stream().filter(NodeStatus::getReachable).count());
+
+  ClusterStatus run() {
+    var start = System.nanoTime();
+    var first = unary.ask(ClusterGrpc.getStatusMethod(), request(timeout), timeout);
+    var left = timeout.minusNanos(System.nanoTime() - start);
+    var limit = left.compareTo(ANSWER_TIMEOUT) < 0 ? left : ANSWER_TIMEOUT;
+    if (limit.toMillis() < 1) return first;
+    var addresses = new LinkedHashSet<>(unary.addresses());
+    first.getNodesList().forEach(node -> addresses.add(node.getAddress()));
+    addresses.remove("");
+    row(first, first.getReportedBy()).ifPresent(node -> addresses.remove(node.getAddress()));
+    var pending =
+        addresses.stream()
+            .map(
+                each ->
+                    CompletableFuture.supplyAsync(() -> ask(each, limit), StatusCollector::start))
+            .toList();
+    var views = new ArrayList<>(List.of(first));
+    pending.forEach(answer -> answer.join().ifPresent(views::add));
+    return merge(views);
+  }
+
+  private static void start(Runnable task) {
+    var thread = new Thread(task, "quorate-client-status");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private static StatusRequest request(Duration limit) {
+    return StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverMs(limit)).build();
+  }
+
+  private Optional<ClusterStatus> ask(String address, Duration limit) {
+    ClusterStatus view;
+    try {
+      var method = ClusterGrpc.getStatusMethod();
+      view = unary.callOf(address, method, request(limit), CONNECT_TIMEOUT, limit, true);
+    } catch (QuorateException unreachable) {
+      return Optional.empty(); // the other views say whether the members can reach it
+    }
+    if (!view.getReportedBy().isEmpty()) return Optional.of(view);
+    var name = // an older server does not name itself
+        view.getNodesList().stream()
+            .filter(node -> node.getAddress().equals(address))
+            .map(NodeStatus::getId)
+            .findFirst();
+    return Optional.of(view.toBuilder().setReportedBy(name.orElse("")).build());
+  }
+
+  /** Returns the most authoritative view of the first view's cluster, with the disagreements. */
+  static ClusterStatus merge(List<ClusterStatus> views) {
+    var group = views.get(0).getGroupId();
+    var byNode = new TreeMap<String, ClusterStatus>();
+    var warnings = new LinkedHashSet<String>();
+    for (var view : views) {
+      if (view.getGroupId().equals(group)) {
+        byNode.put(view.getReportedBy(), view);
+      } else {
+        warnings.add(
+            "the endpoint of %s belongs to another cluster, with group id %s"
+                .formatted(view.getReportedBy(), view.getGroupId()));
+      }
+    }
+    var best = byNode.values().stream().max(BY_AUTHORITY).orElseThrow();
+    byNode.remove("");
+    var merged = best.toBuilder();
+    for (var view : byNode.values()) {
+      unreachableFromPeers(view, byNode.values()).ifPresent(warnings::add);
+      secondLeader(view, best).ifPresent(warnings::add);
+      for (var i = 0; i < merged.getNodesCount(); i++) {
+        var listed = merged.getNodes(i);
+        var own = row(view, view.getReportedBy());
+        if (!listed.getReachable() && own.filter(it -> isSame(it, listed)).isPresent()) {
+          merged.setNodes(i, cutOff(own.get(), listed));
+        }
+      }
+    }
+    return merged.addAllWarnings(warnings).build();
+  }
+
+  private static Optional<String> unreachableFromPeers(
+      ClusterStatus view, Collection<ClusterStatus> all) {
+    var own = row(view, view.getReportedBy()).orElse(NodeStatus.getDefaultInstance());
+    var peers =
+        all.stream()
+            .filter(
+                other ->
+                    other.getNodesList().stream()
+                        .anyMatch(node -> isSame(node, own) && !node.getReachable()))
+            .map(ClusterStatus::getReportedBy)
+            .toList();
+    if (peers.isEmpty()) return Optional.empty();
+    var leads = isFromLeader(view);
+    return Optional.of(
+        "%s answers%s, but %s cannot reach it%s"
+            .formatted(
+                view.getReportedBy(),
+                leads && view.getWritable() ? " and accepts writes" : "",
+                String.join(", ", peers),
+                leads && view.getMode().equals("primary-replica")
+                    ? "; repair the network, or stop this primary before you promote a replica"
+                    : ""));
+  }
+
+  private static Optional<String> secondLeader(ClusterStatus view, ClusterStatus best) {
+    if (!isFromLeader(view) || view.getLeader().equals(best.getLeader())) return Optional.empty();
+    return Optional.of(
+        "%s still acts as the leader, in epoch %d%s"
+            .formatted(
+                view.getLeader(),
+                view.getEpoch(),
+                view.getWritable() ? ", and accepts writes that may be lost; stop it" : ""));
+  }
+
+  /** Combines a node's description of itself with the lag that the leader has measured. */
+  private static NodeStatus cutOff(NodeStatus own, NodeStatus listed) {
+    return own.toBuilder()
+        .clearLagEntries()
+        .clearLagOperations()
+        .clearLagBytes()
+        .mergeFrom(listed)
+        .setRole(own.getRole())
+        .setState(own.getState().equals("running") ? "cut_off" : own.getState())
+        .setReason(own.getReason())
+        .build();
+  }
+
+  private static boolean isFromLeader(ClusterStatus view) {
+    return !view.getLeader().isEmpty() && view.getLeader().equals(view.getReportedBy());
+  }
+
+  /** Compares ids too, because a replacement has the name of the member that it replaces. */
+  private static boolean isSame(NodeStatus one, NodeStatus other) {
+    return one.getId().equals(other.getId()) && one.getNodeId().equals(other.getNodeId());
+  }
+
+  private static Optional<NodeStatus> row(ClusterStatus view, String name) {
+    return view.getNodesList().stream()
+        .filter(node -> node.getId().equals(name) && node.getReachable())
+        .findFirst();
+  }
+}

@@ -1,0 +1,38 @@
+package io.quorate.client.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class BatchPolicyTest {
+  private static final long SLOW = 2 * BatchPolicy.SLOW_NANOS;
+
+  @Test
+  void aFewWaitAQuarterOfARoundTripAfterTheLastFrame() {
+    assertEquals(SLOW / 4, BatchPolicy.waitNanos(12, 100, SLOW, 0));
+    assertEquals(SLOW / 4 - 1000, BatchPolicy.waitNanos(12, 100, SLOW, 1000));
+    assertEquals(0, BatchPolicy.waitNanos(12, 100, SLOW, SLOW));
+  }
+
+  @Test
+  void manyDoNot() {
+    assertEquals(0, BatchPolicy.waitNanos(13, 100, SLOW, 0));
+  }
+
+  @Test
+  void nobodyWaitsWhereFewAreUnderWay() {
+    assertEquals(0, BatchPolicy.waitNanos(1, 0, SLOW, 0));
+    assertEquals(0, BatchPolicy.waitNanos(1, 8, SLOW, 0));
+  }
+
+  @Test
+  void nobodyWaitsForAQuickNode() {
+    assertEquals(0, BatchPolicy.waitNanos(1, 100, BatchPolicy.SLOW_NANOS - 1, 0));
+    assertEquals(0, BatchPolicy.waitNanos(1, 100, 0, 0)); // nothing was measured
+  }
+
+  @Test
+  void aLongWayIsNoReasonToWaitLong() {
+    assertEquals(BatchPolicy.MOST_NANOS, BatchPolicy.waitNanos(1, 100, 100 * SLOW, 0));
+  }
+}

@@ -1,0 +1,88 @@
+package io.quorate.embedded;
+
+import static io.quorate.embedded.ReplicatedNodes.soon;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.KeyValue;
+import io.quorate.client.ScanOptions;
+import io.quorate.client.WriteConcern;
+import io.quorate.server.api.StartupException;
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two histories meet at the start of a node, and one is chosen as docs/runbooks.md says. */
+@Timeout(180)
+@Tag("integration")
+class DivergedHistoryTest {
+  @TempDir private Path folder;
+
+  @Test
+  void theNodeDoesNotStartAndItsHistoryCanBeKept() throws IOException {
+    try (var nodes = new ReplicatedNodes(folder, "async", 3)) {
+      nodes.startAll();
+      List.of("n3", "n2", "n1").forEach(nodes::stop);
+      goOnAlone(nodes, "n2");
+      nodes.stop("n2");
+      goOnAlone(nodes, "n3");
+      var why = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
+      assertTrue(why.contains("two histories") && why.contains("n3 is in epoch 2"), why);
+      nodes.stop("n3");
+      var again = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
+      assertTrue(again.contains("two histories") && again.contains("HALTED"), again);
+      for (var name : nodes.names()) {
+        Files.deleteIfExists(folder.resolve(name).resolve("HALTED"));
+      }
+
+      nodes.start("n3");
+      try (var client = nodes.client("n3").build()) {
+        client.replication().promote("n3", true); // no replica confirms its epoch
+      }
+      assertEquals(List.of("by/n3"), keys(nodes, "n3"));
+      nodes.stop("n3");
+      DurableFiles.deleteTree(folder.resolve("n1"));
+      DurableFiles.deleteTree(folder.resolve("n3"));
+      nodes.start("n2");
+      try (var client = nodes.client("n2").build()) {
+        client.replication().promote("n2", true);
+      }
+      nodes.set("membership.allow_bootstrap", "false");
+      List.of("n1", "n3").forEach(nodes::start);
+      nodes.awaitWhole("n2");
+      try (var client = nodes.client("n2").build()) {
+        soon()
+            .ignoreExceptions()
+            .untilAsserted(
+                () -> client.kv().withConcern(WriteConcern.parse("all:applied")).put("end", "1"));
+      }
+      assertEquals(List.of("by/n2", "end"), keys(nodes, "n3"));
+    }
+  }
+
+  private static void goOnAlone(ReplicatedNodes nodes, String name) {
+    var starting = CompletableFuture.runAsync(() -> nodes.start(name));
+    try (var client = nodes.client(name).build()) {
+      soon().ignoreExceptions().until(() -> !client.replication().planPromotion(name).done());
+      client.replication().promote(name, true);
+      starting.join();
+      client.kv().put("by/" + name, "1");
+    }
+  }
+
+  private static List<String> keys(ReplicatedNodes nodes, String name) {
+    try (var client = nodes.client(name).build()) {
+      return client.kv().scanPage(ScanOptions.all()).kvs().stream()
+          .map(KeyValue::keyString)
+          .toList();
+    }
+  }
+}

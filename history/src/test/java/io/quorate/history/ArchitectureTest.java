@@ -1,0 +1,24 @@
+package io.quorate.history;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import org.junit.jupiter.api.Test;
+
+/** Holds the module's border. A failure means "discuss", not "add an exclusion". */
+class ArchitectureTest {
+  @Test
+  void nothingButTheJdkIsNeeded() {
+    var classes =
+        new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .importPackages("io.quorate.history");
+    classes()
+        .should()
+        .onlyDependOnClassesThat()
+        .resideInAnyPackage(
+            "io.quorate.history..", "java..", "org.jspecify..", "com.google.errorprone..")
+        .check(classes);
+  }
+}

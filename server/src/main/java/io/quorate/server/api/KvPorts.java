@@ -1,4 +1,0 @@
-package io.quorate.server.api;
-
-/** What the calls of clients on keys come to on this node. */
-public record KvPorts(Writes writes, Reads reads) {}

@@ -1,0 +1,83 @@
+package io.quorate.server.api;
+
+import io.quorate.command.Values;
+import io.quorate.proto.v1.DeleteDocuments;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/**
+ * Takes clients' writes, whoever leads. Failures are RequestExceptions. Any thread; never blocks.
+ */
+public interface WriteApi {
+  /**
+   * Writes that came together share an entry of the log where there is room. Each has its own
+   * outcome, in the order of the requests, and its own time-out where that ends before the call's.
+   *
+   * @param answering completes the futures, of writes that end together in one task
+   */
+  List<CompletableFuture<WriteReply>> writeAll(
+      List<WriteRequest> writes, RequestContext call, Executor answering);
+
+  /** Whether the answer may hold values of keys. */
+  static boolean returnsValues(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case PUT -> operation.getPut().getReturnPrevious();
+      case DELETE -> operation.getDelete().getReturnPrevious();
+      case TRANSACTION ->
+          Stream.of(
+                  operation.getTransaction().getThenList(),
+                  operation.getTransaction().getOtherwiseList())
+              .flatMap(List::stream)
+              .anyMatch(
+                  step ->
+                      step.hasGet()
+                          || step.getPut().getReturnPrevious()
+                          || step.getDelete().getReturnPrevious());
+      case RESOLVE -> true;
+      case DELETE_RANGE,
+          LEASE_GRANT,
+          LEASE_KEEP_ALIVE,
+          LEASE_REVOKE,
+          OPEN_SESSION,
+          CLOSE_SESSION,
+          CREATE_COLLECTION,
+          DROP_COLLECTION,
+          PUT_DOCUMENTS,
+          DELETE_DOCUMENTS,
+          KIND_NOT_SET ->
+          false;
+    };
+  }
+
+  /** Counts the values in the documents and filters of an operation. */
+  static int metadataValues(Operation operation) {
+    int values = metadataValues(operation.getPutDocuments(), operation.getDeleteDocuments());
+    if (operation.hasTransaction()) {
+      for (var branch :
+          List.of(
+              operation.getTransaction().getThenList(),
+              operation.getTransaction().getOtherwiseList())) {
+        for (TransactionOperation step : branch) {
+          values += metadataValues(step.getPutDocuments(), step.getDeleteDocuments());
+        }
+      }
+    }
+    return values;
+  }
+
+  private static int metadataValues(PutDocuments put, DeleteDocuments delete) {
+    int values = Values.count(delete.getFilter());
+    for (Document document : put.getDocumentsList()) {
+      values += Values.count(document.getMetadata());
+    }
+    return values;
+  }
+}

@@ -1,0 +1,544 @@
+package io.quorate.server.backup;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.quorate.engine.StateVerification;
+import io.quorate.server.api.RequestException;
+import io.quorate.store.Checkpoint;
+import io.quorate.store.CorruptStateException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The backups in one place. For one thread. */
+public final class BackupStore {
+  static final String MANIFESTS = "backups/";
+
+  /** Digits of a manifest's SHA-256 in its name. */
+  private static final int HASH_DIGITS = 16;
+
+  private static final Pattern OTHER_SCHEME = Pattern.compile("^[A-Za-z][A-Za-z0-9+.-]+:/");
+
+  static final Pattern MANIFEST =
+      Pattern.compile(MANIFESTS + "([0-9-]+)\\.([0-9a-f]{" + HASH_DIGITS + "})\\.json");
+
+  /** Stands for the key of an encrypted backup that predates the catalog. */
+  private static final String UNKNOWN_KEY = "?";
+
+  private final Repository place;
+  private final ProgressListener progress;
+  private final String keyId;
+  private final CatalogStore catalogStore;
+
+  /** The node whose configuration supplies the key, for error messages; may be empty. */
+  private final String node;
+
+  /**
+   * A backup in the repository.
+   *
+   * @param name the name of its manifest
+   * @param backup null if the manifest cannot be read
+   * @param entry null if the backup predates the catalog and its manifest cannot be read
+   * @param abandoned whether a restore or a forced promotion left it off the current timeline
+   * @param formerKey whether it is unreadable only because the repository's key has since changed;
+   *     always false unless the repository was opened with its current key
+   * @param problem why it cannot be restored; empty if no problem is known
+   */
+  public record Listed(
+      String id,
+      String name,
+      @Nullable BackupManifest backup,
+      @Nullable CatalogEntry entry,
+      boolean abandoned,
+      boolean formerKey,
+      String problem) {
+    private boolean isKnownToFollow(Catalog.Unknown other) {
+      return entry != null && !other.mayBeNewerThan(entry);
+    }
+
+    /** Whether it can be restored, as far as the list can say. */
+    public boolean isWhole() {
+      return problem.isEmpty();
+    }
+  }
+
+  /**
+   * What {@link #prune} has deleted.
+   *
+   * @param backups ids
+   * @param unreadable ids of the remaining backups that cannot be read; all objects that they might
+   *     need remain too
+   */
+  public record Pruned(List<String> backups, int files, long bytes, List<String> unreadable) {}
+
+  BackupStore(Repository place, ProgressListener progress) {
+    this(place, progress, "");
+  }
+
+  private BackupStore(Repository place, ProgressListener progress, String node) {
+    this.node = node;
+    this.place = place;
+    this.progress = progress;
+    this.keyId = place instanceof EncryptedRepository sealed ? sealed.keyId() : "";
+    this.catalogStore = new CatalogStore(place, keyId);
+  }
+
+  /**
+   * In a folder, which need not exist, or in a bucket.
+   *
+   * @param where a path, or {@code s3://BUCKET/PREFIX}
+   * @param keyFile of those that are encrypted; null = they are not
+   */
+  public static BackupStore at(String where, @Nullable Path keyFile, ProgressListener progress)
+      throws IOException {
+    if (!where.startsWith("s3://") && OTHER_SCHEME.matcher(where).find()) {
+      throw new IllegalArgumentException(
+          "\"%s\" is neither a folder nor s3://BUCKET/PREFIX".formatted(where));
+    }
+    Repository place =
+        where.startsWith("s3://") ? S3Repository.of(where) : new FileRepository(Path.of(where));
+    return new BackupStore(
+        keyFile == null ? place : new EncryptedRepository(place, BackupCipher.read(keyFile)),
+        progress);
+  }
+
+  /** Returns this repository with key errors that refer to the named node's configuration. */
+  public BackupStore onNode(String name) {
+    return new BackupStore(place, progress, name);
+  }
+
+  Repository place() {
+    return place;
+  }
+
+  ProgressListener progress() {
+    return progress;
+  }
+
+  CatalogStore catalogStore() {
+    return catalogStore;
+  }
+
+  Catalog catalog() throws IOException {
+    return catalogStore.load();
+  }
+
+  /** Identifies the key that the repository was opened with; empty if there is none. */
+  String keyId() {
+    return keyId;
+  }
+
+  // ---- listing ----
+
+  /** Lists all backups, oldest first. Checks that their objects exist, but does not read them. */
+  public List<Listed> list() throws IOException {
+    return list(catalog());
+  }
+
+  List<Listed> list(Catalog catalog) throws IOException {
+    SortedMap<String, Long> objects = place.list(BackupManifest.OBJECTS);
+    List<Listed> found = new ArrayList<>();
+    boolean hasCurrentKey = currentKey(catalog).equals(keyId);
+    for (CatalogEntry entry : catalog.backups()) {
+      boolean formerKey = hasCurrentKey && !entry.keyId().equals(keyId);
+      listed(entry, catalog.isAbandoned(entry), formerKey, objects).ifPresent(found::add);
+    }
+    for (Catalog.Unknown unknown :
+        catalog.unknown().stream().sorted(Comparator.comparing(Catalog.Unknown::id)).toList()) {
+      int at = found.size();
+      while (at > 0 && found.get(at - 1).isKnownToFollow(unknown)) {
+        at--;
+      }
+      String problem = problem(unknown).error().getMessage();
+      found.add(
+          at, new Listed(unknown.id(), unknown.manifest(), null, null, false, false, problem));
+    }
+    return found;
+  }
+
+  /** Reads one manifest. Returns empty if it was pruned after it was listed. */
+  private Optional<Listed> listed(
+      CatalogEntry entry, boolean abandoned, boolean formerKey, Map<String, Long> objects)
+      throws IOException {
+    String id = entry.id();
+    String name = entry.manifest();
+    try {
+      BackupManifest backup = readManifest(entry);
+      return Optional.of(
+          new Listed(id, name, backup, entry, abandoned, false, missing(backup, objects)));
+    } catch (RequestException e) {
+      return Optional.of(
+          new Listed(id, name, null, entry, abandoned, formerKey, e.error().getMessage()));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  private BackupManifest readManifest(CatalogEntry entry) throws IOException {
+    if (!entry.keyId().equals(keyId)) {
+      throw RequestException.refused("backup " + entry.id() + " " + mismatch(entry.keyId()));
+    }
+    return parseManifest(entry.manifest(), place.read(entry.manifest()));
+  }
+
+  private RequestException problem(Catalog.Unknown unknown) {
+    return unknown.otherKey()
+        ? RequestException.refused(
+            "backup " + unknown.id() + " " + mismatch(unknown.encrypted() ? UNKNOWN_KEY : ""))
+        : RequestException.corrupt(unknown.damage());
+  }
+
+  /**
+   * Parses a decrypted manifest; throws DATA_CORRUPT if it is unusable or does not match its name.
+   */
+  static BackupManifest parseManifest(String name, byte[] json) throws IOException {
+    try {
+      if (!name.endsWith(manifestSuffix(json))) {
+        throw RequestException.corrupt(name + " is damaged: its SHA-256 is not in its name");
+      }
+      BackupManifest backup = BackupManifest.parse(json);
+      if (!name.equals(manifestName(backup.id(), json))) {
+        throw RequestException.corrupt(name + " is the manifest of " + backup.id());
+      }
+      return backup;
+    } catch (JsonProcessingException | IllegalArgumentException e) {
+      throw RequestException.corrupt(name + " cannot be used: " + e.getMessage());
+    }
+  }
+
+  /** Returns whether the backup's manifest can be read and all of its objects exist. */
+  boolean isWhole(CatalogEntry entry) throws IOException {
+    return entry.keyId().equals(keyId)
+        && listed(entry, false, false, place.list(BackupManifest.OBJECTS))
+            .filter(Listed::isWhole)
+            .isPresent();
+  }
+
+  private static String missing(BackupManifest backup, Map<String, Long> objects) {
+    for (BackupManifest.Content file : backup.files()) {
+      Long size = objects.get(file.object());
+      if (size == null) {
+        return file.object() + " is missing";
+      } else if (size != file.sizeBytes()) {
+        return "%s has %d bytes, and had %d".formatted(file.object(), size, file.sizeBytes());
+      }
+    }
+    return "";
+  }
+
+  // ---- keys ----
+
+  /**
+   * Checks that the repository was opened with its current key: that of the last backup written.
+   *
+   * @throws RequestException REFUSED if the key is missing, unexpected or different
+   */
+  void requireKey(Catalog catalog) {
+    String current = currentKey(catalog);
+    if (!current.equals(keyId)) {
+      throw RequestException.refused(
+          "backup repository %s %s. To change the repository's key, run `quorate backup create --change-key --key-file NEW_KEY`; without --key-file, --change-key turns encryption off"
+              .formatted(place, mismatch(current)));
+    }
+  }
+
+  private String currentKey(Catalog catalog) {
+    Optional<CatalogEntry> last = Catalog.last(catalog.backups());
+    if (last.isPresent() && last.get().sequence() > 0) {
+      return last.get().keyId();
+    }
+    // Earlier versions added unencrypted backups to encrypted repositories without a warning, so
+    // a later unencrypted backup is no evidence of a deliberate key change.
+    return catalog.unknown().stream()
+        .filter(Catalog.Unknown::otherKey)
+        .filter(other -> keyId.isEmpty() || last.map(other::mayBeNewerThan).orElse(true))
+        .max(Comparator.comparing(Catalog.Unknown::id))
+        .map(other -> other.encrypted() ? UNKNOWN_KEY : "")
+        .orElse(keyId);
+  }
+
+  private String mismatch(String required) {
+    if (required.isEmpty()) {
+      return node.isEmpty()
+          ? "is not encrypted, but a key was given; omit --key-file (backup.key_file on a node)"
+          : "is not encrypted, but node %s has a backup.key_file; unset it and restart the node"
+              .formatted(node);
+    }
+    String other =
+        required.equals(UNKNOWN_KEY) ? " with another key, or damaged" : " with another key";
+    if (!node.isEmpty()) {
+      return keyId.isEmpty()
+          ? "is encrypted, but node %s has no backup.key_file; set it and restart the node"
+              .formatted(node)
+          : "is encrypted%s; set backup.key_file on node %s to the backup's key and restart the node"
+              .formatted(other, node);
+    }
+    return "is encrypted%s; pass its key with --key-file (backup.key_file on a node)"
+        .formatted(keyId.isEmpty() ? ", but no key was given" : other);
+  }
+
+  // ---- choosing a backup ----
+
+  /**
+   * Returns the latest backup on the current timeline. Never falls back to an older backup, because
+   * that would silently lose the writes in between.
+   *
+   * @throws RequestException NOT_FOUND if there is none; DATA_CORRUPT if it cannot be restored;
+   *     REFUSED if it needs another key, or if several clusters are using the repository
+   */
+  public BackupManifest newest() throws IOException {
+    Catalog catalog = catalog();
+    Optional<CatalogEntry> latest = latestOnTimeline(catalog, _ -> true);
+    for (Catalog.Unknown unknown : catalog.unknown()) {
+      if (latest.map(unknown::mayBeNewerThan).orElse(true)) {
+        throw problem(unknown);
+      }
+    }
+    return restorable(catalog, latest, "the current timeline");
+  }
+
+  /**
+   * Returns the latest backup on the current timeline that matches a filter.
+   *
+   * @param wanted describes the filter in error messages
+   * @throws RequestException as {@link #newest()}
+   */
+  public BackupManifest newestOnTimeline(String wanted, Predicate<CatalogEntry> filter)
+      throws IOException {
+    Catalog catalog = catalog();
+    return restorable(
+        catalog, latestOnTimeline(catalog, filter), wanted + " on the current timeline");
+  }
+
+  /**
+   * Returns the backup with the highest log index that matches a filter, on any timeline.
+   *
+   * @param wanted describes the filter in error messages
+   * @throws RequestException as {@link #newest()}
+   */
+  public BackupManifest newest(String wanted, Predicate<CatalogEntry> filter) throws IOException {
+    Catalog catalog = catalog();
+    return restorable(
+        catalog,
+        catalog.backups().stream().sorted(Catalog.BY_INDEX.reversed()).filter(filter).findFirst(),
+        wanted);
+  }
+
+  /** Returns the ids of the abandoned backups that were created after the given one. */
+  public List<String> abandonedSince(BackupManifest backup) throws IOException {
+    Catalog catalog = catalog();
+    return catalog.backups().stream()
+        .dropWhile(entry -> !entry.id().equals(backup.id()))
+        .skip(1)
+        .filter(catalog::isAbandoned)
+        .map(CatalogEntry::id)
+        .toList();
+  }
+
+  private Optional<CatalogEntry> latestOnTimeline(Catalog catalog, Predicate<CatalogEntry> filter) {
+    requireReadable(catalog);
+    List<CatalogEntry> candidates =
+        catalog.active().stream()
+            .flatMap(it -> catalog.timeline(it).reversed().stream().filter(filter).limit(1))
+            .distinct()
+            .toList();
+    if (candidates.size() > 1) {
+      throw RequestException.refused(
+          "%s has backups of %d clusters; choose one with --id %s"
+              .formatted(
+                  place,
+                  candidates.size(),
+                  candidates.stream()
+                      .map(CatalogEntry::id)
+                      .sorted()
+                      .collect(Collectors.joining(" or --id "))));
+    }
+    return Catalog.last(candidates);
+  }
+
+  /** Throws DATA_CORRUPT if the most recent catalog entry, possibly a restore, cannot be read. */
+  static void requireReadable(Catalog catalog) {
+    if (!catalog.problem().isEmpty()) {
+      throw RequestException.corrupt(
+          "the current timeline is unknown because %s. Choose a backup with --id, or create a new one"
+              .formatted(catalog.problem()));
+    }
+  }
+
+  private BackupManifest restorable(Catalog catalog, Optional<CatalogEntry> chosen, String wanted)
+      throws IOException {
+    if (chosen.isPresent()) {
+      return requireObjects(readManifest(chosen.get()));
+    }
+    List<Listed> all = list(catalog);
+    if (all.isEmpty()) {
+      throw RequestException.notFound("there is no backup in " + place);
+    }
+    throw RequestException.notFound(
+        "no backup in %s matches %s; it contains %s%s"
+            .formatted(
+                place,
+                wanted,
+                all.stream()
+                    .map(each -> each.id + (each.abandoned ? " (abandoned)" : ""))
+                    .collect(Collectors.joining(", ")),
+                all.reversed().stream()
+                    .filter(each -> each.entry == null)
+                    .findFirst()
+                    .map(each -> ". " + each.problem)
+                    .orElse("")));
+  }
+
+  /** Returns the backup; throws DATA_CORRUPT if one of its objects is missing or truncated. */
+  BackupManifest requireObjects(BackupManifest backup) throws IOException {
+    String missing = missing(backup, place.list(BackupManifest.OBJECTS));
+    if (!missing.isEmpty()) {
+      throw RequestException.corrupt(
+          "backup %s cannot be restored: %s".formatted(backup.id(), missing));
+    }
+    return backup;
+  }
+
+  // ---- what they hold ----
+
+  /**
+   * Reads every byte of the backup, opens it, and counts its records together.
+   *
+   * @throws RequestException DATA_CORRUPT, naming what is damaged or missing
+   */
+  public void verify(BackupManifest backup) throws IOException {
+    try (var scratch = new ScratchDirectory()) {
+      if (place.file(BackupManifest.OBJECTS).isEmpty()) {
+        requireSpace(scratch.folder(), backup.sizeBytes());
+      }
+      assemble(backup.files(), scratch.folder(), false);
+      requireSame(backup, prove(scratch.folder()));
+    }
+  }
+
+  /** Before anything is copied there. */
+  static void requireSpace(Path folder, long bytes) throws IOException {
+    long usable = Files.getFileStore(folder).getUsableSpace();
+    if (bytes > usable) {
+      throw new IOException(
+          "%s has room for %d bytes; the backup needs %d".formatted(folder, usable, bytes));
+    }
+  }
+
+  /**
+   * Puts the files into an empty folder, where each is compared with its checksum.
+   *
+   * @param own as files that belong to the caller; else they are only read
+   */
+  void assemble(List<BackupManifest.Content> files, Path directory, boolean own)
+      throws IOException {
+    long total = files.stream().mapToLong(BackupManifest.Content::sizeBytes).sum();
+    long done = 0;
+    for (BackupManifest.Content file : files) {
+      progress.at("reading", done, total);
+      read(file, directory, own);
+      done += file.sizeBytes();
+    }
+  }
+
+  /** One of them. */
+  void read(BackupManifest.Content file, Path directory, boolean own) throws IOException {
+    Path target = directory.resolve(file.name());
+    try {
+      Optional<Path> there = own ? Optional.empty() : place.file(file.object());
+      if (there.isPresent()) {
+        Files.createSymbolicLink(target, there.get());
+      } else {
+        place.get(file.object(), target);
+      }
+      int found = Checkpoint.crc32c(target);
+      if (found != file.crc32c()) {
+        throw damaged(
+            file, "is damaged: it has CRC32C %08x, and had %08x".formatted(found, file.crc32c()));
+      }
+    } catch (NoSuchFileException e) {
+      throw damaged(file, "is missing");
+    } catch (IOException e) {
+      if (!Files.isSymbolicLink(target)) { // it may be the disk that it is copied to
+        throw e;
+      }
+      throw damaged(file, "cannot be read: " + e.getMessage());
+    }
+  }
+
+  private RequestException damaged(BackupManifest.Content file, String what) {
+    return RequestException.corrupt(
+        "%s in %s, which is %s of the state, %s"
+            .formatted(file.object(), place, file.name(), what));
+  }
+
+  /** What the state in a folder is, by its records. */
+  StateVerification prove(Path directory) {
+    return prove(directory, new Throttle(0));
+  }
+
+  StateVerification prove(Path directory, Throttle throttle) {
+    try {
+      return StateVerification.of(
+          directory, records -> progress.at("records counted", records, 0), throttle::acquire);
+    } catch (CorruptStateException e) {
+      throw RequestException.corrupt(String.valueOf(e.getMessage()));
+    }
+  }
+
+  static void requireSame(BackupManifest backup, StateVerification found) {
+    if (!found.digest().equals(backup.digest()) || found.applied().index() != backup.index()) {
+      throw RequestException.corrupt(
+          "backup %s has digest %s at index %d; its manifest says %s at %d"
+              .formatted(
+                  backup.id(),
+                  found.digest(),
+                  found.applied().index(),
+                  backup.digest(),
+                  backup.index()));
+    }
+  }
+
+  // ---- pruning ----
+
+  /**
+   * Keeps the latest {@code keep} restorable backups of each active cluster's timeline and all
+   * backups that are newer than those, and deletes the rest. Also deletes the uploads of failed
+   * backups.
+   *
+   * @param keep at least 1
+   * @param unreadable whether to delete expired backups that cannot be read, for example because
+   *     they have a former key
+   * @throws RequestException DATA_CORRUPT if the latest backup is damaged, or REFUSED if the key is
+   *     not the repository's; nothing was deleted
+   */
+  public Pruned prune(int keep, boolean unreadable) throws IOException {
+    return new PruneJob(this, keep, _ -> true, unreadable, null).run();
+  }
+
+  /** Prunes only the scheduled backups of the cluster that has just made and verified this one. */
+  Pruned pruneScheduled(int keep, BackupManifest made) throws IOException {
+    Predicate<CatalogEntry> own =
+        entry ->
+            entry.kind() == CatalogEntry.Kind.SCHEDULED && entry.groupId().equals(made.groupId());
+    return new PruneJob(this, keep, own, false, made).run();
+  }
+
+  static String manifestName(String id, byte[] json) {
+    return MANIFESTS + id + manifestSuffix(json);
+  }
+
+  private static String manifestSuffix(byte[] json) {
+    return "." + Sha256.of(json).substring(0, HASH_DIGITS) + ".json";
+  }
+}

@@ -1,0 +1,113 @@
+package io.quorate.server.backup;
+
+import io.quorate.store.DurableFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** A folder of backups, on whatever file system. Nothing is made before something is written. */
+final class FileRepository implements Repository {
+  /** Suffix of a file that is still being copied from another file system. */
+  static final String PARTIAL = "-partial";
+
+  private final Path root;
+
+  FileRepository(Path root) {
+    this.root = root.toAbsolutePath().normalize();
+  }
+
+  @Override
+  public void put(String name, Path file) throws IOException {
+    Path target = root.resolve(name);
+    DurableFiles.createDirectories(target.resolveSibling(""));
+    Path whole = file;
+    if (!Files.getFileStore(file).equals(Files.getFileStore(target.resolveSibling("")))) {
+      whole = target.resolveSibling(target.getFileName() + PARTIAL);
+      Files.copy(file, whole, StandardCopyOption.REPLACE_EXISTING);
+    }
+    DurableFiles.sync(whole);
+    DurableFiles.rename(whole, target);
+  }
+
+  @Override
+  public byte[] read(String name) throws IOException {
+    return Files.readAllBytes(root.resolve(name));
+  }
+
+  @Override
+  public void get(String name, Path target) throws IOException {
+    Files.copy(root.resolve(name), target);
+  }
+
+  @Override
+  public Optional<Path> file(String name) {
+    return Optional.of(root.resolve(name));
+  }
+
+  @Override
+  public SortedMap<String, Long> list(String prefix) throws IOException {
+    SortedMap<String, Long> sizes = new TreeMap<>();
+    Path folder = root.resolve(prefix);
+    if (!Files.notExists(folder)) { // one that cannot be read is not an empty one
+      try (var files = Files.list(folder)) {
+        for (Path file : files.toList()) {
+          try {
+            sizes.put(prefix + file.getFileName(), Files.size(file));
+          } catch (NoSuchFileException e) {
+            // Another process renamed or deleted it after the listing.
+          }
+        }
+      }
+    }
+    return sizes;
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    Files.deleteIfExists(root.resolve(name));
+  }
+
+  @Override
+  public Path scratch() {
+    return root.resolve("incoming");
+  }
+
+  @Override
+  public boolean isBegun() {
+    return Files.exists(root.resolve("LOCK"));
+  }
+
+  @Override
+  public Closeable lock(Work work) throws IOException {
+    try {
+      DurableFiles.createDirectories(root);
+    } catch (IOException e) {
+      throw new IOException(root + " cannot be made a folder for backups: " + e, e);
+    }
+    FileChannel channel =
+        FileChannel.open(root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      if (channel.tryLock() != null) {
+        return channel;
+      }
+    } catch (OverlappingFileLockException heldByThisProcess) {
+      // As if another one held it.
+    }
+    channel.close();
+    throw new RepositoryLockedException(this);
+  }
+
+  @Override
+  public String toString() {
+    return root.toString();
+  }
+}

@@ -1,0 +1,142 @@
+package io.quorate.server.backup;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.BackupStore.Listed;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes expired backups, and every object that no remaining backup needs.
+ *
+ * @param keep how many restorable backups in scope to keep on each active timeline; at least 1
+ * @param scope the backups that count toward {@code keep} and may be deleted
+ * @param unreadable whether expired backups whose manifest cannot be read are deleted too
+ * @param verified a backup that was just verified and need not be read again
+ */
+record PruneJob(
+    BackupStore backups,
+    int keep,
+    Predicate<CatalogEntry> scope,
+    boolean unreadable,
+    @Nullable BackupManifest verified) {
+  /** Matches the objects that backups write, and no others. Group 1 is the key id. */
+  private static final Pattern OBJECT =
+      Pattern.compile(
+          BackupManifest.OBJECTS
+              + "[0-9a-f]{64}(?:\\.([0-9a-f]{8}))?(?:"
+              + FileRepository.PARTIAL
+              + ")?");
+
+  BackupStore.Pruned run() throws IOException {
+    try (Closeable _ = backups.place().lock(Repository.Work.PRUNE)) {
+      Catalog catalog = backups.catalog();
+      backups.requireKey(catalog);
+      BackupStore.requireReadable(catalog);
+      List<Listed> all = backups.list(catalog);
+      if (all.isEmpty()) { // the manifests may be missing by accident, so keep the objects
+        return new BackupStore.Pruned(List.of(), 0, 0, List.of());
+      }
+      Set<CatalogEntry> whole = entries(all, Listed::isWhole);
+      Set<CatalogEntry> readable = entries(all, each -> each.backup() != null);
+      Catalog.Retention retention =
+          catalog.retain(
+              keep,
+              scope.and(whole::contains),
+              scope.and(entry -> unreadable || readable.contains(entry)));
+      for (Listed each : all) {
+        if (each.entry() != null && retention.successors().contains(each.entry())) {
+          requireRestorable(Objects.requireNonNull(each.backup()));
+        }
+      }
+      Set<String> expired = expiredManifests(catalog, retention);
+      return delete(all.stream().filter(each -> expired.contains(each.name())).toList());
+    }
+  }
+
+  private static Set<CatalogEntry> entries(List<Listed> all, Predicate<Listed> filter) {
+    return all.stream().filter(filter).map(Listed::entry).filter(Objects::nonNull).collect(toSet());
+  }
+
+  private Set<String> expiredManifests(Catalog catalog, Catalog.Retention retention) {
+    Set<String> names = new HashSet<>();
+    retention.expired().forEach(entry -> names.add(entry.manifest()));
+    if (unreadable && retention.satisfied()) {
+      List<CatalogEntry> kept =
+          catalog.backups().stream().filter(entry -> !names.contains(entry.manifest())).toList();
+      catalog.unknown().stream()
+          .filter(unknown -> kept.stream().noneMatch(unknown::mayBeNewerThan))
+          .forEach(unknown -> names.add(unknown.manifest()));
+    }
+    return names;
+  }
+
+  private void requireRestorable(BackupManifest latest) throws IOException {
+    try {
+      if (!latest.equals(verified)) {
+        backups.verify(latest);
+      }
+    } catch (RequestException damaged) {
+      throw RequestException.corrupt(
+          "nothing was deleted because the latest backup cannot be restored: %s. Create a new backup first"
+              .formatted(damaged.error().getMessage()));
+    }
+  }
+
+  /** Deletes manifests first, so that an interrupted prune leaves only unreferenced objects. */
+  private BackupStore.Pruned delete(List<Listed> expired) throws IOException {
+    for (Listed each : expired) {
+      backups.place().delete(each.name());
+    }
+    // A second listing guards against a server whose first one was incomplete.
+    List<Listed> remaining = backups.list();
+    LongSummaryStatistics objects = deleteObjects(remaining);
+    backups.catalogStore().deleteObsolete();
+    return new BackupStore.Pruned(
+        expired.stream().map(Listed::id).toList(),
+        Math.toIntExact(objects.getCount()),
+        objects.getSum(),
+        remaining.stream().filter(each -> each.backup() == null).map(Listed::id).toList());
+  }
+
+  /**
+   * Deletes unreferenced objects, including the uploads of failed backups, and returns their sizes.
+   * No backup is running: the lock excludes them, and one that has lost its lock cannot commit.
+   */
+  private LongSummaryStatistics deleteObjects(List<Listed> remaining) throws IOException {
+    var deleted = new LongSummaryStatistics();
+    Set<String> used = new HashSet<>();
+    Set<String> keysInUse = new HashSet<>(); // by unreadable manifests, which may need any object
+    for (Listed each : remaining) {
+      if (each.backup() != null) {
+        each.backup().files().forEach(it -> used.add(backups.place().nameWithoutKey(it.object())));
+      } else if (each.entry() != null) {
+        keysInUse.add(each.entry().keyId());
+      } else {
+        return deleted;
+      }
+    }
+    Repository raw = backups.place().withoutKey();
+    for (Map.Entry<String, Long> object : raw.list(BackupManifest.OBJECTS).entrySet()) {
+      Matcher name = OBJECT.matcher(object.getKey());
+      if (name.matches()
+          && !used.contains(object.getKey())
+          && !keysInUse.contains(Objects.requireNonNullElse(name.group(1), ""))) {
+        raw.delete(object.getKey());
+        deleted.accept(object.getValue());
+      }
+    }
+    return deleted;
+  }
+}

@@ -1,0 +1,85 @@
+package io.quorate.server.cluster.bootstrap;
+
+import io.quorate.proto.internal.v1.HelloReply;
+import io.quorate.proto.internal.v1.HelloRequest;
+import io.quorate.proto.internal.v1.Identity;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.storage.datadir.NodeIdentity;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Detects at startup that the data directory is a copy of one that is in use. Two processes with
+ * one identity would depose each other, or vote twice in one term.
+ */
+public final class DuplicateIdentityCheck {
+  private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(1);
+
+  /** Longer, because only a node whose address has changed has to wait for it. */
+  private static final Duration FORMER_ADDRESS_TIMEOUT = Duration.ofSeconds(5);
+
+  private final NodeProfile profile;
+  private final NodeIdentity identity;
+  private final HelloClient client;
+
+  public DuplicateIdentityCheck(NodeProfile profile, NodeIdentity identity, HelloClient client) {
+    this.profile = profile;
+    this.identity = identity;
+    this.client = client;
+  }
+
+  /**
+   * Probes the members, and every other address that the directory or a member lists for this node.
+   * Blocks for up to 6 s. Call it before the node records or announces its current address.
+   *
+   * @throws StartupException if this node's identity responds at another address
+   */
+  public void run() {
+    GroupSpec recorded = identity.formed().orElse(null);
+    if (recorded == null) {
+      return;
+    }
+    Stream<String> members =
+        Stream.concat(
+            profile.initialMembers().values().stream(),
+            recorded.peers().stream().map(GroupSpec.Member::grpc));
+    Stream<GroupSpec> reported =
+        probe(members, MEMBER_TIMEOUT).stream().map(member -> GroupSpec.of(member.getGroup()));
+    probe(
+        Stream.concat(Stream.of(recorded), reported)
+            .flatMap(group -> group.peer(identity.nodeId()).stream())
+            .map(GroupSpec.Member::grpc),
+        FORMER_ADDRESS_TIMEOUT);
+  }
+
+  /** Returns the nodes that responded, and throws if one of them is a duplicate of this node. */
+  private List<Identity> probe(Stream<String> addresses, Duration timeout) {
+    List<CompletableFuture<Optional<HelloReply>>> pending =
+        addresses
+            .distinct()
+            .filter(address -> !address.isEmpty() && !address.equals(profile.grpc()))
+            // Anonymous, because a member would record the sender's address as the identity's.
+            .map(address -> client.hello(address, HelloRequest.getDefaultInstance(), timeout))
+            .map(reply -> reply.handle((answer, _) -> Optional.ofNullable(answer)))
+            .toList();
+    List<Identity> responders =
+        pending.stream().flatMap(reply -> reply.join().stream()).map(HelloReply::getSelf).toList();
+    responders.forEach(this::rejectDuplicate);
+    return responders;
+  }
+
+  /** A former address may be an alias of the current one: then this process itself responds. */
+  private void rejectDuplicate(Identity other) {
+    if (other.getNodeId().equals(identity.nodeId()) && !other.getGrpc().equals(profile.grpc())) {
+      throw StartupException.misconfigured(
+          "data directory %s belongs to node %s (%s), which is already running at %s; one of the two directories is a copy. To add a node, start it with an empty data directory. To move this node, stop it at that address first"
+              .formatted(
+                  identity.directory(), other.getName(), other.getNodeId(), other.getGrpc()));
+    }
+  }
+}

@@ -1,0 +1,210 @@
+package io.quorate.server.cluster.election;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Role;
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs {@code replication.on_promotion} and {@code replication.on_demotion}, one at a time, on a
+ * thread that polls the node's role. It belongs to the node rather than to its group, so that a
+ * slow hook never delays a promotion that has to reopen the group. Thread-safe.
+ */
+public final class LeadershipHooks implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LeadershipHooks.class);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  /** The node's role at one instant. */
+  public sealed interface Observation {
+    /** Another node leads, or this one has halted. */
+    Observation DEMOTED = new NotLeading(true);
+
+    /** The node does not lead and knows of no leader, for example while it starts. */
+    Observation UNDECIDED = new NotLeading(false);
+
+    /**
+     * Observes a member of a running group.
+     *
+     * @param hasPrimary whether the group has a primary instead of an elected leader
+     * @param hasWriteQuorum whether enough replicas respond for a write to commit
+     */
+    static Observation of(Consensus group, boolean hasPrimary, boolean hasWriteQuorum) {
+      long epoch = group.epoch();
+      Leadership now = group.leadership();
+      // A primary keeps its role when Ratis re-elects it in a new term, as it does after a pause.
+      boolean leads =
+          hasPrimary ? now.role() != Role.NONE && now.role() != Role.LEARNER : now.ready();
+      if (leads && epoch == group.epoch()) {
+        return new Leading(hasPrimary, epoch, now.term(), now.ready() && hasWriteQuorum);
+      }
+      return now.follows() ? DEMOTED : UNDECIDED;
+    }
+  }
+
+  /**
+   * The node is the primary or the elected leader.
+   *
+   * @param canCommit whether a write could commit now
+   */
+  record Leading(boolean primary, long epoch, long term, boolean canCommit) implements Observation {
+    /** Returns whether no other node can have led since the earlier observation. */
+    boolean continues(Leading earlier) {
+      return epoch == earlier.epoch && (primary || term == earlier.term);
+    }
+  }
+
+  record NotLeading(boolean demoted) implements Observation {}
+
+  private final String onPromotion;
+  private final String onDemotion;
+  private final NodeProfile profile;
+  private final Path marker;
+  private final Supplier<Observation> role;
+  private final AtomicBoolean repeatRequested = new AtomicBoolean();
+  private volatile @Nullable PeriodicTask thread;
+
+  /** The tenure for which on_promotion has been started and on_demotion has not. */
+  @GuardedBy("this")
+  private @Nullable Leading promoted;
+
+  @GuardedBy("this")
+  private @Nullable HookProcess promotion;
+
+  /** Whether the previous process died without running on_demotion. */
+  @GuardedBy("this")
+  private boolean demotionOwed;
+
+  /**
+   * Creates the hooks; nothing runs before {@link #start}.
+   *
+   * @param onPromotion a shell command, or empty
+   * @param onDemotion a shell command, or empty
+   * @param marker a file that exists while on_demotion is still to run, so that a crash does not
+   *     skip it
+   * @param role must not block
+   */
+  public LeadershipHooks(
+      String onPromotion,
+      String onDemotion,
+      NodeProfile profile,
+      Path marker,
+      Supplier<Observation> role) {
+    this.onPromotion = onPromotion;
+    this.onDemotion = onDemotion;
+    this.profile = profile;
+    this.marker = marker;
+    this.role = role;
+    this.demotionOwed = Files.exists(marker);
+  }
+
+  /** Starts polling, unless neither hook is configured. */
+  public void start() {
+    if (!onPromotion.isEmpty() || !onDemotion.isEmpty()) {
+      thread = new PeriodicTask("quorate-hooks", POLL_INTERVAL, () -> update(role.get()));
+    }
+  }
+
+  /**
+   * Requests another run of on_promotion if this node leads. A member that returns from an older
+   * epoch may have undone its effect.
+   */
+  public void repeatPromotion() {
+    repeatRequested.set(true);
+  }
+
+  /** Acts on one observation. Blocks while on_demotion runs. */
+  synchronized void update(Observation now) throws InterruptedException {
+    if (promotion != null && promotion.poll()) {
+      promotion = null;
+    }
+    if (promoted != null) {
+      if (!(now instanceof Leading leading && leading.continues(promoted))) {
+        demote();
+        return; // the observation is out of date by now
+      }
+    } else if (demotionOwed && now.equals(Observation.DEMOTED)) {
+      demote();
+    }
+    if (now instanceof Leading leading
+        && leading.canCommit()
+        && promotion == null
+        && (repeatRequested.getAndSet(false) || promoted == null)) {
+      promote(leading);
+    }
+  }
+
+  @GuardedBy("this")
+  private void promote(Leading leading) {
+    promoted = leading;
+    demotionOwed = false;
+    if (!onDemotion.isEmpty()) {
+      try {
+        DurableFiles.replace(marker, new byte[0]);
+      } catch (IOException e) {
+        LOG.warn("Cannot write {}; replication.on_demotion will not run after a crash", marker, e);
+      }
+    }
+    promotion =
+        HookProcess.start("replication.on_promotion", onPromotion, environment(leading))
+            .orElse(null);
+  }
+
+  @GuardedBy("this")
+  private void demote() throws InterruptedException {
+    if (promotion != null) {
+      promotion.kill("this node no longer leads");
+      promotion = null;
+    }
+    var demotion = HookProcess.start("replication.on_demotion", onDemotion, environment(promoted));
+    promoted = null;
+    demotionOwed = false;
+    if (demotion.isPresent()) {
+      demotion.get().await();
+    }
+    try {
+      Files.deleteIfExists(marker);
+    } catch (IOException e) {
+      LOG.warn("Cannot delete {}; replication.on_demotion may run again", marker, e);
+    }
+  }
+
+  /** The epoch and term of a tenure that ended with a crash are unknown, and left empty. */
+  private Map<String, String> environment(@Nullable Leading tenure) {
+    return Map.of(
+        "QUORATE_NODE",
+        profile.name(),
+        "QUORATE_ADDRESS",
+        profile.grpc(),
+        "QUORATE_EPOCH",
+        tenure == null ? "" : Long.toString(tenure.epoch()),
+        "QUORATE_TERM",
+        tenure == null ? "" : Long.toString(tenure.term()));
+  }
+
+  /** Stops polling. If this node was leading, runs on_demotion and waits for it. */
+  @Override
+  public void close() {
+    PeriodicTask polling = thread;
+    if (polling != null) {
+      polling.close();
+    }
+    try {
+      update(Observation.UNDECIDED);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package io.quorate.server.cluster.status;
+
+import io.quorate.proto.v1.BackupStatus;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.NodeStatus;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+/** Combines the reports of the nodes' backup schedules into the cluster's status. */
+final class BackupSummary {
+  /** A backup is overdue at this multiple of the interval, as in the Prometheus alert rule. */
+  private static final double OVERDUE = 1.5;
+
+  private BackupSummary() {}
+
+  static void addTo(ClusterStatus.Builder status, Collection<NodeStatus> nodes) {
+    List<NodeStatus> scheduling =
+        nodes.stream()
+            .filter(NodeStatus::hasBackup)
+            .sorted(Comparator.comparing(NodeStatus::getId))
+            .toList();
+    if (scheduling.isEmpty()) {
+      return;
+    }
+    List<BackupStatus> reports = scheduling.stream().map(NodeStatus::getBackup).toList();
+    BackupStatus freshest =
+        Collections.min(
+            reports,
+            Comparator.comparingLong(it -> it.hasAgeMs() ? it.getAgeMs() : Long.MAX_VALUE));
+    status.setBackup(
+        freshest.toBuilder()
+            .clearError()
+            .setFailures(reports.stream().mapToLong(BackupStatus::getFailures).sum()));
+    if (freshest.getAgeMs() > OVERDUE * freshest.getIntervalMs()) {
+      status.addWarnings(
+          "a backup is overdue: the latest one, %s, is older than backup.every allows"
+              .formatted(freshest.getLatestId()));
+    }
+    for (NodeStatus node : scheduling) {
+      if (!node.getBackup().getError().isEmpty()) {
+        status.addWarnings(
+            "scheduled backup failed on %s: %s"
+                .formatted(node.getId(), node.getBackup().getError()));
+      }
+    }
+  }
+}

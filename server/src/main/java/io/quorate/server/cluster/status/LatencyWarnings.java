@@ -1,0 +1,42 @@
+package io.quorate.server.cluster.status;
+
+import io.quorate.proto.v1.LinkStatus;
+import io.quorate.proto.v1.NodeStatus;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+
+/** Warns of nodes that are further apart than those of one region should be. */
+final class LatencyWarnings {
+  /** Within a region each write should wait for no more than this. */
+  private static final long MOST_US = 1000;
+
+  private LatencyWarnings() {}
+
+  static List<String> warnings(Collection<NodeStatus> nodes) {
+    List<String> warnings = new ArrayList<>();
+    for (NodeStatus from :
+        nodes.stream().sorted(Comparator.comparing(NodeStatus::getId)).toList()) {
+      for (LinkStatus link : from.getLinksList()) {
+        nodes.stream()
+            .filter(to -> to.getNodeId().equals(link.getPeerId()))
+            .filter(to -> from.getId().compareTo(to.getId()) < 0) // each pair once
+            .filter(to -> !to.getRegion().isEmpty() && to.getRegion().equals(from.getRegion()))
+            .filter(to -> link.getRoundTripUs() > MOST_US)
+            .forEach(to -> warnings.add(warning(from, to, link.getRoundTripUs())));
+      }
+    }
+    return warnings;
+  }
+
+  private static String warning(NodeStatus from, NodeStatus to, long microseconds) {
+    return "%s and %s in region %s are %d.%d ms apart (there and back): a write waits for that"
+        .formatted(
+            from.getId(),
+            to.getId(),
+            from.getRegion(),
+            microseconds / 1000,
+            microseconds % 1000 / 100);
+  }
+}

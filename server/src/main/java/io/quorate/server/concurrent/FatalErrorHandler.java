@@ -1,0 +1,119 @@
+package io.quorate.server.concurrent;
+
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Halts a node when one of its threads throws an {@link Error}. Thread-safe.
+ *
+ * <p>Each node has one handler, and a thread belongs to the node whose handler is its uncaught
+ * exception handler. {@link NodeThreads} passes the handler from the creating thread to the new
+ * one, so several nodes in one JVM fail independently. See design record 039.
+ */
+public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(FatalErrorHandler.class);
+
+  /** Stands in on threads that belong to no node, such as event loops that nodes share. */
+  private static final FatalErrorHandler UNOWNED = new FatalErrorHandler(_ -> {});
+
+  private final Consumer<String> halt;
+  private volatile boolean closed;
+
+  /**
+   * Creates the handler of one node.
+   *
+   * @param halt called with the reason on the failing thread, once for each error; must not block
+   */
+  public FatalErrorHandler(Consumer<String> halt) {
+    this.halt = halt;
+  }
+
+  /** Returns the handler of the node that owns the calling thread, or a stand-in if none does. */
+  public static FatalErrorHandler current() {
+    return Thread.currentThread().getUncaughtExceptionHandler() instanceof FatalErrorHandler owner
+        ? owner
+        : UNOWNED;
+  }
+
+  /** A period during which a thread belongs to a node. */
+  public interface Scope extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** Makes the calling thread, and the threads that it creates, belong to this node. */
+  public Scope enter() {
+    Thread thread = Thread.currentThread();
+    Thread.UncaughtExceptionHandler previous = thread.getUncaughtExceptionHandler();
+    thread.setUncaughtExceptionHandler(this);
+    return () -> thread.setUncaughtExceptionHandler(previous);
+  }
+
+  /** Halts the node if {@code failure} is an error, and otherwise logs it. */
+  @Override
+  public void uncaughtException(Thread thread, Throwable failure) {
+    Error error = errorIn(failure);
+    if (error != null) {
+      fatal(thread, error);
+    } else if (closed) {
+      LOG.debug("uncaught exception in thread {} during shutdown", thread.getName(), failure);
+    } else if (thread.getUncaughtExceptionHandler() instanceof FatalErrorHandler) {
+      LOG.error("uncaught exception in thread {}", thread.getName(), failure);
+    } else {
+      LOG.warn("uncaught exception in library thread {}", thread.getName(), failure);
+    }
+  }
+
+  /**
+   * Halts the node if a failure that was caught, or that completed a future, is an error.
+   *
+   * <p>A {@link StackOverflowError} is exempt here. It failed one operation, whose caller is
+   * notified, and a deeply nested request must not be able to stop a node.
+   */
+  public void check(@Nullable Throwable failure) {
+    Error error = errorIn(failure);
+    if (error != null && !(error instanceof StackOverflowError)) {
+      fatal(Thread.currentThread(), error);
+    }
+  }
+
+  private void fatal(Thread thread, Error error) {
+    try {
+      LOG.error("fatal error in thread {}", thread.getName(), error);
+    } finally { // logging can fail when the heap is exhausted
+      FatalErrorHandler owner = owner();
+      if (!owner.closed) {
+        owner.halt.accept("fatal error in thread " + thread.getName() + ": " + error);
+      }
+    }
+  }
+
+  /** Resolves the stand-in. A standalone server makes its node's handler the JVM's default. */
+  @SuppressWarnings("ReferenceEquality")
+  private FatalErrorHandler owner() {
+    FatalErrorHandler owner = this == UNOWNED ? current() : this;
+    return owner == UNOWNED
+            && Thread.getDefaultUncaughtExceptionHandler() instanceof FatalErrorHandler standalone
+        ? standalone
+        : owner;
+  }
+
+  private static @Nullable Error errorIn(@Nullable Throwable failure) {
+    return switch (failure) {
+      case Error error -> error;
+      case CompletionException wrapper -> errorIn(wrapper.getCause());
+      case ExecutionException wrapper -> errorIn(wrapper.getCause());
+      case null, default -> null;
+    };
+  }
+
+  /** Marks the node as stopping. Later errors are only logged. */
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,33 @@
+package io.quorate.server.config;
+
+import java.nio.file.Path;
+import java.util.Locale;
+
+/**
+ * Where a value came from, as told to people: {@code n1.yaml:3}, {@code QUORATE_PRESET}, {@code
+ * --set preset}, {@code preset lan}.
+ */
+record SettingSource(String text) {
+  static final SettingSource DEFAULT = new SettingSource("default");
+
+  static SettingSource flag(String key) {
+    return new SettingSource("--set " + key);
+  }
+
+  static SettingSource environment(String variable) {
+    return new SettingSource(variable);
+  }
+
+  static SettingSource file(Path file, int line) {
+    return new SettingSource(file + ":" + line);
+  }
+
+  static SettingSource preset(Preset preset) {
+    return new SettingSource("preset " + preset.name().toLowerCase(Locale.ROOT));
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,135 @@
+package io.quorate.server.config;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The types of settings. */
+final class SettingTypes {
+  static final SettingType<String> NAME =
+      new SettingType<>("", Function.identity(), Function.identity())
+          .where(
+              "a name of 1 to 63 letters, digits, '.', '_' or '-'",
+              text -> text.matches("[A-Za-z0-9._-]{1,63}"));
+
+  static final SettingType<String> HOST =
+      new SettingType<>("", Function.identity(), Function.identity())
+          .where(
+              "a host name of letters, digits, '-' and '.', or an IP address, without port",
+              Hosts::isCallable);
+
+  /** Not shown again. */
+  static final SettingType<String> SECRET =
+      new SettingType<>("", Function.identity(), (String text) -> text.isEmpty() ? "" : "(hidden)")
+          .where(
+              "16 to 512 letters, digits or signs, without spaces",
+              text -> text.isEmpty() || text.matches("[!-~]{16,512}"));
+
+  /** Empty = none. */
+  static final SettingType<String> LINE =
+      new SettingType<>("", Function.identity(), Function.identity())
+          .where("one line", text -> text.lines().count() <= 1);
+
+  /** Empty means none. */
+  static final SettingType<String> HTTP_URL =
+      LINE.where("a URL that begins with http:// or https://", SettingTypes::isHttpUrl);
+
+  /** Empty = nowhere in particular. */
+  static final SettingType<String> PLACE =
+      new SettingType<>("", Function.identity(), Function.identity())
+          .where(
+              "a name of up to 63 letters, digits, '.', '_' or '-'",
+              text -> text.matches("[A-Za-z0-9._-]{0,63}"));
+
+  static final SettingType<Integer> PORT = integer(1, 65_535);
+
+  static final SettingType<Path> PATH =
+      new SettingType<>("", Path::of, (Path path) -> path.toAbsolutePath().normalize().toString())
+          .where("a path", path -> !path.toString().isBlank());
+
+  static final SettingType<Boolean> BOOLEAN =
+      new SettingType<>(
+          "true or false",
+          text ->
+              switch (text) {
+                case "true" -> true;
+                case "false" -> false;
+                default -> throw new IllegalArgumentException("neither");
+              },
+          value -> Boolean.toString(value));
+
+  static final SettingType<Optional<Address>> ADDRESS =
+      new SettingType<>(
+          "host:port, such as 10.0.0.1:7400",
+          text -> text.isEmpty() ? Optional.empty() : Optional.of(Address.parse(text)),
+          address -> address.map(Address::toString).orElse(""));
+
+  /** In the file also a YAML list, which arrives here joined by commas. */
+  static final SettingType<List<InitialMember>> MEMBERS =
+      new SettingType<>(
+          "name=host:grpc_port, the host of letters, digits, '-' and '.', separated by commas, such"
+              + " as n1=10.0.0.1:7400,n2=10.0.0.2:7400",
+          text ->
+              Stream.of(text.split(",", -1))
+                  .map(String::strip)
+                  .filter(member -> !text.isBlank() || !member.isEmpty())
+                  .map(InitialMember::parse)
+                  .toList(),
+          members ->
+              members.stream().map(InitialMember::toString).collect(Collectors.joining(",")));
+
+  private SettingTypes() {}
+
+  private static boolean isHttpUrl(String text) {
+    return text.isEmpty()
+        || (text.matches("(?i)https?://.+") && URI.create(text).getHost() != null);
+  }
+
+  static SettingType<Integer> integer(int min, int max) {
+    return new SettingType<>("", Integer::valueOf, value -> Integer.toString(value))
+        .where("a whole number from " + min + " to " + max, value -> value >= min && value <= max);
+  }
+
+  static SettingType<Long> count(long min, long max) {
+    return new SettingType<>("", Long::valueOf, value -> Long.toString(value))
+        .where("a whole number from " + min + " to " + max, value -> value >= min && value <= max);
+  }
+
+  static SettingType<Long> bytes(long min, long max) {
+    return new SettingType<>("", Units::bytes, Units::print)
+        .where(
+            "a size from %s to %s such as 64MiB (units B, KiB, MiB, GiB, TiB)"
+                .formatted(Units.print(min), Units.print(max)),
+            value -> value >= min && value <= max);
+  }
+
+  static SettingType<Duration> duration(Duration min, Duration max) {
+    return new SettingType<>("", Units::duration, (Duration value) -> Units.print(value))
+        .where(
+            "a duration from %s to %s such as 150ms (units ms, s, m, h, d)"
+                .formatted(Units.print(min), Units.print(max)),
+            value -> value.compareTo(min) >= 0 && value.compareTo(max) <= 0);
+  }
+
+  static <E extends Enum<E>> SettingType<E> oneOf(Class<E> type) {
+    List<E> values = List.of(type.getEnumConstants());
+    return new SettingType<>(
+        "one of " + values.stream().map(SettingTypes::word).collect(Collectors.joining(", ")),
+        text ->
+            values.stream()
+                .filter(value -> word(value).equals(text))
+                .findFirst()
+                .orElseThrow(IllegalArgumentException::new),
+        SettingTypes::word);
+  }
+
+  private static String word(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,9 +1,0 @@
-/**
- * What the rest of a node knows of consensus: who leads, who is a member, how far each of them has
- * come, and that an entry can be proposed. Nothing here knows Ratis, which {@code ratis} puts
- * behind {@link io.quorate.server.consensus.Consensus}.
- */
-@NullMarked
-package io.quorate.server.consensus;
-
-import org.jspecify.annotations.NullMarked;

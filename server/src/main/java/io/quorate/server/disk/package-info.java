@@ -1,9 +1,0 @@
-/**
- * What a node knows of its disk: is there space ({@link io.quorate.server.disk.DiskGuard}), does it
- * answer ({@link io.quorate.server.disk.DiskWatchdog}), and are there file descriptors to write to
- * it ({@link io.quorate.server.disk.OpenFiles}). Nothing here acts on the node: listeners do.
- */
-@NullMarked
-package io.quorate.server.disk;
-
-import org.jspecify.annotations.NullMarked;

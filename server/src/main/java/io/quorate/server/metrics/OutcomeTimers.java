@@ -1,0 +1,98 @@
+package io.quorate.server.metrics;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.RequestException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Times calls of one kind, one timer per outcome: {@code ok}, or the error's code in lower case.
+ */
+final class OutcomeTimers {
+  private final MeterRegistry registry;
+  private final String name;
+  private final String description;
+  private final Tags tags;
+  private final Map<String, Timer> timers = new ConcurrentHashMap<>();
+
+  OutcomeTimers(MeterRegistry registry, String name, String description, Tags tags) {
+    this.registry = registry;
+    this.name = name;
+    this.description = description;
+    this.tags = tags;
+  }
+
+  <R> CompletableFuture<R> time(Supplier<CompletableFuture<R>> call) {
+    long start = System.nanoTime();
+    CompletableFuture<R> result;
+    try {
+      result = call.get();
+    } catch (RuntimeException e) {
+      result = CompletableFuture.failedFuture(e);
+    }
+    return time(start, result);
+  }
+
+  /** Of a call that began at {@code start} of {@link System#nanoTime}. */
+  <R> CompletableFuture<R> time(long start, CompletableFuture<R> result) {
+    return time(start, result, reply -> ErrorCode.ERROR_CODE_UNSPECIFIED);
+  }
+
+  /**
+   * The same.
+   *
+   * @param refusal code of a reply that refuses what was asked; 0 = it does not
+   */
+  <R> CompletableFuture<R> time(
+      long start, CompletableFuture<R> result, Function<R, ErrorCode> refusal) {
+    return result.whenComplete(
+        (reply, failure) ->
+            timers
+                .computeIfAbsent(
+                    failure == null ? name(refusal.apply(reply)) : outcome(failure), this::timer)
+                .record(System.nanoTime() - start, TimeUnit.NANOSECONDS));
+  }
+
+  private Timer timer(String outcome) {
+    return Timer.builder(name)
+        .description(description)
+        .tags(tags.and("outcome", outcome))
+        .serviceLevelObjectives(
+            Duration.ofMillis(1),
+            Duration.ofMillis(2),
+            Duration.ofMillis(5),
+            Duration.ofMillis(10),
+            Duration.ofMillis(25),
+            Duration.ofMillis(50),
+            Duration.ofMillis(100),
+            Duration.ofMillis(250),
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(5))
+        .register(registry);
+  }
+
+  private static String name(ErrorCode code) {
+    return code == ErrorCode.ERROR_CODE_UNSPECIFIED ? "ok" : code.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static String outcome(Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    return switch (cause) {
+      case RequestException request -> name(request.error().getCode());
+      default -> "internal";
+    };
+  }
+}

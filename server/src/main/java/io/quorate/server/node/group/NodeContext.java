@@ -1,0 +1,43 @@
+package io.quorate.server.node.group;
+
+import io.quorate.proto.v1.BackupStatus;
+import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.cluster.bootstrap.HelloService;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.raft.ratis.RatisHost;
+import io.quorate.server.replication.rollback.RollbackStore;
+import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.storage.disk.DiskGuard;
+import io.quorate.server.transport.peer.GrpcHelloClient;
+import io.quorate.server.transport.rpc.GroupChannels;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * What the groups of a node share.
+ *
+ * @param members channels to the members of the node's cluster, by address
+ * @param checkpointBytesSent since the start
+ * @param backups the state of the backup schedule; empty if there is none
+ * @param checkpointBytesReceived since the node started; a resync reopens the group
+ * @param removed told why, once, when the cluster says that it removed this node
+ */
+public record NodeContext(
+    NodeConfig config,
+    NodeProfile profile,
+    DataDirectory directory,
+    DiskGuard disk,
+    RatisHost ratis,
+    GroupChannels members,
+    GrpcHelloClient helloClient,
+    HelloService hello,
+    TransferConfig transfer,
+    RollbackStore rollbacks,
+    LongSupplier checkpointBytesSent,
+    Supplier<Optional<BackupStatus>> backups,
+    LongAdder checkpointBytesReceived,
+    Consumer<String> removed) {}

@@ -1,0 +1,110 @@
+package io.quorate.server.raft.ratis;
+
+import io.quorate.command.TermIndex;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.ratis.log.VoteFloor;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.ElectionPause;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Enforces the {@link VoteFloor} of a log that was damaged: the node starts no election, and
+ * refuses its vote to candidates whose logs end below the floor. Thread-safe.
+ */
+final class VoteGuard implements ServerInterceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(VoteGuard.class);
+
+  private final Supplier<GroupSpec> group;
+  private final Supplier<TermIndex> logEnd;
+
+  /** Null unless the log is below its floor. */
+  private volatile @Nullable VoteFloor floor;
+
+  private RaftServer.@Nullable Division division;
+
+  VoteGuard(Supplier<GroupSpec> group, Supplier<TermIndex> logEnd) {
+    this.group = group;
+    this.logEnd = logEnd;
+  }
+
+  /** Reads the floor of a division that has not taken a role yet. */
+  synchronized void starting(RaftServer.Division started) throws IOException {
+    division = started;
+    floor =
+        VoteFloor.read(started.getRaftStorage().getStorageDir().getCurrentDir().toPath())
+            .orElse(null);
+    ElectionPause.set(started, floor != null);
+  }
+
+  /** Lifts the restrictions once the log has reached the floor. */
+  void refresh() {
+    VoteFloor pending = floor;
+    if (pending != null && !pending.isAbove(logEnd.get(), group.get())) {
+      lift();
+    }
+  }
+
+  private synchronized void lift() {
+    if (floor != null && division != null) {
+      floor = null;
+      ElectionPause.set(division, false);
+      LOG.info("the log has been restored after its damage; this node may campaign again");
+    }
+  }
+
+  /** Describes the damage while the log may lack acknowledged entries. */
+  Optional<String> damage() {
+    return Optional.ofNullable(floor).map(VoteFloor::cause);
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Replies<Q, R> replies = new Replies<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(replies, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        VoteFloor pending = floor;
+        if (pending != null && message instanceof RequestVoteRequestProto request) {
+          var last = request.getCandidateLastEntry();
+          replies.refuse =
+              pending.isAbove(new TermIndex(last.getTerm(), last.getIndex()), group.get());
+        }
+        super.onMessage(message);
+      }
+    };
+  }
+
+  private static final class Replies<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private volatile boolean refuse;
+
+    Replies(ServerCall<Q, R> call) {
+      super(call);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The reply keeps its type.
+    public void sendMessage(R message) {
+      if (refuse && message instanceof RequestVoteReplyProto reply) {
+        var refusal = reply.toBuilder();
+        refusal.getServerReplyBuilder().setSuccess(false);
+        super.sendMessage((R) refusal.build());
+      } else {
+        super.sendMessage(message);
+      }
+    }
+  }
+}

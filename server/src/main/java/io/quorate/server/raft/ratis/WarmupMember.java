@@ -1,0 +1,172 @@
+package io.quorate.server.raft.ratis;
+
+import io.quorate.command.Entry;
+import io.quorate.command.TermIndex;
+import io.quorate.ratis.StateMachineHost;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.ElectionControl;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.ratis.workaround.DurableAppends;
+import io.quorate.server.raft.ratis.workaround.FollowerLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.helpers.NOPLogger;
+
+/**
+ * A voter of a {@link WarmupGroup}, as the parts that are rehearsed see it: it proposes and
+ * campaigns; its members never change. Any thread.
+ */
+public final class WarmupMember implements Consensus, ElectionControl {
+  private final RatisHost host;
+  private final RaftServer server;
+  private final GroupSpec origin;
+  private final RaftRequests requests;
+  private final ElectionControl campaign;
+  private final PendingEntries entries = new PendingEntries(new RaftFailures(() -> ""));
+
+  private WarmupMember(RatisHost host, GroupSpec origin, DurableAppends appends) {
+    RaftGroupId group = RatisHost.id(origin);
+    this.host = host;
+    this.server = host.server();
+    this.origin = origin;
+    this.requests = new RaftRequests(host.self(), group);
+    this.campaign =
+        new RatisElectionControl(
+            server, group, this::division, appends, id -> {}, () -> true, NOPLogger.NOP_LOGGER);
+  }
+
+  static WarmupMember start(
+      String id, GroupSpec origin, RaftSettings settings, StateMachineHost host)
+      throws IOException {
+    var self = new WarmupMember[1];
+    DurableAppends appends =
+        new DurableAppends(FollowerLog.of(() -> division(self[0])), NOPLogger.NOP_LOGGER);
+    RatisHost ratis = new RatisHost(id, settings);
+    self[0] = new WarmupMember(ratis, origin, appends);
+    try {
+      ratis.start();
+      ratis.host(
+          RatisHost.id(origin),
+          new RatisHost.Hosted(
+              settings,
+              host,
+              new ReplicationTracker(Runnable::run),
+              new DiskFence(),
+              () -> false,
+              List.of(appends)));
+      RaftDivision.join(
+          ratis.open(self[0].requests.addGroup(origin.voters(), origin.learners()), true));
+    } catch (IOException | RuntimeException e) {
+      ratis.close();
+      throw e;
+    }
+    return self[0];
+  }
+
+  private static RaftServer.@Nullable Division division(@Nullable WarmupMember member) {
+    return member == null ? null : member.division();
+  }
+
+  private RaftServer.Division division() {
+    try {
+      return server.getDivision(RatisHost.id(origin));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public String self() {
+    return host.self();
+  }
+
+  @Override
+  public GroupSpec origin() {
+    return origin;
+  }
+
+  @Override
+  public Leadership leadership() {
+    DivisionInfo info = division().getInfo();
+    RaftPeerId leader = info.getLeaderId();
+    return new Leadership(
+        RaftPeers.role(info.getCurrentRole()),
+        info.getCurrentTerm(),
+        leader == null ? "" : leader.toString(),
+        info.isLeaderReady());
+  }
+
+  @Override
+  public boolean isTakingOver() {
+    Leadership now = leadership();
+    return now.leads() && !now.ready();
+  }
+
+  @Override
+  public Membership membership() {
+    Set<String> voters =
+        origin.voters().stream().map(PeerAddress::id).collect(Collectors.toUnmodifiableSet());
+    return new Membership(voters, Set.of(), Set.of(), List.copyOf(origin.voters()));
+  }
+
+  @Override
+  public long commitIndex() {
+    return division().getRaftLog().getLastCommittedIndex();
+  }
+
+  @Override
+  public Duration minElectionTimeout() {
+    return Duration.ofSeconds(1);
+  }
+
+  @Override
+  public CompletableFuture<CommittedEntry> propose(Entry entry) {
+    CompletableFuture<CommittedEntry> result = entries.add();
+    entries.submit(division(), entry, result);
+    return result;
+  }
+
+  @Override
+  public void onLeadershipChange(Runnable listener) {
+    // Nobody waits for it here: whoever does looks again by himself.
+  }
+
+  @Override
+  public TermIndex lastEntry() {
+    return campaign.lastEntry();
+  }
+
+  @Override
+  public boolean isFit() {
+    return campaign.isFit();
+  }
+
+  @Override
+  public boolean start(String leader, long term) {
+    return campaign.start(leader, term);
+  }
+
+  @Override
+  public void reachable(String peer) {
+    campaign.reachable(peer);
+  }
+
+  void close() throws IOException {
+    host.close();
+  }
+}

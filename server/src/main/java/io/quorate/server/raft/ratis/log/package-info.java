@@ -1,0 +1,11 @@
+/**
+ * The files of the Raft log. They are verified ({@link
+ * io.quorate.server.raft.ratis.log.LogVerifier}) and repaired ({@link
+ * io.quorate.server.raft.ratis.log.LogRecovery}) before Ratis opens them, because Ratis drops a
+ * tail that it cannot read, refuses a torn one, and waits forever at a gap. {@link
+ * io.quorate.server.raft.ratis.log.LogRetention} decides which segments may be purged.
+ */
+@NullMarked
+package io.quorate.server.raft.ratis.log;
+
+import org.jspecify.annotations.NullMarked;

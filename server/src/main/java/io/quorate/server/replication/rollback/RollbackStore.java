@@ -1,0 +1,294 @@
+package io.quorate.server.replication.rollback;
+
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.TextFormat;
+import io.quorate.change.ChangeRecord;
+import io.quorate.command.TermIndex;
+import io.quorate.engine.View;
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LostRecord;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.Rollback;
+import io.quorate.proto.v1.RollbackPart;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.ratis.log.LogSegmentFile;
+import io.quorate.store.DurableFiles;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the writes that this node had and its cluster rolled back. Each rollback is a set of files
+ * named after the epoch; the description is written last. Design 042 describes how replay uses
+ * them. Thread-safe.
+ */
+public final class RollbackStore {
+  private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);
+
+  /** The logged operations, for operators to read ({@link RolledBackOperations}). */
+  private static final String OPERATIONS = ".jsonl";
+
+  // One file of length-delimited messages for each RollbackPart.
+  private static final String RECORDS = ".keys";
+  private static final String CHANGES = ".changes";
+  private static final String REPLAY_WRITES = ".replays";
+
+  private static final String DESCRIPTION = ".txt";
+  private static final int PAGE_RECORDS = 1000;
+  private static final int PAGE_BYTES = 1 << 20;
+
+  private final Path directory;
+  private final String node;
+
+  /**
+   * @param node its name
+   */
+  public RollbackStore(Path directory, String node) {
+    this.directory = directory;
+    this.node = node;
+  }
+
+  /**
+   * Writes down what a log and state have after {@code end}, unless that is done already; empty
+   * when there is nothing of clients.
+   */
+  public Optional<Rollback> add(
+      GroupSpec former, GroupSpec next, Path log, View state, TermIndex end) throws IOException {
+    String name = "epoch-%d-%s".formatted(former.epoch(), former.epochId());
+    Path description = directory.resolve(name + DESCRIPTION);
+    if (Files.exists(description)) {
+      Rollback before = read(description);
+      if (before.getIndex() == Math.max(0, end.index())) {
+        return Optional.of(before);
+      }
+    }
+    DurableFiles.createDirectories(directory);
+    long operations = RolledBackOperations.write(log, end, directory.resolve(name + OPERATIONS));
+    var changed =
+        new RolledBackChanges(state, Objects.requireNonNull(next.lineage())::mayHaveCommitted);
+    long firstChange = state.firstChangeAfter(end);
+    changed.collect(firstChange, directory.resolve(name + CHANGES));
+    if (operations == 0 && changed.isEmpty()) {
+      Files.delete(directory.resolve(name + OPERATIONS));
+      Files.delete(directory.resolve(name + CHANGES));
+      return Optional.empty();
+    }
+    changed.writeRecords(directory.resolve(name + RECORDS));
+    // If the change log was trimmed up to here, earlier rolled-back changes may have existed.
+    boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
+    Rollback rollback =
+        Rollback.newBuilder()
+            .setName(name)
+            .setNode(node)
+            .setEpoch(former.epoch())
+            .setContinuedIn(next.epoch())
+            .setIndex(Math.max(0, end.index()))
+            .setTerm(Math.max(0, end.term()))
+            .setFirstChange(isFirst ? firstChange : 0)
+            .setWrittenMs(System.currentTimeMillis())
+            .setOperations(operations)
+            .setKeys(changed.keys())
+            .setDocuments(changed.documents())
+            .setCollections(changed.collections())
+            .setIncomplete(isIncomplete(log, state, end.index()))
+            .build();
+    describe(rollback);
+    return Optional.of(rollback);
+  }
+
+  /** Whether the log or the changes begin only after the end of what both histories have. */
+  private static boolean isIncomplete(Path log, View state, long end) throws IOException {
+    List<LogSegmentFile> segments = LogSegmentFile.scan(log);
+    List<ChangeRecord> first = state.changes(state.firstChange(), 1);
+    return (!segments.isEmpty() && segments.getFirst().start() > end + 1)
+        || (state.firstChange() > 1
+            && !first.isEmpty()
+            && first.getFirst().change().getIndex() > end + 1);
+  }
+
+  private void describe(Rollback rollback) throws IOException {
+    DurableFiles.replace(
+        directory.resolve(rollback.getName() + DESCRIPTION),
+        TextFormat.printer().printToString(rollback).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Throws RequestException where there is none of that name. */
+  public synchronized RollbackReply answer(RollbackRequest request) {
+    try {
+      List<Rollback> all = all();
+      if (request.getName().isEmpty()) {
+        return RollbackReply.newBuilder().addAllRollbacks(all).build();
+      }
+      Rollback rollback =
+          all.stream()
+              .filter(each -> each.getName().equals(request.getName()))
+              .findFirst()
+              .orElseThrow(
+                  () ->
+                      RequestException.of(
+                          ErrorCode.NOT_FOUND,
+                          Outcome.NOT_APPLIED,
+                          "%s has no rollback %s".formatted(node, request.getName())));
+      if (request.getReplayed()) {
+        describe(
+            read(directory.resolve(rollback.getName() + DESCRIPTION)).toBuilder()
+                .setReplayed(true)
+                .build());
+        return RollbackReply.getDefaultInstance();
+      }
+      if (request.getReplayWritesCount() > 0) {
+        append(
+            directory.resolve(rollback.getName() + REPLAY_WRITES), request.getReplayWritesList());
+        return RollbackReply.getDefaultInstance();
+      }
+      return page(rollback, request.getPart(), request.getFrom());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private List<Rollback> all() throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .filter(file -> file.toString().endsWith(DESCRIPTION))
+          .sorted()
+          .flatMap(description -> load(description).stream())
+          .toList();
+    }
+  }
+
+  /** Returns empty for a damaged rollback, so that it does not hide the others. */
+  private Optional<Rollback> load(Path description) {
+    try {
+      return Optional.of(withOperations(read(description)));
+    } catch (UncheckedIOException e) {
+      LOG.warn("skipping rollback {}, which cannot be read", description, e);
+      return Optional.empty();
+    }
+  }
+
+  /** With their file, and where they end. */
+  private Rollback withOperations(Rollback rollback) {
+    Path file = directory.resolve(rollback.getName() + OPERATIONS);
+    TermIndex last = RolledBackOperations.last(file).orElse(new TermIndex(0, 0));
+    return rollback.toBuilder()
+        .setFile(file.toString())
+        .setLastTerm(last.term())
+        .setLastIndex(last.index())
+        .build();
+  }
+
+  private static Rollback read(Path description) {
+    try {
+      Rollback.Builder rollback = Rollback.newBuilder();
+      TextFormat.merge(Files.readString(description), rollback);
+      return rollback.build();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private RollbackReply page(Rollback rollback, RollbackPart part, long from) throws IOException {
+    var reply = RollbackReply.newBuilder();
+    Path replays = directory.resolve(rollback.getName() + REPLAY_WRITES);
+    long next =
+        switch (part) {
+          case LOST_RECORDS ->
+              page(
+                  directory.resolve(rollback.getName() + RECORDS),
+                  from,
+                  LostRecord.parser(),
+                  reply::addRecords);
+          case LOST_CHANGES ->
+              page(changes(rollback), from, ChangeHeader.parser(), reply::addChanges);
+          case REPLAY_WRITES ->
+              Files.exists(replays)
+                  ? page(replays, from, ChangeHeader.parser(), reply::addChanges)
+                  : 0;
+          case UNRECOGNIZED -> throw RequestException.invalid("unknown part of a rollback");
+        };
+    return reply.setNext(next).build();
+  }
+
+  /** Reads messages from a byte offset on. Returns the offset of the next page, or 0 at the end. */
+  private static <M extends MessageLite> long page(
+      Path file, long from, Parser<M> parser, Consumer<M> consumer) throws IOException {
+    long size = Files.size(file);
+    long read = from;
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+      in.skipNBytes(from);
+      for (int count = 0;
+          read < size && count < PAGE_RECORDS && read - from < PAGE_BYTES;
+          count++) {
+        M message = parser.parseDelimitedFrom(in);
+        consumer.accept(message);
+        read += CodedOutputStream.computeMessageSizeNoTag(message);
+      }
+    }
+    return read < size ? read : 0;
+  }
+
+  /**
+   * Returns the file of change headers. Older versions did not write one, so it is derived from
+   * their files, with every record dated at the last operation.
+   */
+  private Path changes(Rollback rollback) throws IOException {
+    Path file = directory.resolve(rollback.getName() + CHANGES);
+    if (!Files.exists(file)) {
+      var changes = new ArrayList<>(RolledBackOperations.operations(Path.of(rollback.getFile())));
+      Consumer<LostRecord> add =
+          record -> {
+            var change =
+                ChangeHeader.newBuilder()
+                    .setTerm(rollback.getLastTerm())
+                    .setIndex(rollback.getLastIndex());
+            change
+                .addTargetsBuilder()
+                .setCollection(record.getCollection())
+                .setKey(record.getKey());
+            changes.add(change.build());
+          };
+      long from = 0;
+      do {
+        from =
+            page(directory.resolve(rollback.getName() + RECORDS), from, LostRecord.parser(), add);
+      } while (from != 0);
+      append(file, changes);
+    }
+    return file;
+  }
+
+  /** Appends by replacing the file, so that a crash cannot leave a partial message. */
+  private static void append(Path file, List<ChangeHeader> changes) throws IOException {
+    var content = new ByteArrayOutputStream();
+    if (Files.exists(file)) {
+      Files.copy(file, content);
+    }
+    for (ChangeHeader change : changes) {
+      change.writeDelimitedTo(content);
+    }
+    DurableFiles.replace(file, content.toByteArray());
+  }
+}

@@ -1,0 +1,158 @@
+package io.quorate.server.replication.rollback;
+
+import com.google.protobuf.ByteString;
+import io.quorate.change.ChangeHeaders;
+import io.quorate.change.ChangeRecord;
+import io.quorate.command.Bytes;
+import io.quorate.command.TermIndex;
+import io.quorate.document.NoSuchCollectionException;
+import io.quorate.engine.View;
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.internal.v1.DocumentChange;
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.LostRecord;
+import io.quorate.store.DurableFiles;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The effects of rolled-back log entries, read from the change log of a state that has applied
+ * them. This includes the effects of transactions, range deletes and lease expiry. Not thread-safe.
+ */
+final class RolledBackChanges {
+  private static final int PAGE = 10_000;
+
+  /** A key, or the ID of a document in a collection. */
+  private record Name(String collection, ByteString key) {}
+
+  /** The last change of a key or document. */
+  private record LastChange(ChangeHeader origin, long leaseId) {}
+
+  private final View state;
+  private final Predicate<TermIndex> mayHaveCommitted;
+  private final Map<Name, LastChange> records = new LinkedHashMap<>();
+  private final Set<String> collections = new HashSet<>();
+  private boolean hasAbandonments;
+
+  RolledBackChanges(View state, Predicate<TermIndex> mayHaveCommitted) {
+    this.state = state;
+    this.mayHaveCommitted = mayHaveCommitted;
+  }
+
+  /** Reads the changes from a counter on, and writes headers of those that may have committed. */
+  void collect(long from, Path headers) throws IOException {
+    try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(headers))) {
+      List<ChangeRecord> page = state.changes(from, PAGE);
+      while (!page.isEmpty()) {
+        for (ChangeRecord record : page) {
+          ChangeHeader header = ChangeHeaders.of(record.change());
+          add(record.change(), header.toBuilder().clearTargets().build());
+          if (mayHaveCommitted(header)) {
+            header.writeDelimitedTo(out);
+            hasAbandonments |= ChangeHeaders.isAbandonment(record.change());
+          }
+        }
+        page = state.changes(page.getLast().counter() + 1, PAGE);
+      }
+    }
+    DurableFiles.sync(headers);
+  }
+
+  private boolean mayHaveCommitted(ChangeHeader change) {
+    return mayHaveCommitted.test(new TermIndex(change.getTerm(), change.getIndex()));
+  }
+
+  private void add(Change change, ChangeHeader origin) {
+    if (change.hasPut() || change.hasDelete()) {
+      KeyValue kv = change.hasPut() ? change.getPut() : change.getDelete();
+      records.put(new Name("", kv.getKey()), new LastChange(origin, kv.getLeaseId()));
+    } else if (change.hasDocument()) {
+      DocumentChange document = change.getDocument();
+      records.put(
+          new Name(document.getCollection(), document.getDocument().getIdBytes()),
+          new LastChange(origin, 0));
+    } else if (change.hasCollection()) {
+      String collection = change.getCollection().getCollection().getName();
+      collections.add(collection);
+      if (change.getCollection().getDropped()) { // the drop is the last change of its documents
+        records.replaceAll(
+            (name, last) -> name.collection.equals(collection) ? new LastChange(origin, 0) : last);
+      }
+    }
+  }
+
+  /** Returns whether there is nothing to replay and no resolved operation to remember. */
+  boolean isEmpty() {
+    return records.isEmpty() && !hasAbandonments;
+  }
+
+  long keys() {
+    return records.keySet().stream().filter(name -> name.collection.isEmpty()).count();
+  }
+
+  long documents() {
+    return records.size() - keys();
+  }
+
+  long collections() {
+    return collections.size();
+  }
+
+  /** Writes the last value of each key and document; the file is durable on return. */
+  void writeRecords(Path file) throws IOException {
+    try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
+      for (var changed : records.entrySet()) {
+        record(changed.getKey(), changed.getValue()).writeDelimitedTo(out);
+      }
+    }
+    DurableFiles.sync(file);
+  }
+
+  private LostRecord record(Name name, LastChange last) {
+    var record =
+        LostRecord.newBuilder()
+            .setCollection(name.collection)
+            .setKey(name.key)
+            .setLeaseId(last.leaseId)
+            .setOrigin(last.origin)
+            .setUncommitted(!mayHaveCommitted(last.origin));
+    if (name.collection.isEmpty()) {
+      state
+          .get(Bytes.wrap(name.key.toByteArray()))
+          .ifPresent(found -> record.setValue(ByteString.copyFrom(found.value().array())));
+    } else {
+      document(name).ifPresent(record::setDocument);
+    }
+    return record.build();
+  }
+
+  private Optional<Document> document(Name name) {
+    try {
+      return state
+          .documents(
+              GetDocuments.newBuilder()
+                  .setCollection(name.collection)
+                  .addIds(name.key.toStringUtf8())
+                  .setVectors(true)
+                  .build())
+          .getDocumentsList()
+          .stream()
+          .findFirst();
+    } catch (NoSuchCollectionException dropped) {
+      return Optional.empty();
+    }
+  }
+}

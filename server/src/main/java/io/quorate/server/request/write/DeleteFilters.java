@@ -1,0 +1,68 @@
+package io.quorate.server.request.write;
+
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Filter;
+import io.quorate.command.Filter.Operator;
+import io.quorate.command.KvOperation;
+import io.quorate.server.api.RequestException;
+
+/**
+ * Rejects deletes whose filter was built from empty input and therefore restricts nothing.
+ *
+ * <p>This is checked when a request arrives, not when it is applied, because existing logs may
+ * contain such deletes.
+ */
+final class DeleteFilters {
+  private DeleteFilters() {}
+
+  /** Throws {@link RequestException} if the command contains such a delete. */
+  static void check(Command command) {
+    if (command instanceof KvOperation.Transaction transaction) {
+      transaction.then().forEach(DeleteFilters::checkStep);
+      transaction.otherwise().forEach(DeleteFilters::checkStep);
+    } else if (command instanceof DocumentOperation.Delete delete) {
+      checkStep(delete);
+    }
+  }
+
+  private static void checkStep(KvOperation.Step step) {
+    // Without a filter, the IDs alone select the documents.
+    if (step instanceof DocumentOperation.Delete delete && delete.filter().getFieldsCount() > 0) {
+      Filter filter = Filter.of(delete.filter());
+      if (isAlways(true, filter) || hasEmptyAll(filter)) {
+        throw RequestException.invalid(
+            "the filter of this delete has an empty list or object that can make it match every"
+                + " document; omit the filter to delete the listed IDs unconditionally");
+      }
+    }
+  }
+
+  /** Returns whether the filter's empty parts force this result for every document. */
+  private static boolean isAlways(boolean result, Filter filter) {
+    return switch (filter) {
+      case Filter.And(var parts) ->
+          result
+              ? parts.stream().allMatch(part -> isAlways(true, part))
+              : parts.stream().anyMatch(part -> isAlways(false, part));
+      case Filter.Or(var parts) ->
+          result
+              ? parts.stream().anyMatch(part -> isAlways(true, part))
+              : parts.stream().allMatch(part -> isAlways(false, part));
+      case Filter.Not(var part) -> isAlways(!result, part);
+      case Filter.Comparison(_, var operator, var values) ->
+          values.isEmpty() && operator == (result ? Operator.NIN : Operator.IN);
+    };
+  }
+
+  /** An empty $all only tests whether the field exists, so it or its negation may match all. */
+  private static boolean hasEmptyAll(Filter filter) {
+    return switch (filter) {
+      case Filter.And(var parts) -> parts.stream().anyMatch(DeleteFilters::hasEmptyAll);
+      case Filter.Or(var parts) -> parts.stream().anyMatch(DeleteFilters::hasEmptyAll);
+      case Filter.Not(var part) -> hasEmptyAll(part);
+      case Filter.Comparison(_, var operator, var values) ->
+          values.isEmpty() && operator == Operator.ALL;
+    };
+  }
+}

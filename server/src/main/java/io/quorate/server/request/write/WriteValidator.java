@@ -1,0 +1,105 @@
+package io.quorate.server.request.write;
+
+import com.google.protobuf.ByteString;
+import io.quorate.command.InvalidCommandException;
+import io.quorate.command.Limits;
+import io.quorate.command.OperationCodec;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.TooLargeException;
+import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WriteApi;
+import java.util.List;
+
+/**
+ * Decodes writes, and refuses what can never succeed.
+ *
+ * @param valueBytes this node's limit, at most the format's
+ */
+public record WriteValidator(int valueBytes) {
+  /** Throws RequestException; the outcome is NOT_APPLIED. */
+  public ProposedCommand decode(WriteRequest request) {
+    Operation operation = request.getOperation();
+    checkValues(operation);
+    int values = WriteApi.metadataValues(operation);
+    if (values > Limits.WRITE_VALUES) {
+      throw RequestException.tooLarge(
+          "write has %d metadata and filter values, but at most %d are allowed; split it into smaller writes"
+              .formatted(values, Limits.WRITE_VALUES));
+    }
+    checkConcern(request.getConcern());
+    try {
+      var command = OperationCodec.decode(operation);
+      DeleteFilters.check(command);
+      return new ProposedCommand(
+          request.getSessionId(),
+          request.getSequence(),
+          request.getAcknowledged(),
+          command,
+          OperationCodec.isCanonical(operation) ? operation : null);
+    } catch (TooLargeException e) {
+      throw RequestException.tooLarge(String.valueOf(e.getMessage()));
+    } catch (InvalidCommandException e) {
+      throw RequestException.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void checkValues(Operation operation) {
+    switch (operation.getKindCase()) {
+      case PUT -> checkValue(operation.getPut().getValue());
+      case TRANSACTION -> {
+        checkValues(operation.getTransaction().getThenList());
+        checkValues(operation.getTransaction().getOtherwiseList());
+      }
+      case PUT_DOCUMENTS -> checkDocuments(operation.getPutDocuments());
+      default -> {}
+    }
+  }
+
+  private void checkValues(List<TransactionOperation> steps) {
+    for (TransactionOperation step : steps) {
+      if (step.hasPut()) {
+        checkValue(step.getPut().getValue());
+      }
+      checkDocuments(step.getPutDocuments());
+    }
+  }
+
+  private void checkDocuments(PutDocuments put) {
+    put.getDocumentsList().forEach(each -> checkSize("document", each.getSerializedSize()));
+  }
+
+  private void checkValue(ByteString value) {
+    checkSize("value", value.size());
+  }
+
+  private void checkSize(String what, int size) {
+    if (size > valueBytes) {
+      throw RequestException.tooLarge(
+          what
+              + " of "
+              + size
+              + " bytes; this node accepts at most "
+              + valueBytes
+              + " (limits.value_bytes)");
+    }
+  }
+
+  private static void checkConcern(Concern concern) {
+    switch (concern.getKind()) {
+      case UNRECOGNIZED ->
+          throw RequestException.invalid(
+              "concern of kind " + concern.getKindValue() + ", which this version does not know");
+      case MEMBERS -> {
+        if (concern.getMembers() == 0) {
+          throw RequestException.invalid("concern MEMBERS needs at least 1 member; found 0");
+        }
+      }
+      case DEFAULT, MAJORITY, ALL, LOCAL -> {}
+    }
+  }
+}

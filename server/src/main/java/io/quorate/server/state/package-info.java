@@ -1,9 +1,0 @@
-/**
- * The state of a group on this node: {@link io.quorate.server.state.Replica} is what readers see of
- * it, {@link io.quorate.server.state.LocalState} the engine that is applied to, replaced by a full
- * sync and flushed by {@link io.quorate.server.state.StateFlusher}. Nothing here knows consensus.
- */
-@NullMarked
-package io.quorate.server.state;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,33 @@
+package io.quorate.server.storage.index;
+
+import io.quorate.command.Bytes;
+import java.io.IOException;
+import java.util.Arrays;
+import org.apache.lucene.index.BinaryDocValues;
+import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.util.BytesRef;
+import org.jspecify.annotations.Nullable;
+
+/** Keys of the documents of one segment, asked for in any order. */
+final class SegmentKeys {
+  private final LeafReaderContext leaf;
+  private @Nullable BinaryDocValues values;
+
+  SegmentKeys(LeafReaderContext leaf) {
+    this.leaf = leaf;
+  }
+
+  Bytes of(int document) throws IOException {
+    if (values == null || values.docID() > document) { // they only go on
+      values = leaf.reader().getBinaryDocValues(CollectionIndex.KEY);
+    }
+    if (values == null || !values.advanceExact(document)) {
+      throw new IOException("something without its key in " + leaf);
+    }
+    return bytes(values.binaryValue());
+  }
+
+  static Bytes bytes(BytesRef ref) {
+    return Bytes.wrap(Arrays.copyOfRange(ref.bytes, ref.offset, ref.offset + ref.length));
+  }
+}

@@ -1,0 +1,177 @@
+package io.quorate.server.storage.index;
+
+import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.GENERATE_NUMBER_PARTS;
+import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.GENERATE_WORD_PARTS;
+import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.IGNORE_KEYWORDS;
+import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.PRESERVE_ORIGINAL;
+import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.SPLIT_ON_CASE_CHANGE;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.lucene.analysis.Analyzer;
+import org.apache.lucene.analysis.LowerCaseFilter;
+import org.apache.lucene.analysis.TokenStream;
+import org.apache.lucene.analysis.cjk.CJKBigramFilter;
+import org.apache.lucene.analysis.core.FlattenGraphFilter;
+import org.apache.lucene.analysis.en.EnglishPossessiveFilter;
+import org.apache.lucene.analysis.miscellaneous.ASCIIFoldingFilter;
+import org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter;
+import org.apache.lucene.analysis.miscellaneous.WordDelimiterIterator;
+import org.apache.lucene.analysis.standard.StandardTokenizer;
+import org.apache.lucene.analysis.tokenattributes.CharTermAttribute;
+import org.apache.lucene.analysis.tokenattributes.OffsetAttribute;
+import org.apache.lucene.analysis.tokenattributes.PositionIncrementAttribute;
+import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
+
+/**
+ * Splits text into normalized terms. Identifiers such as {@code java.util.Map} or {@code
+ * getUserById} yield their parts, the whole, or both.
+ *
+ * <p>The output of a version must never change, because every node must produce the same terms and
+ * indexes are not rebuilt. A change needs a new {@link Version} (design 043). Thread-safe.
+ */
+final class TextAnalyzer extends Analyzer {
+  /** The analyzers of one version. */
+  enum Version {
+    /** Lucene's standard tokenizer with ASCII folding. */
+    V1,
+    /** ICU segmentation and folding, with unigrams and bigrams for Chinese, Japanese and Korean. */
+    V2;
+
+    // Each Analyzer is thread-safe and behaves as a constant.
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final List<TextAnalyzer> analyzers =
+        List.of(
+            new TextAnalyzer(this, true, true),
+            new TextAnalyzer(this, true, false),
+            new TextAnalyzer(this, false, true));
+
+    static Version of(int number) {
+      return valueOf("V" + number);
+    }
+
+    /** For indexing: identifiers both whole and in parts. */
+    TextAnalyzer documents() {
+      return analyzers.get(0);
+    }
+
+    /** For queries, which ask for the parts and the whole separately to avoid token graphs. */
+    TextAnalyzer parts() {
+      return analyzers.get(1);
+    }
+
+    TextAnalyzer wholeWords() {
+      return analyzers.get(2);
+    }
+  }
+
+  /** A term with its position and its UTF-16 offsets in the text. */
+  record Token(String term, String type, int position, int start, int end) {
+    boolean isUnigram() {
+      return type.equals(CJKBigramFilter.SINGLE_TYPE);
+    }
+
+    /** A bigram has the position of its first character. */
+    boolean isBigram() {
+      return type.equals(CJKBigramFilter.DOUBLE_TYPE);
+    }
+  }
+
+  /** Between two values of a list, so that no phrase is found across them. */
+  private static final int GAP = 100;
+
+  private static final byte[] LETTERS = letters();
+
+  private final Version version;
+  private final boolean parts;
+  private final boolean whole;
+
+  private TextAnalyzer(Version version, boolean parts, boolean whole) {
+    this.version = version;
+    this.parts = parts;
+    this.whole = whole;
+  }
+
+  private static byte[] letters() {
+    byte[] kinds = WordDelimiterIterator.DEFAULT_WORD_DELIM_TABLE.clone();
+    kinds['\''] = WordDelimiterIterator.ALPHA; // or "don't" would be "don" and "t"
+    return kinds;
+  }
+
+  @Override
+  protected TokenStreamComponents createComponents(String field) {
+    return switch (version) {
+      case V1 -> {
+        var source = new StandardTokenizer();
+        TokenStream words = splitIdentifiers(new EnglishPossessiveFilter(source));
+        yield new TokenStreamComponents(source, new ASCIIFoldingFilter(new LowerCaseFilter(words)));
+      }
+      case V2 -> {
+        var source = IcuAnalysis.tokenizer();
+        TokenStream words = splitIdentifiers(IcuAnalysis.beforeSplitting(source));
+        yield new TokenStreamComponents(source, IcuAnalysis.normalize(words));
+      }
+    };
+  }
+
+  private TokenStream splitIdentifiers(TokenStream words) {
+    if (!parts) {
+      return words;
+    }
+    int flags =
+        GENERATE_WORD_PARTS | GENERATE_NUMBER_PARTS | SPLIT_ON_CASE_CHANGE | IGNORE_KEYWORDS;
+    var split =
+        new WordDelimiterGraphFilter(
+            words, true, LETTERS, whole ? flags | PRESERVE_ORIGINAL : flags, null);
+    return whole ? new FlattenGraphFilter(split) : split;
+  }
+
+  List<Token> tokens(String text) {
+    var tokens = new ArrayList<Token>();
+    try (TokenStream stream = tokenStream("", text)) {
+      var term = stream.addAttribute(CharTermAttribute.class);
+      var type = stream.addAttribute(TypeAttribute.class);
+      var increment = stream.addAttribute(PositionIncrementAttribute.class);
+      var offset = stream.addAttribute(OffsetAttribute.class);
+      stream.reset();
+      int position = -1;
+      while (stream.incrementToken()) {
+        position += increment.getPositionIncrement();
+        tokens.add(
+            new Token(
+                term.toString(), type.type(), position, offset.startOffset(), offset.endOffset()));
+      }
+      stream.end();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return tokens;
+  }
+
+  /**
+   * Returns the tokens worth searching for. A single kana or Hangul syllable that is part of a
+   * bigram is omitted: unlike an ideograph it has no meaning, and most documents contain it.
+   */
+  List<Token> queryTokens(String text) {
+    List<Token> all = tokens(text);
+    var tokens = new ArrayList<Token>();
+    for (int i = 0; i < all.size(); i++) {
+      Token token = all.get(i);
+      boolean inBigram =
+          token.isUnigram()
+              && ((i > 0 && all.get(i - 1).isBigram())
+                  || (i + 1 < all.size() && all.get(i + 1).isBigram()));
+      if (!inBigram || Character.isIdeographic(token.term.codePointAt(0))) {
+        tokens.add(token);
+      }
+    }
+    return tokens;
+  }
+
+  @Override
+  public int getPositionIncrementGap(String field) {
+    return GAP;
+  }
+}

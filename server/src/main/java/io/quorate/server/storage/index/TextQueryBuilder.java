@@ -1,0 +1,156 @@
+package io.quorate.server.storage.index;
+
+import io.quorate.command.InvalidCommandException;
+import io.quorate.document.TextQuery;
+import io.quorate.server.storage.index.TextAnalyzer.Token;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.lucene.index.Term;
+import org.apache.lucene.search.BooleanClause.Occur;
+import org.apache.lucene.search.BooleanQuery;
+import org.apache.lucene.search.IndexSearcher;
+import org.apache.lucene.search.PhraseQuery;
+import org.apache.lucene.search.Query;
+import org.apache.lucene.search.TermQuery;
+
+/** Builds the Lucene query for the text of a search. An instance builds one query. */
+final class TextQueryBuilder {
+  /** A quoted phrase or a word. A quote that is unpaired, or an inch sign, is ignored. */
+  private static final Pattern PART =
+      Pattern.compile("(?<!\\d)\"([^\"]*)\"|[^\\s\"]+", Pattern.UNICODE_CHARACTER_CLASS);
+
+  /** Scripts in which the text between two spaces can be many words. */
+  private static final Pattern UNSPACED =
+      Pattern.compile(
+          "[\\p{IsHan}\\p{IsHiragana}\\p{IsKatakana}\\p{IsHangul}"
+              + "\\p{IsThai}\\p{IsLao}\\p{IsKhmer}\\p{IsMyanmar}]");
+
+  private static final int MOST_WORDS = 256;
+
+  /** The number of distinct terms and pairs after which the rest of unspaced text is ignored. */
+  private static final int MAX_TERMS = 1_024;
+
+  /** As many as the longest text has letters, in all fields, whole and in parts. */
+  private static final int MOST_CLAUSES = 1 << 18;
+
+  static {
+    IndexSearcher.setMaxClauseCount(MOST_CLAUSES);
+  }
+
+  private final TextQuery wanted;
+  private final TextAnalyzer.Version analyzers;
+
+  /** Required if the search asks for all words. */
+  private final Set<Query> words = new LinkedHashSet<>();
+
+  /** Adjacent tokens of unspaced text, which only raise the score. */
+  private final Set<Query> pairs = new LinkedHashSet<>();
+
+  private TextQueryBuilder(TextQuery wanted) {
+    this.wanted = wanted;
+    this.analyzers = TextAnalyzer.Version.of(wanted.analyzer());
+  }
+
+  /**
+   * Builds the query.
+   *
+   * @throws InvalidCommandException if the text has no words or too many, unless the search is
+   *     hybrid
+   */
+  static Query of(TextQuery wanted) {
+    return new TextQueryBuilder(wanted).build();
+  }
+
+  private Query build() {
+    int count = 0;
+    for (Matcher next = PART.matcher(wanted.text()); next.find(); ) {
+      count += next.group().split("\\s+", -1).length;
+      if (count > MOST_WORDS) {
+        if (wanted.hybrid()) {
+          break;
+        }
+        throw new InvalidCommandException("a search takes at most " + MOST_WORDS + " words");
+      }
+      if (next.group(1) != null) {
+        add(words, forms(next.group(1)), TextQueryBuilder::phrase);
+      } else if (UNSPACED.matcher(next.group()).find()) {
+        addUnspaced(next.group());
+      } else {
+        add(words, forms(next.group()), TextQueryBuilder::allTerms);
+      }
+    }
+    if (words.isEmpty() && !wanted.hybrid()) {
+      throw new InvalidCommandException("\"" + wanted.text() + "\" has no word to search for");
+    }
+    var query = new BooleanQuery.Builder(); // matches nothing if it has no clauses
+    words.forEach(word -> query.add(word, wanted.all() ? Occur.MUST : Occur.SHOULD));
+    pairs.forEach(pair -> query.add(pair, Occur.SHOULD));
+    return query.build();
+  }
+
+  /** Adds each token as a word, and adjacent tokens as a pair unless the index has bigrams. */
+  private void addUnspaced(String text) {
+    Token previous = null;
+    for (Token token : analyzers.wholeWords().queryTokens(text)) {
+      if (words.size() + pairs.size() >= MAX_TERMS) {
+        return;
+      }
+      if (token.isUnigram() || token.isBigram()) {
+        add(words, List.of(List.of(token)), TextQueryBuilder::allTerms);
+        continue;
+      }
+      add(words, forms(text.substring(token.start(), token.end())), TextQueryBuilder::allTerms);
+      if (previous != null && previous.end() == token.start()) {
+        add(pairs, forms(text.substring(previous.start(), token.end())), TextQueryBuilder::phrase);
+      }
+      previous = token;
+    }
+  }
+
+  /** Analyzes text with identifiers split into parts, and with identifiers kept whole. */
+  private List<List<Token>> forms(String text) {
+    return Stream.of(analyzers.parts(), analyzers.wholeWords())
+        .map(analyzer -> analyzer.tokens(text).stream().filter(each -> !each.isBigram()).toList())
+        .filter(tokens -> !tokens.isEmpty())
+        .toList();
+  }
+
+  /** Adds a clause that matches any of the forms in any of the searched fields. */
+  private void add(
+      Set<Query> clauses, List<List<Token>> forms, BiFunction<String, List<Token>, Query> ofMany) {
+    var alternatives = new LinkedHashSet<Query>();
+    for (List<Token> tokens : forms) {
+      for (String name : wanted.fields()) {
+        String field = TextIndex.field(name);
+        alternatives.add(
+            tokens.size() == 1 ? term(field, tokens.getFirst()) : ofMany.apply(field, tokens));
+      }
+    }
+    if (!alternatives.isEmpty()) {
+      var any = new BooleanQuery.Builder();
+      alternatives.forEach(alternative -> any.add(alternative, Occur.SHOULD));
+      clauses.add(any.build());
+    }
+  }
+
+  private static Query term(String field, Token token) {
+    return new TermQuery(new Term(field, token.term()));
+  }
+
+  private static Query allTerms(String field, List<Token> tokens) {
+    var all = new BooleanQuery.Builder();
+    tokens.forEach(token -> all.add(term(field, token), Occur.MUST));
+    return all.build();
+  }
+
+  private static Query phrase(String field, List<Token> tokens) {
+    var phrase = new PhraseQuery.Builder();
+    tokens.forEach(token -> phrase.add(new Term(field, token.term()), token.position()));
+    return phrase.build();
+  }
+}

@@ -1,0 +1,207 @@
+package io.quorate.server.transport.grpc;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.v1.AddNodeRequest;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ElectionList;
+import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.MembershipReply;
+import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.ReplicationConfigured;
+import io.quorate.proto.v1.ReplicationSettings;
+import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.ScrubReport;
+import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.config.ConfigException;
+import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.transport.rpc.StatusMapper;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** cluster.proto on the wire. */
+public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+  private final ClusterApi calls;
+  private final OfNode node;
+  private final UnaryReplies replies;
+
+  /**
+   * What the node answers itself, whether it serves its group or not.
+   *
+   * @param configurator throws ConfigException
+   * @param promotions may block
+   * @param rollbacks may block
+   * @param resyncs may block for a moment
+   */
+  public record OfNode(
+      Function<String, ReplicationConfigurator.Reply> configurator,
+      Function<PromotionRequest, PromotionReply> promotions,
+      Function<RollbackRequest, RollbackReply> rollbacks,
+      Function<ResyncRequest, ResyncReply> resyncs) {}
+
+  public ClusterService(ClusterApi calls, OfNode node, StatusMapper errors) {
+    this.calls = calls;
+    this.node = node;
+    this.replies = new UnaryReplies(errors);
+  }
+
+  @Override
+  public void status(StatusRequest request, StreamObserver<ClusterStatus> reply) {
+    replies.send(reply, () -> calls.status(request, call(request.getTimeoutMs())));
+  }
+
+  @Override
+  public void localStatus(StatusRequest request, StreamObserver<NodeStatus> reply) {
+    replies.send(reply, () -> calls.localStatus(request, call(request.getTimeoutMs())));
+  }
+
+  @Override
+  public void transferLeadership(TransferRequest request, StreamObserver<LeaderChange> reply) {
+    replies.send(
+        reply,
+        () ->
+            calls.transferLeadership(
+                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+  }
+
+  @Override
+  public void stepDown(StepDownRequest request, StreamObserver<LeaderChange> reply) {
+    replies.send(
+        reply,
+        () ->
+            calls.stepDown(
+                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+  }
+
+  @Override
+  public void elections(ElectionsRequest request, StreamObserver<ElectionList> reply) {
+    replies.send(reply, () -> calls.elections(request, call(0)));
+  }
+
+  @Override
+  public void addNode(AddNodeRequest request, StreamObserver<MembershipReply> reply) {
+    replies.send(
+        reply,
+        () ->
+            calls.addNode(
+                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+  }
+
+  @Override
+  public void removeNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
+    replies.send(
+        reply,
+        () ->
+            calls.removeNode(
+                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+  }
+
+  @Override
+  public void promoteNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
+    replies.send(
+        reply,
+        () ->
+            calls.promoteNode(
+                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+  }
+
+  @Override
+  public void demoteNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
+    replies.send(
+        reply,
+        () ->
+            calls.demoteNode(
+                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+  }
+
+  @Override
+  public void drainNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
+    replies.send(
+        reply,
+        () ->
+            calls.drainNode(
+                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+  }
+
+  @Override
+  public void okToStop(NodeRequest request, StreamObserver<OkToStopReply> reply) {
+    replies.send(reply, () -> calls.okToStop(request, call(request.getTimeoutMs())));
+  }
+
+  @Override
+  public void scrub(ScrubRequest request, StreamObserver<ScrubReport> reply) {
+    replies.send(
+        reply,
+        () -> calls.scrub(request, call(request.getTimeoutMs(), request.getForwarded(), "")));
+  }
+
+  @Override
+  public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> reply) {
+    replies.send(reply, () -> CompletableFuture.completedFuture(node.promotions().apply(request)));
+  }
+
+  @Override
+  public void setReplicationMode(PromotionRequest request, StreamObserver<PromotionReply> reply) {
+    replies.send(
+        reply,
+        () -> {
+          if (request.getMode().isEmpty() || request.getPlan()) {
+            throw RequestException.invalid("a mode change requires a mode and has no plan");
+          }
+          return CompletableFuture.completedFuture(node.promotions().apply(request));
+        });
+  }
+
+  @Override
+  public void rollbacks(RollbackRequest request, StreamObserver<RollbackReply> reply) {
+    replies.send(reply, () -> CompletableFuture.completedFuture(node.rollbacks().apply(request)));
+  }
+
+  @Override
+  public void resync(ResyncRequest request, StreamObserver<ResyncReply> reply) {
+    replies.send(reply, () -> CompletableFuture.completedFuture(node.resyncs().apply(request)));
+  }
+
+  @Override
+  public void configureReplication(
+      ReplicationSettings settings, StreamObserver<ReplicationConfigured> reply) {
+    replies.send(
+        reply,
+        () -> {
+          try {
+            String message = node.configurator().apply(ReplicationFields.json(settings)).message();
+            return CompletableFuture.completedFuture(
+                ReplicationConfigured.newBuilder().setMessage(message).build());
+          } catch (ConfigException e) {
+            throw RequestException.invalid(String.valueOf(e.getMessage()));
+          }
+        });
+  }
+
+  private static RequestContext call(int timeoutMs) {
+    return call(timeoutMs, false, "");
+  }
+
+  private static RequestContext call(int timeoutMs, boolean forwarded, String by) {
+    String name = by.isEmpty() ? RemoteAddressInterceptor.current() : by;
+    return new RequestContext(
+        Deadline.ofRequest(timeoutMs),
+        new Caller(forwarded ? Caller.Origin.NODE : Caller.Origin.CLIENT, name));
+  }
+}

@@ -1,0 +1,111 @@
+package io.quorate.server.transport.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemory;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.transport.rpc.Futures;
+import io.quorate.server.transport.rpc.StatusMapper;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/**
+ * A call with one request message. It holds the request's memory until the work has finished and
+ * the transport has sent the reply or given up. gRPC's callbacks run on the call's event loop.
+ *
+ * @param <R> the type of the replies
+ */
+final class SingleRequest<R extends Message> implements StreamObserver<ByteString> {
+  private final ServerCallStreamObserver<R> replies;
+  private final StatusMapper errors;
+  private final BiConsumer<ByteString, SingleRequest<R>> handler;
+  private final RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
+  private final CompletableFuture<Void> callClosed = new CompletableFuture<>();
+  private volatile Runnable onReady = () -> {};
+  private volatile Runnable onCancel = () -> {};
+  private boolean started;
+
+  /** The handler either throws, or eventually calls {@link #reply} or {@link #finish}. */
+  SingleRequest(
+      StreamObserver<R> replies,
+      StatusMapper errors,
+      BiConsumer<ByteString, SingleRequest<R>> handler) {
+    this.replies = (ServerCallStreamObserver<R>) replies;
+    this.errors = errors;
+    this.handler = handler;
+    this.replies.setOnReadyHandler(() -> onReady.run());
+    this.replies.setOnCloseHandler(() -> callClosed.complete(null));
+    this.replies.setOnCancelHandler(
+        () -> {
+          callClosed.complete(null);
+          onCancel.run();
+        });
+    InboundLimit.onExceeded(this::refuse);
+  }
+
+  RequestMemory.Reservation memory() {
+    return memory;
+  }
+
+  /** Returns the observer for a streamed reply, and sets the callbacks for its events. */
+  ServerCallStreamObserver<R> stream(Runnable ready, Runnable cancelled) {
+    onReady = ready;
+    onCancel = cancelled;
+    return replies;
+  }
+
+  /** Sends the only reply, or the failure, when it is known. */
+  void reply(CompletableFuture<R> outcome) {
+    Futures.whenDone(
+        outcome,
+        (reply, failure) -> {
+          memory.resize(failure == null ? reply.getSerializedSize() : 0);
+          finish();
+          if (failure != null) {
+            replies.onError(errors.toStatus(failure));
+          } else {
+            replies.onNext(reply);
+            replies.onCompleted();
+          }
+        });
+  }
+
+  /** Declares that the work is over. The memory is released when the call is closed too. */
+  void finish() {
+    NodeThreads.watch(callClosed.thenRun(memory::close));
+  }
+
+  private void refuse(RequestException reason) {
+    if (!started) {
+      started = true;
+      reply(CompletableFuture.failedFuture(reason));
+    }
+  }
+
+  @Override
+  public void onNext(ByteString request) {
+    if (!started) {
+      started = true;
+      try {
+        handler.accept(request, this);
+      } catch (RuntimeException e) {
+        reply(CompletableFuture.failedFuture(e));
+      }
+    }
+  }
+
+  @Override
+  public void onCompleted() {
+    if (!started) {
+      refuse(RequestException.invalid("the call ended without a request"));
+    }
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    // The cancel handler has been called.
+  }
+}

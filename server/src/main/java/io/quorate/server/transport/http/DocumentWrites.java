@@ -1,0 +1,115 @@
+package io.quorate.server.transport.http;
+
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Field;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Document writes of the HTTP API that read the stored documents first. Thread-safe. */
+record DocumentWrites(KvRequests requests) {
+  /**
+   * Writes documents unless that would erase a vector that the request does not mention.
+   *
+   * <p>The check guards against a mistake in the caller's code. It is not atomic with the write.
+   *
+   * @param vectorUnspecified IDs of the documents that came without a "vector" field
+   */
+  CompletableFuture<WriteReply> put(
+      PutDocuments put,
+      List<String> vectorUnspecified,
+      @Nullable String concern,
+      RequestContext call) {
+    if (vectorUnspecified.isEmpty()) {
+      return write(put, concern, call);
+    }
+    var get = GetDocuments.newBuilder().setCollection(put.getCollection()).setIdsOnly(true);
+    return read(get.addAllIds(vectorUnspecified), call)
+        .thenCompose(
+            stored -> {
+              for (Document document : stored) {
+                if (document.getVectorOmitted()) {
+                  throw RequestException.invalid(
+                      ("document \"%s\" has a vector that this put would erase; use"
+                              + " /documents/update to change only metadata, or send \"vector\""
+                              + " ([] removes it)")
+                          .formatted(document.getId()));
+                }
+              }
+              return write(put, concern, call);
+            });
+  }
+
+  /** Changes metadata fields by compare-and-set, and retries conflicts until the deadline. */
+  CompletableFuture<WriteReply> updateMetadata(
+      String collection,
+      String id,
+      Fields set,
+      Set<String> remove,
+      @Nullable String concern,
+      RequestContext call) {
+    if (call.deadline().isPast()) {
+      throw RequestException.timeout(
+          Outcome.NOT_APPLIED,
+          "concurrent writes kept changing document \"%s\"; retry the update".formatted(id));
+    }
+    var get = GetDocuments.newBuilder().setCollection(collection).addIds(id).setVectors(true);
+    return read(get, call)
+        .thenCompose(
+            stored -> {
+              if (stored.isEmpty()) {
+                throw RequestException.notFound("there is no document " + id + " in " + collection);
+              }
+              return write(replacement(collection, stored.getFirst(), set, remove), concern, call);
+            })
+        // Async, because the thread that applies the log completes the write and must not read.
+        .exceptionallyComposeAsync(
+            failure ->
+                failure.getCause() instanceof RequestException rejected
+                        && rejected.error().getCode() == ErrorCode.PRECONDITION_FAILED
+                    ? updateMetadata(collection, id, set, remove, concern, call)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static PutDocuments replacement(
+      String collection, Document stored, Fields set, Set<String> remove) {
+    var fields = new TreeMap<String, Field>();
+    stored.getMetadata().getFieldsList().forEach(field -> fields.put(field.getName(), field));
+    set.getFieldsList().forEach(field -> fields.put(field.getName(), field));
+    fields.keySet().removeAll(remove);
+    return PutDocuments.newBuilder()
+        .setCollection(collection)
+        .addDocuments(
+            stored.toBuilder().setMetadata(Fields.newBuilder().addAllFields(fields.values())))
+        .setPrecondition(
+            Precondition.newBuilder()
+                .setVersion(stored.getVersion())
+                .setCreateIndex(stored.getCreateIndex()))
+        .build();
+  }
+
+  private CompletableFuture<List<Document>> read(GetDocuments.Builder get, RequestContext call) {
+    return requests
+        .read(
+            ReadRequest.newBuilder().setGetDocuments(get), KvRequests.Freshness.LINEARIZABLE, call)
+        .thenApply(reply -> reply.getDocuments().getDocumentsList());
+  }
+
+  private CompletableFuture<WriteReply> write(
+      PutDocuments put, @Nullable String concern, RequestContext call) {
+    return requests.write(Operation.newBuilder().setPutDocuments(put), concern, call);
+  }
+}

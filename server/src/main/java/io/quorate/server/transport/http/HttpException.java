@@ -1,0 +1,47 @@
+package io.quorate.server.transport.http;
+
+import io.quorate.proto.v1.ErrorCode;
+import java.util.Map;
+
+/** A request that is refused with a status that only HTTP knows. Nothing was changed. */
+final class HttpException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  private final int status;
+  private final ErrorCode code;
+  private final transient Map<String, String> headers;
+
+  HttpException(int status, ErrorCode code, String message) {
+    this(status, code, message, Map.of());
+  }
+
+  HttpException(int status, ErrorCode code, String message, Map<String, String> headers) {
+    super(message, null, false, false);
+    this.status = status;
+    this.code = code;
+    this.headers = headers;
+  }
+
+  static HttpException invalid(String message) {
+    return new HttpException(400, ErrorCode.INVALID_ARGUMENT, message);
+  }
+
+  static HttpException tooLarge(int most) {
+    return new HttpException(
+        413,
+        ErrorCode.TOO_LARGE,
+        "the body must have at most " + most + " bytes (limits.message_bytes)");
+  }
+
+  int status() {
+    return status;
+  }
+
+  ErrorCode code() {
+    return code;
+  }
+
+  Map<String, String> headers() {
+    return headers;
+  }
+}

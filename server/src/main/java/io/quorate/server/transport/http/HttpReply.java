@@ -1,0 +1,56 @@
+package io.quorate.server.transport.http;
+
+import com.google.protobuf.Message;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongConsumer;
+
+/**
+ * An HTTP response.
+ *
+ * @param body in small chunks, because the JDK copies each one into direct memory to send it
+ */
+record HttpReply(int status, Map<String, String> headers, String type, List<ByteBuffer> body) {
+  /** The text format of Prometheus: the only answers that are not JSON are metrics. */
+  private static final String METRICS = "text/plain; version=0.0.4; charset=utf-8";
+
+  /** An answer that may say that something is wrong. */
+  interface WithStatus {
+    int status();
+  }
+
+  /**
+   * Encodes what a route returned: a record, a protobuf message, or text.
+   *
+   * @param reserve is called with the size of each chunk of JSON, and may throw to abort
+   */
+  static HttpReply of(Object content, LongConsumer reserve) {
+    return switch (content) {
+      case String text ->
+          new HttpReply(
+              200,
+              Map.of(),
+              METRICS,
+              List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))));
+      case Message message -> json(200, Map.of(), ProtoJson.of(message), reserve);
+      case WithStatus fields -> json(fields.status(), Map.of(), fields, reserve);
+      default -> json(200, Map.of(), content, reserve);
+    };
+  }
+
+  static HttpReply json(int status, Map<String, String> headers, Object fields) {
+    return json(status, headers, fields, bytes -> {});
+  }
+
+  private static HttpReply json(
+      int status, Map<String, String> headers, Object fields, LongConsumer reserve) {
+    return new HttpReply(status, headers, "application/json", Json.chunks(fields, reserve));
+  }
+
+  /** Returns the size of the body in bytes. */
+  long size() {
+    return body.stream().mapToLong(ByteBuffer::capacity).sum();
+  }
+}

@@ -1,0 +1,284 @@
+package io.quorate.server.transport.http;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonStreamContext;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.cfg.CoercionAction;
+import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
+import com.fasterxml.jackson.databind.cfg.EnumFeature;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.type.LogicalType;
+import io.quorate.server.api.RequestException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.lang.reflect.RecordComponent;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records as JSON: components are fields in snake_case, null ones are left out. What is read must
+ * fit exactly.
+ */
+final class Json {
+  private static final JsonMapper BODIES =
+      JsonMapper.builder()
+          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+          .defaultPropertyInclusion(
+              JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
+          .enable(EnumFeature.WRITE_ENUMS_TO_LOWERCASE)
+          .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
+          .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+          .withCoercionConfig(
+              LogicalType.Textual,
+              text -> {
+                text.setCoercion(CoercionInputShape.Integer, CoercionAction.Fail);
+                text.setCoercion(CoercionInputShape.Float, CoercionAction.Fail);
+                text.setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail);
+              })
+          .build();
+
+  /** In a query everything is text. */
+  private static final JsonMapper QUERIES =
+      BODIES.rebuild().enable(MapperFeature.ALLOW_COERCION_OF_SCALARS).build();
+
+  // More than any valid request has, apart from and within its vectors.
+  private static final int MAX_TOKENS = 250_000;
+  private static final int MAX_VECTOR_COMPONENTS = 1 << 20;
+
+  // Heap for the JSON tree and for the command that is made of it.
+  private static final int TOKEN_BYTES = 160;
+  private static final int VECTOR_COMPONENT_BYTES = 32;
+
+  /** Only counts tokens, so it keeps no field names. */
+  private static final JsonFactory SCANNER =
+      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+
+  private Json() {}
+
+  /**
+   * Estimates the heap that the objects of a decoded body need, without creating them.
+   *
+   * @throws RequestException if the body has too many values to be valid
+   */
+  static long heapBytes(byte[] json) {
+    long tokens = 0;
+    long components = 0;
+    try (JsonParser parser = SCANNER.createParser(json)) {
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        if (token.isNumeric() && isInVector(parser.getParsingContext())) {
+          components++;
+        } else if (!token.isStructEnd()) {
+          tokens++;
+        }
+      }
+    } catch (IOException e) {
+      // Decoding stops at the same token and reports the error.
+    }
+    if (tokens > MAX_TOKENS || components > MAX_VECTOR_COMPONENTS) {
+      throw RequestException.tooLarge(
+          "request has %d JSON names and values and %d vector components, but at most %d and %d are allowed; split it into smaller requests"
+              .formatted(tokens, components, MAX_TOKENS, MAX_VECTOR_COMPONENTS));
+    }
+    return tokens * TOKEN_BYTES + components * VECTOR_COMPONENT_BYTES;
+  }
+
+  /** Matches {@code vector} and {@code documents[].vector}, but no metadata field of that name. */
+  private static boolean isInVector(JsonStreamContext list) {
+    if (!list.inArray() || !"vector".equals(list.getParent().getCurrentName())) {
+      return false;
+    }
+    JsonStreamContext owner = list.getParent().getParent();
+    return owner.inRoot()
+        || (owner.inArray()
+            && list.getNestingDepth() == 4
+            && "documents".equals(owner.getParent().getCurrentName()));
+  }
+
+  /**
+   * Encodes a value as UTF-8, calling {@code reserve} with the size of each part before keeping it.
+   */
+  static List<ByteBuffer> chunks(Object fields, LongConsumer reserve) {
+    var chunks = new ArrayList<ByteBuffer>();
+    var sink =
+        new OutputStream() {
+          @Override
+          public void write(int single) {
+            write(new byte[] {(byte) single}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] bytes, int offset, int length) {
+            reserve.accept(length);
+            chunks.add(ByteBuffer.wrap(Arrays.copyOfRange(bytes, offset, offset + length)));
+          }
+        };
+    // Through a Writer, because Jackson's byte encoder escapes characters outside the BMP.
+    try {
+      BODIES.writeValue(new OutputStreamWriter(sink, StandardCharsets.UTF_8), fields);
+    } catch (IOException e) {
+      throw e.getCause() instanceof RequestException refused
+          ? refused
+          : new IllegalStateException(e);
+    }
+    return chunks;
+  }
+
+  static String text(Object fields) {
+    try {
+      return BODIES.writeValueAsString(fields);
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Throws HttpException. */
+  static <T> T body(byte[] json, Class<T> type) {
+    requireUnicode(json);
+    try {
+      return complete(BODIES.readValue(json, type), type);
+    } catch (JsonMappingException e) {
+      throw HttpException.invalid(misfit(e));
+    } catch (IOException e) {
+      throw HttpException.invalid("the body must be a JSON object: " + reason(e));
+    }
+  }
+
+  /** Rejects unpaired surrogates, which JSON can express but UTF-8 would store as "?". */
+  private static void requireUnicode(byte[] json) {
+    try (JsonParser parser = BODIES.createParser(json)) {
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        boolean isName = token == JsonToken.FIELD_NAME;
+        if ((isName || token == JsonToken.VALUE_STRING) && hasUnpairedSurrogate(parser.getText())) {
+          JsonStreamContext context = parser.getParsingContext();
+          String path = (isName ? context.getParent() : context).pathAsPointer().toString();
+          throw HttpException.invalid(
+              "%s%s is not valid Unicode: it contains an unpaired surrogate"
+                  .formatted(
+                      isName ? "a field name in " : "",
+                      path.isEmpty() ? "the body" : "\"" + path.substring(1) + "\""));
+        }
+      }
+    } catch (IOException e) {
+      // Decoding stops at the same token and reports the error.
+    }
+  }
+
+  private static boolean hasUnpairedSurrogate(String text) {
+    return text.codePoints()
+        .anyMatch(point -> point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE);
+  }
+
+  /** Throws HttpException. */
+  static <T> T query(Map<String, String> fields, Class<T> type) {
+    try {
+      return complete(QUERIES.convertValue(fields, type), type);
+    } catch (IllegalArgumentException e) {
+      throw e.getCause() instanceof JsonMappingException misfit
+          ? HttpException.invalid(misfit(misfit))
+          : e;
+    }
+  }
+
+  /** A field is left out only where its component is marked as nullable. */
+  private static <T> T complete(@Nullable T fields, Class<T> type) {
+    if (fields == null) {
+      throw HttpException.invalid("the body must be a JSON object; found null");
+    }
+    for (RecordComponent component : type.getRecordComponents()) {
+      Object value = value(component, fields);
+      if (!isOptional(component) && value == null) {
+        throw HttpException.invalid("\"" + name(component) + "\" is missing");
+      }
+      if (value instanceof List<?> list && list.contains(null)) {
+        throw HttpException.invalid("\"" + name(component) + "\" must not hold null");
+      }
+    }
+    return fields;
+  }
+
+  static boolean isOptional(RecordComponent component) {
+    return component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+  }
+
+  static String name(RecordComponent component) {
+    return PropertyNamingStrategies.SnakeCaseStrategy.INSTANCE.translate(component.getName());
+  }
+
+  private static @Nullable Object value(RecordComponent component, Object fields) {
+    try {
+      return component.getAccessor().invoke(fields);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static String misfit(JsonMappingException e) {
+    if (e instanceof UnrecognizedPropertyException unknown) {
+      return "\"%s\" is no field of this call; it has %s"
+          .formatted(unknown.getPropertyName(), unknown.getKnownPropertyIds());
+    }
+    String field =
+        e.getPath().reversed().stream()
+            .map(JsonMappingException.Reference::getFieldName)
+            .filter(Objects::nonNull) // as places in lists have none
+            .findFirst()
+            .map(name -> "\"" + name + "\"")
+            .orElse("the body");
+    return e instanceof MismatchedInputException mismatch && mismatch.getTargetType() != null
+        ? field + " must be " + expected(mismatch.getTargetType())
+        : field + " cannot be read: " + reason(e);
+  }
+
+  private static String expected(Class<?> type) {
+    if (type == String.class) {
+      return "a string";
+    }
+    if (type.isEnum()) {
+      return "one of "
+          + String.join(
+              ", ",
+              java.util.Arrays.stream(type.getEnumConstants())
+                  .map(each -> each.toString().toLowerCase(java.util.Locale.ROOT))
+                  .toList());
+    }
+    if (type.isRecord() || type == ObjectNode.class) {
+      return "a JSON object";
+    }
+    if (type == List.class || type == ArrayList.class) {
+      return "a list";
+    }
+    if (type == Double.class) {
+      return "a number";
+    }
+    return type == Boolean.class ? "true or false" : "a whole number";
+  }
+
+  private static String reason(IOException e) {
+    return e instanceof JsonProcessingException json
+        ? json.getOriginalMessage()
+        : String.valueOf(e.getMessage());
+  }
+}

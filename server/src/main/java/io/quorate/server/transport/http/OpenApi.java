@@ -1,0 +1,191 @@
+package io.quorate.server.transport.http;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Internal;
+import com.google.protobuf.Message;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** Describes routes as OpenAPI 3.0 does, from what they take and answer. */
+final class OpenApi {
+  private OpenApi() {}
+
+  static ObjectNode of(List<Route<?, ?>> routes, String version) {
+    ObjectNode document = JsonNodeFactory.instance.objectNode().put("openapi", "3.0.3");
+    document.putObject("info").put("title", "Quorate").put("version", version);
+    ObjectNode paths = document.putObject("paths");
+    for (Route<?, ?> route : routes) {
+      ObjectNode path = paths.withObjectProperty(route.path());
+      path.set(route.method().toLowerCase(Locale.ROOT), operation(route));
+    }
+    ObjectNode components = document.putObject("components");
+    components.putObject("schemas").set("Failure", schema(HttpErrors.Failure.class));
+    components
+        .putObject("securitySchemes")
+        .putObject("token")
+        .put("type", "http")
+        .put("scheme", "bearer")
+        .put("description", "http.token; needed where one is set");
+    return document;
+  }
+
+  private static ObjectNode operation(Route<?, ?> route) {
+    ObjectNode operation = JsonNodeFactory.instance.objectNode().put("summary", route.summary());
+    if (route.hasBody()) {
+      json(operation.putObject("requestBody").put("required", true), schema(route.takes()));
+    } else if (!route.isPage()) {
+      ArrayNode parameters = operation.putArray("parameters");
+      for (RecordComponent component : route.takes().getRecordComponents()) {
+        String name = Json.name(component);
+        boolean inPath = route.path().contains("{" + name + "}");
+        parameters
+            .addObject()
+            .put("name", name)
+            .put("in", inPath ? "path" : "query")
+            .put("required", inPath)
+            .set("schema", schema(component));
+      }
+    }
+    if (route.changes()) {
+      ArrayNode security = operation.putArray("security");
+      security.addObject();
+      security.addObject().putArray("token");
+    }
+    ObjectNode responses = operation.putObject("responses");
+    answer(responses.putObject("200").put("description", "done"), route.answers());
+    if (HttpReply.WithStatus.class.isAssignableFrom(route.answers())) {
+      answer(responses.putObject("503").put("description", "not so, and why"), route.answers());
+    }
+    json(
+        responses.putObject("default").put("description", "what failed, and what to do"),
+        JsonNodeFactory.instance.objectNode().put("$ref", "#/components/schemas/Failure"));
+    return operation;
+  }
+
+  private static void answer(ObjectNode response, Class<?> type) {
+    if (type == String.class) {
+      response.putObject("content").putObject("text/plain").set("schema", schema(type));
+    } else {
+      json(response, schema(type));
+    }
+  }
+
+  private static void json(ObjectNode of, ObjectNode schema) {
+    of.putObject("content").putObject("application/json").set("schema", schema);
+  }
+
+  private static ObjectNode schema(RecordComponent component) {
+    ObjectNode schema = schema(component.getGenericType());
+    JsonPropertyDescription description =
+        component.getAccessor().getAnnotation(JsonPropertyDescription.class);
+    return description == null ? schema : schema.put("description", description.value());
+  }
+
+  private static ObjectNode schema(Type type) {
+    ObjectNode schema = JsonNodeFactory.instance.objectNode();
+    return switch (type) {
+      case ParameterizedType list when list.getRawType() == List.class ->
+          array(schema, schema(list.getActualTypeArguments()[0]));
+      case ParameterizedType map -> {
+        schema
+            .put("type", "object")
+            .set("additionalProperties", schema(map.getActualTypeArguments()[1]));
+        yield schema;
+      }
+      case Class<?> record when record.isRecord() -> fields(schema, record);
+      case Class<?> words when words.isEnum() -> {
+        ArrayNode values = schema.put("type", "string").putArray("enum");
+        Stream.of(words.getEnumConstants())
+            .forEach(word -> values.add(word.toString().toLowerCase(Locale.ROOT)));
+        yield schema;
+      }
+      case Class<?> message when Message.class.isAssignableFrom(message) ->
+          fields(
+              schema,
+              Internal.getDefaultInstance(message.asSubclass(Message.class))
+                  .getDescriptorForType());
+      case Class<?> plain -> scalar(schema, word(plain));
+      default -> throw new IllegalArgumentException("no schema for " + type);
+    };
+  }
+
+  private static ObjectNode array(ObjectNode schema, ObjectNode items) {
+    schema.put("type", "array").set("items", items);
+    return schema;
+  }
+
+  /** Without a format, generated clients would take integers for 32 bits long. */
+  private static ObjectNode scalar(ObjectNode schema, String type) {
+    schema.put("type", type);
+    return type.equals("integer") ? schema.put("format", "int64") : schema;
+  }
+
+  private static String word(Class<?> type) {
+    if (type == String.class) {
+      return "string";
+    }
+    if (type == boolean.class || type == Boolean.class) {
+      return "boolean";
+    }
+    if (type == Double.class || type == Float.class) {
+      return "number";
+    }
+    return type == ObjectNode.class ? "object" : "integer";
+  }
+
+  private static ObjectNode fields(ObjectNode schema, Class<?> record) {
+    ObjectNode properties = schema.put("type", "object").putObject("properties");
+    ArrayNode required = JsonNodeFactory.instance.arrayNode();
+    for (RecordComponent component : record.getRecordComponents()) {
+      properties.set(Json.name(component), schema(component));
+      if (!Json.isOptional(component)) {
+        required.add(Json.name(component));
+      }
+    }
+    return withRequired(schema, required);
+  }
+
+  /** As {@link ProtoJson} writes them. */
+  private static ObjectNode fields(ObjectNode schema, Descriptor message) {
+    ObjectNode properties = schema.put("type", "object").putObject("properties");
+    ArrayNode required = JsonNodeFactory.instance.arrayNode();
+    for (FieldDescriptor field : message.getFields()) {
+      ObjectNode of = JsonNodeFactory.instance.objectNode();
+      ObjectNode value =
+          field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+              ? fields(of, field.getMessageType())
+              : scalar(of, word(field.getJavaType()));
+      properties.set(
+          field.getName(),
+          field.isRepeated() ? array(JsonNodeFactory.instance.objectNode(), value) : value);
+      if (!field.hasPresence()) {
+        required.add(field.getName());
+      }
+    }
+    return withRequired(schema, required);
+  }
+
+  /** An empty list would not be valid. */
+  private static ObjectNode withRequired(ObjectNode schema, ArrayNode required) {
+    return required.isEmpty() ? schema : schema.set("required", required);
+  }
+
+  private static String word(FieldDescriptor.JavaType type) {
+    return switch (type) {
+      case INT, LONG -> "integer";
+      case FLOAT, DOUBLE -> "number";
+      case BOOLEAN -> "boolean";
+      case STRING, BYTE_STRING, ENUM -> "string";
+      case MESSAGE -> "object";
+    };
+  }
+}

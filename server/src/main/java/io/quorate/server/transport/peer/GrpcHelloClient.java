@@ -1,0 +1,47 @@
+package io.quorate.server.transport.peer;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import io.grpc.Channel;
+import io.quorate.proto.internal.v1.HelloReply;
+import io.quorate.proto.internal.v1.HelloRequest;
+import io.quorate.proto.internal.v1.JoinReply;
+import io.quorate.proto.internal.v1.JoinRequest;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.server.cluster.bootstrap.HelloClient;
+import io.quorate.server.transport.rpc.UnaryCall;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Hello and Join over gRPC. */
+public final class GrpcHelloClient implements HelloClient {
+  private final Function<String, Channel> channels;
+
+  /** {@code channels}: host:port → its channel, which stays open and reconnects. */
+  public GrpcHelloClient(Function<String, Channel> channels) {
+    this.channels = channels;
+  }
+
+  @Override
+  public CompletableFuture<HelloReply> hello(
+      String address, HelloRequest request, Duration timeout) {
+    return call(address, timeout, stub -> stub.hello(request));
+  }
+
+  @Override
+  public CompletableFuture<JoinReply> join(String address, JoinRequest request, Duration timeout) {
+    return call(address, timeout, stub -> stub.join(request));
+  }
+
+  private <T> CompletableFuture<T> call(
+      String address,
+      Duration timeout,
+      Function<NodeGrpc.NodeFutureStub, ListenableFuture<T>> method) {
+    return UnaryCall.future(
+        () ->
+            method.apply(
+                NodeGrpc.newFutureStub(channels.apply(address))
+                    .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)));
+  }
+}

@@ -1,0 +1,35 @@
+package io.quorate.server.transport.peer;
+
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.server.replication.promotion.PromotionTransport;
+import io.quorate.server.transport.rpc.NodeChannels;
+import io.quorate.server.transport.rpc.UnaryCall;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Steps of take-overs over gRPC. */
+public final class PromotionClient implements PromotionTransport {
+  private final NodeChannels channels;
+
+  public PromotionClient(NodeChannels channels) {
+    this.channels = channels;
+  }
+
+  @Override
+  public void redial(String address) {
+    channels.redial(address);
+  }
+
+  @Override
+  public CompletableFuture<TakeOverReply> ask(
+      String address, TakeOverRequest request, Duration timeout) {
+    return UnaryCall.future(
+        () ->
+            NodeGrpc.newFutureStub(channels.to(address))
+                .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                .takeOver(request));
+  }
+}

@@ -1,0 +1,48 @@
+package io.quorate.server.transport.rpc;
+
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.common.util.concurrent.MoreExecutors;
+import io.quorate.server.api.RequestException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * A unary call to another node as a future that fails with the RequestException that the other node
+ * answered.
+ */
+public final class UnaryCall {
+  private UnaryCall() {}
+
+  public static <T> CompletableFuture<T> future(Supplier<ListenableFuture<T>> call) {
+    return future(call, StatusMapper::fromStatus);
+  }
+
+  /** Starts the call, and converts its failure with {@code failures}. */
+  public static <T> CompletableFuture<T> future(
+      Supplier<ListenableFuture<T>> call, Function<Throwable, RequestException> failures) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    try {
+      Futures.addCallback(
+          call.get(),
+          new FutureCallback<T>() {
+            @Override
+            public void onSuccess(T reply) {
+              result.complete(reply);
+            }
+
+            @Override
+            public void onFailure(Throwable failure) {
+              result.completeExceptionally(failures.apply(failure));
+            }
+          },
+          MoreExecutors.directExecutor());
+    } catch (RuntimeException unusable) {
+      // An address that cannot be parsed, or a channel that is closed already.
+      result.completeExceptionally(failures.apply(unusable));
+    }
+    return result;
+  }
+}

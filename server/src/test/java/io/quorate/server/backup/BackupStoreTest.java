@@ -1,0 +1,617 @@
+package io.quorate.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Bytes;
+import io.quorate.command.KvOperation;
+import io.quorate.engine.Engine;
+import io.quorate.engine.View;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.store.DurableFiles;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupStoreTest {
+  private static final boolean FULL = Boolean.getBoolean("quorate.full");
+  private static final int UNDER_LOAD = FULL ? 100 : 5;
+
+  @TempDir Path temp;
+  private SourceNode node;
+  private Path place;
+  private BackupStore backups;
+
+  @BeforeEach
+  void open() throws IOException {
+    node = new SourceNode(temp.resolve("n2"));
+    place = temp.resolve("place");
+    backups = BackupStore.at(place.toString(), null, ProgressListener.NONE);
+    for (int i = 0; i < 100; i++) {
+      node.put("key" + i, "value".repeat(100));
+    }
+  }
+
+  @AfterEach
+  void close() {
+    node.close();
+  }
+
+  private BackupJob.Made backup() throws Exception {
+    return new BackupJob(backups, node).run(node.asSource());
+  }
+
+  private NodeConfig config(String name) {
+    return NodeConfig.load(
+        null,
+        Map.of(),
+        Map.of(
+            "node.name",
+            name,
+            "node.data_dir",
+            temp.resolve("restored").resolve(name).toString(),
+            "listen.base_port",
+            name.equals("n1") ? "7400" : "7410",
+            "members",
+            "n1=127.0.0.1:7400,n2=127.0.0.1:7410"));
+  }
+
+  private static RequestException failure(org.junit.jupiter.api.function.Executable work) {
+    return assertThrows(RequestException.class, work);
+  }
+
+  @Test
+  void eachBackupUnderLoadRestoresToTheDigestOfItsIndex() throws Exception {
+    var done = new AtomicBoolean();
+    Thread writer =
+        Thread.ofPlatform()
+            .start(
+                () -> {
+                  for (int i = 0; !done.get(); i++) {
+                    node.put("key" + i % 5000, "written as number " + i);
+                  }
+                });
+    try {
+      for (int i = 0; i < UNDER_LOAD; i++) {
+        BackupManifest backup = backup().backup();
+        assertEquals(node.digests.get(backup.index()), backup.digest(), backup.id());
+        backups.verify(backup);
+      }
+    } finally {
+      done.set(true);
+      writer.join();
+    }
+    assertEquals(UNDER_LOAD, backups.list().stream().filter(BackupStore.Listed::isWhole).count());
+  }
+
+  @Test
+  void aRestoredNodeBeginsAnotherClusterWithTheSameData() throws Exception {
+    BackupManifest backup = backup().backup();
+    String group = new RestoreJob(backups, backup).into(List.of(config("n1"), config("n2")));
+    backups.verify(backup);
+    DurableFiles.deleteTree(place); // the nodes need nothing of it
+    for (String name : List.of("n1", "n2")) {
+      try (var directory =
+          DataDirectory.open(temp.resolve("restored").resolve(name), "quorate", name)) {
+        assertEquals(group, directory.formed().orElseThrow().groupId());
+        assertEquals(2, directory.formed().orElseThrow().voters().size());
+        try (Engine engine = Engine.open(directory.folder(group).state(), StoreOptions.SMALL);
+            View view = engine.view()) {
+          assertEquals(backup.index(), engine.applied().index());
+          assertEquals(backup.digest(), engine.digest().root());
+          assertTrue(view.nodes().isEmpty());
+          assertTrue(view.get(Bytes.utf8("key7")).isPresent());
+          assertEquals(List.of(), view.changes(1, 10));
+        }
+      }
+    }
+  }
+
+  @Test
+  void whateverIsDamagedOrMissingIsNamedAndNothingIsRestored() throws Exception {
+    BackupManifest backup = backup().backup();
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    var random = new Random(seed);
+    for (BackupManifest.Content file : backup.files()) {
+      Path object = place.resolve(file.object());
+      byte[] good = Files.readAllBytes(object);
+      byte[] bad = good.clone();
+      bad[random.nextInt(bad.length)] ^= (byte) (1 + random.nextInt(255));
+      Files.write(object, bad);
+      requireNamed(backup, file, "seed " + seed);
+      Files.write(object, Arrays.copyOf(good, good.length - 1));
+      requireNamed(backup, file, "its last byte is missing");
+      Files.delete(object);
+      requireNamed(backup, file, "seed " + seed);
+      assertEquals(file.object() + " is missing", backups.list().getFirst().problem());
+      Files.write(object, good);
+    }
+    backups.verify(backup);
+  }
+
+  private void requireNamed(BackupManifest backup, BackupManifest.Content file, String seed)
+      throws IOException {
+    for (RequestException failure :
+        List.of(
+            failure(() -> backups.verify(backup)),
+            failure(() -> new RestoreJob(backups, backup).into(List.of(config("n1")))))) {
+      assertEquals(ErrorCode.DATA_CORRUPT, failure.error().getCode());
+      assertTrue(failure.error().getMessage().contains(file.object()), seed + ": " + failure);
+    }
+    try (var left = Files.list(temp.resolve("restored/n1"))) {
+      assertEquals(List.of(), left.toList());
+    }
+  }
+
+  @Test
+  void aDamagedManifestIsNamed() throws Exception {
+    BackupManifest backup = backup().backup();
+    Path manifest = place.resolve(backups.list().getFirst().name());
+    Files.writeString(
+        manifest, Files.readString(manifest).replace("\"keys\" : 100", "\"keys\" : 101"));
+    assertFalse(backups.list().getFirst().isWhole());
+    RequestException failure = failure(backups::newest);
+    assertTrue(failure.error().getMessage().contains(backup.id()), failure::toString);
+  }
+
+  @Test
+  void aManifestFromElsewhereNamesNoFileOutside() throws Exception {
+    BackupManifest backup = backup().backup();
+    String json = new String(backup.toJson(), StandardCharsets.UTF_8);
+    for (String name : List.of("../../evil", "/etc/passwd", "a/b")) {
+      byte[] crafted =
+          json.replace("\"CURRENT\"", "\"" + name + "\"").getBytes(StandardCharsets.UTF_8);
+      Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", crafted)), crafted);
+      var listed = backups.list().getLast();
+      assertTrue(listed.problem().contains("not a plain file name"), listed.problem());
+      Files.delete(place.resolve(listed.name()));
+    }
+  }
+
+  @Test
+  void aManifestFromElsewhereNamesNoObjectOutside() throws Exception {
+    BackupManifest backup = backup().backup();
+    for (String object : List.of("../../../etc/passwd", "http://169.254.169.254/")) {
+      String sha256 = backup.files().getFirst().sha256();
+      var refused = assertThrows(IOException.class, () -> changed(backup, sha256, object));
+      assertTrue(refused.toString().contains("has no SHA-256"), refused::toString);
+    }
+  }
+
+  /** All its files are sound. */
+  @Test
+  void aStateThatIsNotTheOneOfTheManifestIsNotRestored() throws Exception {
+    BackupManifest backup = backup().backup();
+    for (BackupManifest other :
+        List.of(
+            changed(backup, backup.digest(), "0".repeat(32)),
+            changed(backup, "\"index\" : 100", "\"index\" : 101"))) {
+      RequestException failure =
+          failure(() -> new RestoreJob(backups, other).into(List.of(config("n1"), config("n2"))));
+      assertTrue(failure.error().getMessage().contains("its manifest says"), failure::toString);
+      for (String name : List.of("n1", "n2")) {
+        try (var left = Files.list(temp.resolve("restored").resolve(name))) {
+          assertEquals(List.of(), left.toList());
+        }
+      }
+    }
+  }
+
+  private static BackupManifest changed(BackupManifest backup, String text, String instead)
+      throws IOException {
+    String json = new String(backup.toJson(), StandardCharsets.UTF_8);
+    return BackupManifest.parse(json.replace(text, instead).getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void aPlaceThatRunsFullKeepsItsBackupsAndGetsNoNewOne() throws Exception {
+    BackupManifest first = backup().backup();
+    node.put("key", "later");
+    for (String refused : List.of(BackupManifest.OBJECTS, "backups/")) {
+      var full =
+          (Repository)
+              Proxy.newProxyInstance(
+                  Repository.class.getClassLoader(),
+                  new Class<?>[] {Repository.class},
+                  (_, method, arguments) -> {
+                    if (method.getName().equals("put")
+                        && arguments[0].toString().startsWith(refused)) {
+                      throw new IOException("No space left on device");
+                    }
+                    return method.invoke(backups.place(), arguments);
+                  });
+      var run = new BackupJob(new BackupStore(full, ProgressListener.NONE), node);
+      assertThrows(IOException.class, () -> run.run(node.asSource()));
+      assertEquals(
+          List.of(first.id()), backups.list().stream().map(BackupStore.Listed::id).toList());
+      backups.verify(first);
+    }
+    backups.verify(backup().backup());
+  }
+
+  @Test
+  void aPlaceThatCannotBeWrittenIsNamed() throws Exception {
+    Files.createFile(place);
+    var failure = assertThrows(IOException.class, this::backup);
+    assertTrue(failure.toString().contains(place + " cannot be made a folder"), failure::toString);
+  }
+
+  @Test
+  void oneOfALaterFormatIsRefused() throws Exception {
+    byte[] json = backup().backup().toJson();
+    byte[] later =
+        new String(json, StandardCharsets.UTF_8)
+            .replace("\"format\" : 1", "\"format\" : 2")
+            .getBytes(StandardCharsets.UTF_8);
+    Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", later)), later);
+    RequestException failure = failure(backups::newest);
+    assertTrue(failure.error().getMessage().contains("newer program"), failure::toString);
+    assertEquals(0, backups.prune(1, false).files(), "what a manifest needs that cannot be read");
+    BackupManifest entries =
+        BackupManifest.parse(
+            new String(json, StandardCharsets.UTF_8)
+                .replaceFirst("\"entry_version\" : \\d+", "\"entry_version\" : 99")
+                .getBytes(StandardCharsets.UTF_8));
+    failure = failure(() -> new RestoreJob(backups, entries).into(List.of(config("n1"))));
+    assertEquals(ErrorCode.REFUSED, failure.error().getCode());
+    assertEquals(
+        failure.error(),
+        failure(() -> new RestoreJob(backups, entries).plan(config("n1"))).error());
+  }
+
+  @Test
+  void anOlderOneCanBeChosenWhereTheNewestCannotBeRead() throws Exception {
+    BackupManifest backup = backup().backup();
+    Files.write(
+        place.resolve(BackupStore.manifestName("29991231-000000-1", new byte[9])), new byte[9]);
+    assertThrows(RequestException.class, backups::newest);
+    assertEquals(backup.id(), backups.newest("--id", each -> each.id().equals(backup.id())).id());
+  }
+
+  /** One that is founded anew after a loss begins with empty backups. */
+  @Test
+  void anotherClustersBackupsReplaceNone() throws Exception {
+    BackupManifest backup = backup().backup();
+    byte[] other =
+        new String(backup.toJson(), StandardCharsets.UTF_8)
+            .replace(backup.id(), "29991231-000000-1")
+            .replace("\"" + backup.groupId() + "\"", "\"00000000-0000-4000-8000-000000000000\"")
+            .getBytes(StandardCharsets.UTF_8);
+    Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", other)), other);
+    assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+    assertEquals(List.of(), backups.prune(1, false).backups());
+  }
+
+  @Test
+  void oneOfAClockThatWasAheadIsNotTheNewest() throws Exception {
+    BackupManifest early = backup().backup();
+    byte[] ahead =
+        new String(early.toJson(), StandardCharsets.UTF_8)
+            .replace(early.id(), "29991231-000000-1")
+            .getBytes(StandardCharsets.UTF_8);
+    Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", ahead)), ahead);
+    node.put("key", "later");
+    BackupManifest last = backup().backup();
+    assertEquals(last.id(), backups.newest().id());
+    assertEquals(2, backups.prune(1, false).backups().size());
+    assertEquals(last.id(), backups.newest().id());
+  }
+
+  @Test
+  void nothingIsPrunedWhereTheListCannotBeRead() throws Exception {
+    BackupManifest backup = backup().backup();
+    Path list = place.resolve("backups");
+    Files.move(list, place.resolve("elsewhere"));
+    assertEquals(0, backups.prune(1, false).files());
+    Files.createFile(list);
+    assertThrows(IOException.class, () -> backups.prune(1, false));
+    Files.delete(list);
+    Files.move(place.resolve("elsewhere"), list);
+    backups.verify(backup);
+  }
+
+  @Test
+  void aFileThatCannotBeReadIsNamed() throws Exception {
+    BackupManifest backup = backup().backup();
+    BackupManifest.Content file = backup.files().getFirst();
+    Files.delete(place.resolve(file.object()));
+    Files.createDirectory(place.resolve(file.object()));
+    RequestException failure = failure(() -> backups.verify(backup));
+    assertTrue(failure.error().getMessage().contains(file.object()), failure::toString);
+  }
+
+  @Test
+  void aPlanChangesNothingAndNamesWhatAnInterruptedRestoreHasLeft() throws Exception {
+    var restore = new RestoreJob(backups, backup().backup());
+    restore.plan(config("n1"));
+    assertFalse(Files.exists(temp.resolve("restored")));
+
+    Files.createDirectories(temp.resolve("restored/n1/groups"));
+    RequestException failure = failure(() -> restore.plan(config("n1")));
+    assertTrue(failure.error().getMessage().contains("an interrupted restore"), failure::toString);
+  }
+
+  @Test
+  void aFolderWithDataIsLeftAlone() throws Exception {
+    BackupManifest backup = backup().backup();
+    Path folder = temp.resolve("restored/n1");
+    Files.createDirectories(folder);
+    Files.writeString(folder.resolve("node.json"), "{}");
+    RequestException failure =
+        failure(() -> new RestoreJob(backups, backup).into(List.of(config("n2"), config("n1"))));
+    assertEquals(ErrorCode.REFUSED, failure.error().getCode());
+    assertEquals("{}", Files.readString(folder.resolve("node.json")));
+    assertFalse(Files.exists(temp.resolve("restored/n2/groups")));
+  }
+
+  @Test
+  void anUnchangedStateIsNotCopiedAgain() throws Exception {
+    backup();
+    BackupJob.Made second = backup();
+    assertTrue(
+        second.copiedBytes() < second.backup().sizeBytes() / 10,
+        second.copiedBytes() + " of " + second.backup().sizeBytes());
+  }
+
+  /** As of a store that was just filled, whose files RocksDB would soon merge. */
+  @Test
+  void aChangeOfOnePercentAfterAnImportCopiesATenthAtMost() throws Exception {
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    var random = new Random(seed);
+    int keys = FULL ? 1_000_000 : 50_000;
+    try (var filled =
+        new SourceNode(temp.resolve("n3"), FULL ? StoreOptions.DEFAULT : StoreOptions.SMALL)) {
+      putAll(filled, random, random.ints(0, 1 << 30).distinct().limit(keys).toArray());
+      BackupJob.Made first = new BackupJob(backups, filled).run(filled.asSource());
+      int[] some = random.ints(0, keys).distinct().limit(keys / 100).toArray();
+      putAll(filled, random, some);
+      BackupJob.Made second = new BackupJob(backups, filled).run(filled.asSource());
+      System.out.printf(
+          "%d of %d bytes are new in the second backup, %d in the first%n",
+          second.copiedBytes(), second.backup().sizeBytes(), first.copiedBytes());
+      assertTrue(
+          second.copiedBytes() <= second.backup().sizeBytes() / 10,
+          () -> "seed %d: copied %d".formatted(seed, second.copiedBytes()));
+    }
+  }
+
+  private static void putAll(SourceNode to, Random random, int[] keys) {
+    var puts = new ArrayList<KvOperation.Put>();
+    for (int key : keys) {
+      byte[] value = new byte[256];
+      random.nextBytes(value);
+      puts.add(new KvOperation.Put(Bytes.utf8("key" + key), Bytes.wrap(value)));
+      if (puts.size() == 100) {
+        to.put(puts);
+        puts.clear();
+      }
+    }
+    to.put(puts);
+  }
+
+  @Test
+  void aFileThatWasDamagedSinceIsCopiedAgain() throws Exception {
+    BackupManifest first = backup().backup();
+    for (BackupManifest.Content file : first.files()) {
+      Files.write(place.resolve(file.object()), new byte[(int) file.sizeBytes()]);
+    }
+    backups.verify(backup().backup());
+  }
+
+  @Test
+  void anEncryptedFileThatWasDamagedSinceIsCopiedAgain() throws Exception {
+    backups = BackupStore.at(place.toString(), key("key", "a"), ProgressListener.NONE);
+    backup();
+    for (String object : new FileRepository(place).list(BackupManifest.OBJECTS).keySet()) {
+      byte[] bytes = Files.readAllBytes(place.resolve(object));
+      bytes[bytes.length / 2]++;
+      Files.write(place.resolve(object), bytes);
+    }
+    backups.verify(backup().backup());
+  }
+
+  @Test
+  void anInterruptedRunLeavesNoBackupAndTheNextOneSucceeds() throws Exception {
+    node.filesLeft.set(2);
+    assertThrows(IOException.class, this::backup);
+    assertEquals(List.of(), backups.list());
+    node.filesLeft.set(Integer.MAX_VALUE);
+    backups.verify(backup().backup());
+  }
+
+  @Test
+  void noGoodOneIsPrunedForOneThatIsDamaged() throws Exception {
+    node.put("round", "first");
+    BackupManifest good = backup().backup();
+    node.put("round", "second");
+    BackupManifest.Content own =
+        backup().backup().files().stream()
+            .filter(file -> file.name().endsWith(".sst") && !good.files().contains(file))
+            .findFirst()
+            .orElseThrow();
+    Files.write(place.resolve(own.object()), new byte[Math.toIntExact(own.sizeBytes())]);
+
+    RequestException failure = failure(() -> backups.prune(1, false));
+
+    assertTrue(failure.error().getMessage().contains(own.object()), failure::toString);
+    backups.verify(good);
+    backups.verify(backup().backup());
+    assertEquals(2, backups.prune(1, false).backups().size());
+  }
+
+  @Test
+  void pruningLeavesWhatTheOthersNeed() throws Exception {
+    for (int i = 0; i < 4; i++) {
+      node.put("round", "number " + i);
+      backup();
+    }
+    BackupStore.Pruned pruned = backups.prune(2, false);
+    assertEquals(2, pruned.backups().size());
+    assertTrue(pruned.files() > 0);
+    for (BackupStore.Listed left : backups.list()) {
+      backups.verify(java.util.Objects.requireNonNull(left.backup()));
+    }
+    assertEquals(0, backups.prune(2, false).files());
+  }
+
+  @Test
+  void onlyTheHolderOfTheKeyReadsAnEncryptedOne() throws Exception {
+    Path key = Files.writeString(temp.resolve("key"), "0123456789abcdef".repeat(4) + "\n");
+    Path other = Files.writeString(temp.resolve("other"), "f".repeat(64));
+    BackupStore plain = backups;
+    backups = BackupStore.at(place.toString(), key, ProgressListener.NONE);
+    BackupManifest backup = backup().backup();
+    backups.verify(backup);
+    assertTrue(backup().copiedBytes() < backup.sizeBytes() / 10, "copied again");
+    assertTrue(plain.list().getFirst().problem().contains("no key was given"));
+    assertTrue(
+        failure(() -> plain.newest("--id " + backup.id(), each -> each.id().equals(backup.id())))
+            .error()
+            .getMessage()
+            .contains("no key was given"));
+    BackupStore stranger = BackupStore.at(place.toString(), other, ProgressListener.NONE);
+    assertTrue(stranger.list().getFirst().problem().contains("another key"));
+    assertEquals(ErrorCode.REFUSED, failure(() -> stranger.prune(1, false)).error().getCode());
+    for (String name : new FileRepository(place).list(BackupManifest.OBJECTS).keySet()) {
+      byte[] bytes = Files.readAllBytes(place.resolve(name));
+      bytes[bytes.length / 2]++;
+      Files.write(place.resolve(name), bytes);
+    }
+    assertEquals(ErrorCode.DATA_CORRUPT, failure(() -> backups.verify(backup)).error().getCode());
+  }
+
+  @Test
+  void backupsOfAnotherKeyGoOnlyWhenThatIsAskedFor() throws Exception {
+    backups = BackupStore.at(place.toString(), key("former", "a"), ProgressListener.NONE);
+    backup();
+    Set<String> former = new FileRepository(place).list(BackupManifest.OBJECTS).keySet();
+    node.put("key", "later"); // ids sort by second, and then by index
+    backups = BackupStore.at(place.toString(), key("present", "b"), ProgressListener.NONE);
+    new BackupJob(backups, node, new BackupJob.Options(false, true, 0)).run(node.asSource());
+    assertEquals(0, backups.prune(2, true).files());
+    BackupStore.Pruned pruned = backups.prune(1, false);
+    assertEquals(List.of(), pruned.backups(), "they may be another cluster's");
+    assertEquals(1, pruned.unreadable().size());
+    assertTrue(new FileRepository(place).list(BackupManifest.OBJECTS).keySet().containsAll(former));
+    assertEquals(former.size(), backups.prune(1, true).files());
+    assertTrue(
+        Collections.disjoint(
+            former, new FileRepository(place).list(BackupManifest.OBJECTS).keySet()));
+    backups.verify(backups.newest());
+  }
+
+  @Test
+  void aKeyMismatchIsRefusedBeforeAnythingIsWritten() throws Exception {
+    Path[] keys = {null, key("first", "a"), key("second", "b")};
+    for (int used = 0; used < keys.length; used++) {
+      Path repository = temp.resolve("repository" + used);
+      backups = BackupStore.at(repository.toString(), keys[used], ProgressListener.NONE);
+      backup();
+      var objects = new FileRepository(repository).list(BackupManifest.OBJECTS);
+      for (int given : List.of((used + 1) % keys.length, (used + 2) % keys.length)) {
+        backups = BackupStore.at(repository.toString(), keys[given], ProgressListener.NONE);
+        assertEquals(ErrorCode.REFUSED, failure(this::backup).error().getCode());
+        assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+        assertEquals(ErrorCode.REFUSED, failure(() -> backups.prune(1, true)).error().getCode());
+        assertEquals(objects, new FileRepository(repository).list(BackupManifest.OBJECTS));
+      }
+    }
+  }
+
+  /** Some S3 servers drop an object as soon as another upload to its name begins. */
+  @Test
+  void anObjectThatAConcurrentBackupStoredIsNotUploadedAgain() throws Exception {
+    backup();
+    Set<String> stored = new FileRepository(place).list(BackupManifest.OBJECTS).keySet();
+    Files.delete(place.resolve(backups.list().getFirst().name())); // as if it were not finished
+    var guarded =
+        (Repository)
+            Proxy.newProxyInstance(
+                Repository.class.getClassLoader(),
+                new Class<?>[] {Repository.class},
+                (_, method, arguments) -> {
+                  if (method.getName().equals("put")) {
+                    assertFalse(stored.contains(arguments[0].toString()), "uploaded again");
+                  }
+                  return method.invoke(new FileRepository(place), arguments);
+                });
+    backups.verify(
+        new BackupJob(new BackupStore(guarded, ProgressListener.NONE), node)
+            .run(node.asSource())
+            .backup());
+  }
+
+  @Test
+  void aDamagedRestoreRecordDoesNotMakeAnAbandonedBackupTheLatest() throws Exception {
+    BackupManifest good = backup().backup();
+    node.put("key", "damaged");
+    backup();
+    new RestoreJob(backups, good).recordInPlace(2);
+    Files.writeString(place.resolve(new FileRepository(place).list("catalog/").lastKey()), "{}");
+
+    backups = BackupStore.at(place.toString(), null, ProgressListener.NONE);
+    assertEquals(ErrorCode.DATA_CORRUPT, failure(backups::newest).error().getCode());
+    assertEquals(ErrorCode.DATA_CORRUPT, failure(() -> backups.prune(1, false)).error().getCode());
+    assertEquals(good, backups.newest("--id", each -> each.id().equals(good.id())));
+  }
+
+  @Test
+  void theDefaultIsRefusedWhileAClusterAndItsRestoredCopyBothWriteBackups() throws Exception {
+    var restore = new RestoreJob(backups, backup().backup());
+    String group = restore.into(List.of(config("n1")));
+    try (var copy = new SourceNode(temp.resolve("restored/n1/groups").resolve(group), group, 2)) {
+      node.put("key", "production");
+      BackupManifest production = backup().backup();
+      copy.put("key", "test");
+      new BackupJob(backups, copy).run(copy.asSource());
+
+      assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+      backups.prune(1, false);
+      backups.verify(production);
+    }
+  }
+
+  @Test
+  void theRateLimitCoversCopyingStoringAndVerifying() throws Exception {
+    putAll(node, new Random(1), IntStream.range(0, 4000).toArray());
+    long rate = 8 << 20;
+    long started = System.nanoTime();
+    var options = new BackupJob.Options(false, false, rate);
+    BackupManifest backup = new BackupJob(backups, node, options).run(node.asSource()).backup();
+    double seconds = (System.nanoTime() - started) / 1e9;
+    assertTrue(seconds > 2.0 * backup.sizeBytes() / rate, seconds + " s for " + backup.sizeBytes());
+  }
+
+  private Path key(String name, String digit) throws IOException {
+    return Files.writeString(temp.resolve(name), digit.repeat(64));
+  }
+
+  @Test
+  void nodesTakeTurnsAndTheLeaderComesLast() {
+    List<String> members = List.of("n3", "n1", "n2");
+    assertEquals(3, BackupScheduler.rank("n1", "n1", members));
+    assertEquals(0, BackupScheduler.rank("n2", "n1", members));
+    assertEquals(1, BackupScheduler.rank("n3", "n1", members));
+  }
+}

@@ -1,0 +1,525 @@
+package io.quorate.server.backup;
+
+import static java.util.stream.Collectors.toSet;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.primitives.Bytes;
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.quorate.server.api.RequestException;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+
+/** Injects server faults into an S3 repository. {@code S3BackupIT} uses real servers. */
+@Tag("integration")
+class S3RepositoryTest {
+  private static final AwsCredentialsProvider KEYS =
+      StaticCredentialsProvider.create(AwsBasicCredentials.create("access", "secret"));
+  private static final int PART_BYTES = 1 << 20;
+
+  /** The parts of the multipart upload in progress, by part number. */
+  private final Map<Integer, byte[]> parts = new ConcurrentSkipListMap<>();
+
+  /** Simulates a slow network: how long the server takes to receive one part's worth of bytes. */
+  private volatile Duration partDelay = Duration.ZERO;
+
+  /** Whether the response to the completion of a multipart upload is replaced with an error. */
+  private volatile boolean losesCompletion;
+
+  private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  private final Map<String, Instant> written = new ConcurrentSkipListMap<>();
+
+  /** The server's clock, which is not ours. */
+  private volatile Instant now = Instant.parse("2013-05-24T00:00:00Z");
+
+  /** Of the next answers, so many are bad. */
+  private final AtomicInteger bad = new AtomicInteger();
+
+  /** Of the next requests, so many are never answered. */
+  private final AtomicInteger unanswered = new AtomicInteger();
+
+  /** Of the next answers, so many stop in the middle, and their connection stays open. */
+  private final AtomicInteger stalled = new AtomicInteger();
+
+  /** Requests that match it, as in {@code PUT my cluster/objects/1}, are refused. */
+  private volatile String denied = "";
+
+  @TempDir Path temp;
+  private HttpServer server;
+  private S3Repository place;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/bucket", this::answer);
+    server.start();
+    place = place(Duration.ofSeconds(5));
+  }
+
+  private S3Repository place(Duration timeout) {
+    return place("s3://bucket/my cluster", timeout);
+  }
+
+  private S3Repository place(String location, Duration timeout) {
+    var endpoint = Map.of("AWS_ENDPOINT_URL", "http://127.0.0.1:" + server.getAddress().getPort());
+    return new S3Repository(
+        location,
+        new S3Clients(endpoint, Map.of()).create(KEYS, timeout),
+        new S3Repository.Uploads(PART_BYTES, timeout));
+  }
+
+  @AfterEach
+  void stop() {
+    server.stop(0);
+  }
+
+  private void answer(HttpExchange call) throws IOException {
+    if (unanswered.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      return;
+    }
+    if (stalled.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      call.sendResponseHeaders(200, 7);
+      call.getResponseBody().write(new byte[3]);
+      call.getResponseBody().flush();
+      return;
+    }
+    try (call) {
+      byte[] body = call.getRequestBody().readAllBytes();
+      String name = call.getRequestURI().getPath().replaceFirst("/bucket/?", "");
+      String query = Objects.requireNonNullElse(call.getRequestURI().getQuery(), "");
+      Uninterruptibles.sleepUninterruptibly(
+          partDelay.multipliedBy(body.length).dividedBy(PART_BYTES));
+      int trouble = bad.getAndUpdate(left -> Math.max(0, left - 1));
+      if (trouble % 2 == 1) {
+        call.sendResponseHeaders(503, -1);
+      } else if (trouble > 0) {
+        call.sendResponseHeaders(200, 1000);
+        call.getResponseBody().write(new byte[500]); // and no more
+      } else if ((call.getRequestMethod() + " " + name).matches(denied)) {
+        call.sendResponseHeaders(403, -1);
+      } else if (query.contains("upload")) {
+        multipart(call, name, query, body);
+      } else if (call.getRequestMethod().equals("HEAD")) {
+        call.sendResponseHeaders(objects.containsKey(name) ? 200 : 404, -1);
+      } else if (call.getRequestMethod().equals("PUT")) {
+        written.put(name, now);
+        objects.put(name, body);
+        call.sendResponseHeaders(200, -1);
+      } else if (call.getRequestMethod().equals("DELETE")) {
+        objects.remove(name);
+        call.sendResponseHeaders(204, -1);
+      } else {
+        byte[] found = name.isEmpty() ? page(call.getRequestURI()) : objects.get(name);
+        call.sendResponseHeaders(found == null ? 404 : 200, found == null ? -1 : found.length);
+        if (found != null) {
+          call.getResponseBody().write(found);
+        }
+      }
+    }
+  }
+
+  private void multipart(HttpExchange call, String name, String query, byte[] body)
+      throws IOException {
+    int status = 200;
+    if (call.getRequestMethod().equals("PUT")) {
+      parts.put(Integer.valueOf(query.replaceFirst(".*partNumber=(\\d+).*", "$1")), body);
+      call.getResponseHeaders().set("ETag", "tag");
+    } else if (call.getRequestMethod().equals("DELETE")) {
+      parts.clear();
+    } else if (query.contains("uploadId") && parts.isEmpty()) {
+      status = 404;
+    } else if (query.contains("uploadId")) {
+      written.put(name, now);
+      objects.put(name, Bytes.concat(parts.values().toArray(byte[][]::new)));
+      parts.clear();
+      status = losesCompletion ? 503 : 200;
+    }
+    byte[] xml = "<Result><UploadId>1</UploadId></Result>".getBytes(StandardCharsets.UTF_8);
+    call.sendResponseHeaders(status, xml.length);
+    call.getResponseBody().write(xml);
+  }
+
+  /** Three names at most, as a server may choose to. */
+  private byte[] page(URI request) {
+    var query = new TreeMap<String, String>();
+    for (String part : request.getQuery().split("&", -1)) {
+      query.put(part.substring(0, part.indexOf('=')), part.substring(part.indexOf('=') + 1));
+    }
+    var xml = new StringBuilder("<ListBucketResult>");
+    int count = 0;
+    for (var object : objects.entrySet()) {
+      if (object.getKey().startsWith(query.get("prefix"))
+          && object.getKey().compareTo(query.getOrDefault("continuation-token", "")) > 0) {
+        xml.append("<Contents><Key>").append(object.getKey()).append("</Key><Size>");
+        xml.append(object.getValue().length).append("</Size><LastModified>");
+        xml.append(written.get(object.getKey())).append("</LastModified></Contents>");
+        if (++count == 3) {
+          xml.append("<NextContinuationToken>").append(object.getKey());
+          xml.append("</NextContinuationToken>");
+          break;
+        }
+      }
+    }
+    return xml.append("</ListBucketResult>").toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void anUploadMayTakeLongerThanTheTimeoutWhileItMakesProgress() throws IOException {
+    byte[] content = new byte[6 * PART_BYTES + 1];
+    new Random(1).nextBytes(content);
+    partDelay = Duration.ofMillis(200);
+    place(Duration.ofSeconds(1)).put("objects/1", Files.write(temp.resolve("file"), content));
+    assertArrayEquals(content, objects.get("my cluster/objects/1"));
+  }
+
+  @Test
+  void aMultipartUploadSucceedsWhenTheResponseToItsCompletionIsLost() throws IOException {
+    losesCompletion = true;
+    place.put("objects/1", Files.write(temp.resolve("file"), new byte[PART_BYTES + 1]));
+    assertEquals(Map.of("objects/1", PART_BYTES + 1L), place.list("objects/"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"team#1", "my cluster", "a?b", "100%", "a%20b", "a+b=c:d"})
+  void everyCharacterAfterTheBucketBelongsToThePrefix(String prefix) throws IOException {
+    place("s3://bucket/" + prefix, Duration.ofSeconds(5)).write("name", new byte[1]);
+    assertEquals(Set.of(prefix + "/name"), objects.keySet());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"s3://", "s3:///prefix", "s3://my bucket/prefix"})
+  void aLocationNeedsABucket(String location) {
+    assertThrows(IllegalArgumentException.class, () -> place(location, Duration.ofSeconds(5)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"localhost:9000", "127.0.0.1:9000", "minio.internal", "http://"})
+  void anInvalidEndpointNamesItsVariable(String endpoint) {
+    var clients = new S3Clients(Map.of("AWS_ENDPOINT_URL", endpoint), Map.of());
+    var failure =
+        assertThrows(IllegalArgumentException.class, () -> clients.create(KEYS, Duration.ZERO));
+    assertTrue(String.valueOf(failure.getMessage()).startsWith("AWS_ENDPOINT_URL must be a URL"));
+  }
+
+  @Test
+  void anEmptyVariableCountsAsUnset() {
+    var variables =
+        Map.of("AWS_ENDPOINT_URL", "", "AWS_REGION", "", "AWS_DEFAULT_REGION", "eu-central-1");
+    try (var client = new S3Clients(variables, Map.of()).create(KEYS, Duration.ofSeconds(1))) {
+      assertEquals(
+          "https://bucket.s3.eu-central-1.amazonaws.com/key",
+          client.utilities().getUrl(url -> url.bucket("bucket").key("key")).toString());
+    }
+  }
+
+  @Test
+  void badMomentsPass() throws IOException {
+    byte[] content = new byte[2000];
+    for (int i = 0; i < 7; i++) {
+      place.put("objects/" + i, Files.write(temp.resolve("file"), content));
+    }
+    bad.set(3);
+    place.put("objects/7", Files.write(temp.resolve("file"), content));
+    assertFalse(Files.exists(temp.resolve("file")), "the disk need not have it twice");
+    bad.set(3);
+    assertEquals(8, place.list("objects/").size());
+    bad.set(3);
+    place.get("objects/7", temp.resolve("copy"));
+    assertArrayEquals(content, Files.readAllBytes(temp.resolve("copy")));
+    place.delete("objects/7");
+    assertEquals(7, place.list("objects/").size());
+  }
+
+  @Test
+  void whatIsNotAnsweredInTimeIsAskedAgain() throws IOException {
+    place.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
+    unanswered.set(1);
+    assertArrayEquals(new byte[7], place(Duration.ofSeconds(1)).read("objects/1"));
+  }
+
+  @Test
+  @Timeout(30)
+  void anAnswerThatStallsIsAskedForAgain() throws IOException {
+    place.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
+    stalled.set(1);
+    place(Duration.ofSeconds(1)).get("objects/1", temp.resolve("copy"));
+    assertArrayEquals(new byte[7], Files.readAllBytes(temp.resolve("copy")));
+  }
+
+  /** So no number of failures fills a node's disk. */
+  @Test
+  void aBackupThatTheBucketDoesNotTakeLeavesNothingOnTheNode() throws Exception {
+    var backups = new BackupStore(place, ProgressListener.NONE);
+    denied = "PUT .*/objects/.*";
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      Path scratch = place.scratch();
+      assertThrows(IOException.class, () -> new BackupJob(backups, node).run(node.asSource()));
+      assertFalse(Files.exists(scratch));
+      try (var checkpoints = Files.list(temp.resolve("n2/checkpoints"))) {
+        assertEquals(List.of(), checkpoints.toList());
+      }
+      assertEquals(List.of(), backups.list());
+    }
+  }
+
+  @Test
+  void aBackupInABucketRestores() throws Exception {
+    var backups = new BackupStore(place, ProgressListener.NONE);
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      BackupManifest backup = new BackupJob(backups, node).run(node.asSource()).backup();
+      assertEquals(node.digests.get(backup.index()), backup.digest());
+      backups.verify(backup);
+      node.put("key", "another");
+      BackupJob.Made second = new BackupJob(backups, node).run(node.asSource());
+      assertTrue(second.copiedBytes() < second.backup().sizeBytes());
+      objects.keySet().removeIf(name -> name.endsWith(backup.files().getFirst().sha256()));
+      assertEquals(1, backups.list().stream().filter(BackupStore.Listed::isWhole).count());
+    }
+  }
+
+  @Test
+  void aDamagedObjectIsReplacedByTheNextBackup() throws Exception {
+    var backups = new BackupStore(place, ProgressListener.NONE);
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      BackupManifest first = new BackupJob(backups, node).run(node.asSource()).backup();
+      objects.replaceAll(
+          (name, content) -> name.contains("/objects/") ? new byte[content.length] : content);
+      assertThrows(RequestException.class, () -> backups.verify(first));
+      backups.verify(new BackupJob(backups, node).run(node.asSource()).backup());
+    }
+  }
+
+  @Test
+  void pruneDeletesTheObjectsOfAFormerKey() throws Exception {
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      var _ = new BackupJob(sealed("a"), node).run(node.asSource());
+      Set<String> former = Set.copyOf(place.list(BackupManifest.OBJECTS).keySet());
+      node.put("key", "later"); // ids sort by second, and then by index
+      BackupStore present = sealed("b");
+      var _ =
+          new BackupJob(present, node, new BackupJob.Options(false, true, 0)).run(node.asSource());
+      assertEquals(former.size(), present.prune(1, true).files());
+      assertTrue(Collections.disjoint(former, place.list(BackupManifest.OBJECTS).keySet()));
+      present.verify(present.newest());
+    }
+  }
+
+  @Test
+  void aBackupWhoseFilesAreDeletedWhileItIsMadeIsNone() throws Exception {
+    BackupStore robbed =
+        before("put", ".*json", () -> place.delete(place.list(BackupManifest.OBJECTS).firstKey()));
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      assertThrows(RequestException.class, () -> backup(robbed, node));
+      assertEquals(List.of(), another().list());
+    }
+  }
+
+  /** The backup of n2 shares files with its last one, which the prune would delete. */
+  @Test
+  void aPruneTakesNoFileOfABackupThatIsBeingMade() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      backUpBoth(n2, n3);
+      BackupStore disturbed =
+          before(
+              "put",
+              ".*json",
+              () -> assertThrows(RepositoryLockedException.class, () -> another().prune(1, false)));
+      another().verify(backup(disturbed, n2));
+      assertEquals(2, another().prune(1, false).backups().size());
+      another().verify(another().newest());
+    }
+  }
+
+  /** It would store files anew that the prune has already chosen. */
+  @Test
+  void noBackupBeginsWhileAPruneDeletes() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      backUpBoth(n2, n3);
+      BackupStore disturbed =
+          before(
+              "withoutKey",
+              "",
+              () -> assertThrows(RepositoryLockedException.class, () -> backup(another(), n2)));
+      assertTrue(disturbed.prune(1, false).files() > 0);
+      another().verify(backup(another(), n2));
+    }
+  }
+
+  @Test
+  void whoMayNotDeleteMakesBackupsAndHindersNoPrune() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      denied = "DELETE .*";
+      backUpBoth(n2, n3);
+      denied = "";
+      assertEquals(1, another().prune(1, false).backups().size());
+      assertEquals(Map.of(), place.list(RepositoryLock.FOLDER));
+    }
+  }
+
+  @Test
+  void theNextPruneDeletesWhatAFailedOneHasLeft() throws Exception {
+    try (var n2 = new SourceNode(temp.resolve("n2"));
+        var n3 = new SourceNode(temp.resolve("n3"))) {
+      backUpBoth(n2, n3);
+      denied = "DELETE .*/objects/.*";
+      assertThrows(IOException.class, () -> another().prune(1, false));
+      denied = "";
+      another().prune(1, false);
+      assertEquals(
+          another().newest().files().stream().map(BackupManifest.Content::object).collect(toSet()),
+          place.list(BackupManifest.OBJECTS).keySet());
+    }
+  }
+
+  @Test
+  void pruneDeletesTheUploadsOfFailedBackupsButNoForeignObjects() throws Exception {
+    try (var failing = new SourceNode(temp.resolve("n2"));
+        var node = new SourceNode(temp.resolve("n3"))) {
+      failing.put("key", "never backed up");
+      denied = "PUT .*/backups/.*";
+      assertThrows(IOException.class, () -> backup(another(), failing));
+      denied = "";
+      node.put("key", "value");
+      BackupManifest good = backup(another(), node);
+      place.write(BackupManifest.OBJECTS + "README", new byte[1]);
+      assertTrue(another().prune(1, false).files() > 0);
+      assertEquals(good.files().size() + 1, place.list(BackupManifest.OBJECTS).size());
+      another().verify(good);
+    }
+  }
+
+  @Test
+  void aMarkerThatNobodyRenewsRunsOut() throws Exception {
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      place.put(
+          RepositoryLock.FOLDER + "backup-killed", Files.write(temp.resolve("file"), new byte[1]));
+      backup(another(), node);
+      assertThrows(RepositoryLockedException.class, () -> another().prune(1, false));
+      now = now.plus(RepositoryLock.LIFE);
+      another().prune(1, false);
+      assertEquals(Map.of(), place.list(RepositoryLock.FOLDER));
+    }
+  }
+
+  @Test
+  void whoseMarkerMayHaveRunOutDoesNoMore() throws Exception {
+    var nanos = new AtomicLong();
+    try (var marker = RepositoryLock.set(place, Repository.Work.PRUNE, nanos::get)) {
+      marker.requireAlive();
+      nanos.set(RepositoryLock.LIFE.toNanos() / 2);
+      assertThrows(IOException.class, marker::requireAlive);
+    }
+  }
+
+  /** That of n3 is the newer one. */
+  private void backUpBoth(SourceNode n2, SourceNode n3) throws Exception {
+    n2.put("key", "value");
+    backup(another(), n2);
+    n3.put("key", "value");
+    n3.put("key", "later");
+    backup(another(), n3);
+    n2.put("key", "later");
+    n2.put("key", "last");
+  }
+
+  private static BackupManifest backup(BackupStore backups, SourceNode node) throws Exception {
+    return new BackupJob(backups, node).run(node.asSource()).backup();
+  }
+
+  /** The same bucket, as another process has it. */
+  private BackupStore another() {
+    return new BackupStore(place(Duration.ofSeconds(5)), ProgressListener.NONE);
+  }
+
+  /** Where something happens before each call of a method whose first argument matches. */
+  private BackupStore before(String called, String name, Executable meanwhile) {
+    return new BackupStore(
+        (Repository)
+            Proxy.newProxyInstance(
+                Repository.class.getClassLoader(),
+                new Class<?>[] {Repository.class},
+                (_, method, arguments) -> {
+                  if (method.getName().equals(called)
+                      && (arguments == null || arguments[0].toString().matches(name))) {
+                    meanwhile.execute();
+                  }
+                  try {
+                    return method.invoke(place, arguments);
+                  } catch (InvocationTargetException e) {
+                    throw e.getCause();
+                  }
+                }),
+        ProgressListener.NONE);
+  }
+
+  private BackupStore sealed(String digit) throws IOException {
+    Path key = Files.writeString(temp.resolve("key"), digit.repeat(64));
+    return new BackupStore(
+        new EncryptedRepository(place, BackupCipher.read(key)), ProgressListener.NONE);
+  }
+
+  @Test
+  void whatIsRefusedIsNotTriedAgain() {
+    server.removeContext("/bucket");
+    server.createContext(
+        "/",
+        call -> {
+          try (call) {
+            bad.incrementAndGet();
+            byte[] why =
+                "<Error><Code>AccessDenied</Code><Message>no</Message></Error>"
+                    .getBytes(StandardCharsets.UTF_8);
+            call.sendResponseHeaders(403, why.length);
+            call.getResponseBody().write(why);
+          }
+        });
+    var failure = assertThrows(IOException.class, () -> place.list("objects/"));
+    assertTrue(String.valueOf(failure.getMessage()).endsWith("403 AccessDenied: no"));
+    assertEquals(1, bad.get());
+  }
+}

@@ -1,0 +1,68 @@
+package io.quorate.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ScratchDirectoryTest {
+  @TempDir Path temp;
+
+  /** Another process, which has a folder until it is killed. */
+  static final class Holder {
+    private Holder() {}
+
+    public static void main(String[] args) throws IOException {
+      Files.writeString(new ScratchDirectory(Path.of(args[0])).folder().resolve("file"), "content");
+      System.out.println("ready");
+      var _ = System.in.read();
+    }
+  }
+
+  @Test
+  void onlyWhatAKilledProcessHasLeftIsDeleted() throws Exception {
+    Process holder =
+        new ProcessBuilder(
+                ProcessHandle.current().info().command().orElse("java"),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Holder.class.getName(),
+                temp.toString())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    try (var own = new ScratchDirectory(temp);
+        var later = new ScratchDirectory(temp)) {
+      assertEquals("ready", holder.inputReader(StandardCharsets.US_ASCII).readLine());
+      Path mine = own.folder();
+      assertEquals(2, folders(), "another process still has its own");
+      holder.destroyForcibly().waitFor();
+      assertEquals(mine, own.folder());
+      assertTrue(Files.isDirectory(later.folder()));
+      assertTrue(Files.isDirectory(mine));
+      assertEquals(2, folders());
+    } finally {
+      holder.destroyForcibly();
+    }
+    assertEquals(0, folders());
+  }
+
+  private long folders() throws IOException {
+    try (Stream<Path> all = Files.list(temp)) {
+      return all.count();
+    }
+  }
+
+  @Test
+  void tooLittleRoomIsSaidBefore() {
+    var failure =
+        assertThrows(IOException.class, () -> BackupStore.requireSpace(temp, Long.MAX_VALUE));
+    assertTrue(String.valueOf(failure.getMessage()).startsWith(temp + " has room for"));
+  }
+}

@@ -1,0 +1,387 @@
+package io.quorate.server.cluster.bootstrap;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.proto.internal.v1.HelloRequest;
+import io.quorate.proto.internal.v1.Identity;
+import io.quorate.proto.internal.v1.JoinReply;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.cluster.FakeNetwork;
+import io.quorate.server.cluster.FakeReplicator;
+import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Role;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class BootstrapTest {
+  private final FakeNetwork network = new FakeNetwork();
+
+  private final class Node {
+    final FakeIdentity identity;
+    final BootstrapState standing;
+    final HelloService hello;
+    final Bootstrap bootstrap;
+
+    Node(NodeProfile profile, String id) {
+      identity = new FakeIdentity(id, false);
+      standing = new BootstrapState(profile, identity);
+      hello = new HelloService(profile, identity, standing);
+      bootstrap = new Bootstrap(profile, identity, standing, network);
+      network.answers(profile.grpc(), hello::hello);
+    }
+  }
+
+  @Test
+  void threeNodesFoundOneCluster() throws Exception {
+    List<Node> nodes = new ArrayList<>();
+    for (String name : List.of("n3", "n1", "n2")) {
+      nodes.add(new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), "id-" + name));
+    }
+    Set<GroupSpec> entered = new HashSet<>();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<GroupSpec> group :
+          threads.invokeAll(
+              nodes.stream().<Callable<GroupSpec>>map(node -> node.bootstrap::run).toList(),
+              20,
+              TimeUnit.SECONDS)) {
+        entered.add(group.get());
+      }
+    }
+    assertEquals(1, entered.size(), entered::toString);
+    assertEquals(3, entered.iterator().next().voters().size());
+  }
+
+  @Test
+  void anEmptyNodeJoinsAsALearnerAndSurvivesARefusal() throws Exception {
+    GroupSpec group =
+        new GroupSpec(
+            "g",
+            1,
+            List.of(
+                GroupSpec.Member.of(BootstrapDecisionTest.profile("n1").address("id-n1"), true)));
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2"), "id-n1");
+    n1.identity.enter(group);
+    AtomicInteger asked = new AtomicInteger();
+    network.admits(
+        "n1:0",
+        request -> {
+          if (asked.incrementAndGet() == 1) {
+            return JoinReply.newBuilder()
+                .setError(RequestException.refused("not yet").error())
+                .build();
+          }
+          Identity from = request.getFrom();
+          List<GroupSpec.Member> members = new ArrayList<>(group.peers());
+          members.add(
+              new GroupSpec.Member(
+                  from.getNodeId(),
+                  from.getName(),
+                  from.getGrpc(),
+                  from.getRaft(),
+                  from.getHttp(),
+                  false));
+          return JoinReply.newBuilder().setGroup(new GroupSpec("g", 1, members).toProto()).build();
+        });
+    Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1", "n2"), "id-n2");
+    GroupSpec joined = n2.bootstrap.run();
+    assertEquals(2, asked.get());
+    assertFalse(joined.peer("id-n2").orElseThrow().voter());
+    assertEquals(joined, n2.identity.formed().orElseThrow());
+  }
+
+  @Test
+  void aConfigurationThatCanNeverWorkEndsTheStart() {
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2"), "id-n1");
+    new Node(BootstrapDecisionTest.profile("n2", "n2", "n3"), "id-n2");
+    String message =
+        String.valueOf(assertThrows(StartupException.class, n1.bootstrap::run).getMessage());
+    assertTrue(
+        message.contains("[n1=n1:0, n2=n2:0]") && message.contains("[n2=n2:0, n3=n3:0]"), message);
+  }
+
+  /** Of three that are configured, those with another directory, started before it. */
+  private Node startedBeside(String... others) {
+    for (String name : others) {
+      Node other = new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), name);
+      other.identity.enter(group("theirs"));
+    }
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "n1");
+    n1.identity.enter(group("ours"));
+    n1.identity.settle(List.of("n1", "n2=n2:0", "n3=n3:0"));
+    return n1;
+  }
+
+  /** Both clusters name their members alike. */
+  private static GroupSpec group(String id) {
+    return new GroupSpec(
+        id,
+        1,
+        Stream.of("n1", "n2", "n3")
+            .map(name -> GroupSpec.Member.of(FakeReplicator.peer(name), true))
+            .toList());
+  }
+
+  @Test
+  void theDirectoryOfAnotherClusterOfTheSameNameEndsTheStart() {
+    Node n1 = startedBeside("n2", "n3");
+    String message =
+        String.valueOf(assertThrows(StartupException.class, n1.bootstrap::run).getMessage());
+    assertEquals(
+        "data directory /data/n1 belongs to another cluster named \"c\": its group is ours, that of"
+            + " n2 and n3 is theirs. Correct node.data_dir, or give this node another, empty"
+            + " directory: it then joins them (keep this one until you know that nobody needs its"
+            + " data). If the directory is right, correct members or replication.primary_address",
+        message);
+  }
+
+  @Test
+  void oneMemberWithAnotherDirectoryDoesNotKeepTheRestFromStarting() throws Exception {
+    assertEquals("ours", startedBeside("n2").bootstrap.run().groupId());
+  }
+
+  /** The directory of a cluster of one, among three that are configured. */
+  private Node withTheDirectoryOfAClusterOfOne() {
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "n1");
+    n1.identity.enter(
+        new GroupSpec("alone", 1, List.of(GroupSpec.Member.of(FakeReplicator.peer("n1"), true))));
+    return n1;
+  }
+
+  private void starts(String name, String group) {
+    Node node = new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), name);
+    node.identity.enter(group(group));
+  }
+
+  @Test
+  void aDirectoryThatTheConfiguredMembersDoNotKnowWaitsForThem() throws Exception {
+    Node n1 = withTheDirectoryOfAClusterOfOne();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<GroupSpec> started = threads.submit(n1.bootstrap::run);
+      await().until(() -> n1.bootstrap.reason().contains("n2 (n2:0), n3 (n3:0)"));
+      starts("n2", "theirs");
+      await().until(() -> n1.bootstrap.reason().contains("n2 is of group theirs"));
+      assertFalse(started.isDone());
+      starts("n3", "theirs");
+      var failure = assertThrows(ExecutionException.class, () -> started.get(20, TimeUnit.SECONDS));
+      assertTrue(
+          String.valueOf(failure.getMessage()).contains("Correct node.data_dir"),
+          failure::getMessage);
+    }
+  }
+
+  @Test
+  void anotherClusterIsFoundWhenTheMembersThatWereSilentAtTheStartAnswer() throws Exception {
+    Node n1 = startedBeside();
+    n1.bootstrap.run();
+    assertEquals(Optional.empty(), n1.bootstrap.refuted());
+    starts("n2", "theirs");
+    starts("n3", "theirs");
+    assertTrue(n1.bootstrap.refuted().orElseThrow().contains("n2 and n3 is theirs"));
+  }
+
+  @Test
+  void aNodeThatWasRemovedDoesNotStartAndSaysSo() throws Exception {
+    FakeReplicator others = new FakeReplicator("n2").voters("n2", "n3").lead(7);
+    Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1", "n2", "n3"), "n2");
+    n2.identity.enter(group("group"));
+    n2.hello.started(others, from -> {});
+    Node late = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "n1");
+    late.identity.enter(group("group"));
+    late.identity.settle(List.of("n1", "n2=n2:0", "n3=n3:0"));
+    network.admits(
+        "n2:0",
+        request ->
+            JoinReply.newBuilder()
+                .setRemoved(true)
+                .setError(RequestException.refused("n1 was removed").error())
+                .build());
+    for (int start = 0; start < 2; start++) {
+      StartupException refusal = assertThrows(StartupException.class, late.bootstrap::run);
+      assertTrue(refusal.isRetired(), refusal::toString);
+      assertEquals("n1 was removed", late.bootstrap.reason());
+      network.stops(FakeReplicator.peer("n2")); // the second time it knows by itself
+    }
+  }
+
+  @Test
+  void theLeaderDecidesWhetherANodeThatALaterEpochLacksJoinsAgain() {
+    Node late = new Node(BootstrapDecisionTest.profile("n4", "n1"), "n4");
+    GroupSpec first = group("group").withLearner(FakeReplicator.peer("n4"));
+    GroupSpec later = new GroupSpec("group", 2, group("group").peers());
+    GroupSpec admitted = later.withLearner(FakeReplicator.peer("n4"));
+    Supplier<ErrorCode> failure =
+        () ->
+            assertThrows(RequestException.class, () -> late.bootstrap.rejoin(later))
+                .error()
+                .getCode();
+    network.admits("n1:0", _ -> JoinReply.newBuilder().setGroup(first.toProto()).build());
+    assertEquals(ErrorCode.UNAVAILABLE, failure.get(), "a former primary does not count");
+    JoinReply refusal =
+        JoinReply.newBuilder().setError(RequestException.refused("no").error()).build();
+    network.admits("n2:0", _ -> refusal);
+    assertEquals(ErrorCode.UNAVAILABLE, failure.get(), "it asks again");
+    network.admits("n2:0", _ -> JoinReply.newBuilder().setGroup(admitted.toProto()).build());
+    assertEquals(admitted, late.bootstrap.rejoin(later));
+    assertEquals(Optional.empty(), late.identity.removed());
+    network.admits("n2:0", _ -> refusal.toBuilder().setRemoved(true).build());
+    assertEquals(ErrorCode.REFUSED, failure.get());
+    assertEquals(Optional.of("no"), late.identity.removed());
+  }
+
+  /** It asks the leader first, and then the others: one may have taken over. */
+  @Test
+  void whatTheLeaderSaidIsNotHiddenByWhoDoesNotLead() throws Exception {
+    for (String name : List.of("n1", "n2")) {
+      new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), name)
+          .identity.enter(group("group"));
+    }
+    network.admits(
+        "n1:0",
+        request ->
+            JoinReply.newBuilder()
+                .setError(RequestException.refused("n3 is alive elsewhere: stop it").error())
+                .build());
+    AtomicInteger asked = new AtomicInteger();
+    network.admits(
+        "n2:0",
+        request -> {
+          asked.incrementAndGet();
+          return JoinReply.newBuilder()
+              .setError(RequestException.notLeader("n1:0", "this node does not lead").error())
+              .build();
+        });
+    Node n3 = new Node(BootstrapDecisionTest.profile("n3", "n1", "n2", "n3"), "another");
+    Thread starting =
+        Thread.startVirtualThread(
+            () -> assertThrows(InterruptedException.class, n3.bootstrap::run));
+    await().until(() -> asked.get() >= 2); // so the first round is over
+    String reason = n3.bootstrap.reason();
+    starting.interrupt();
+    starting.join();
+    assertTrue(reason.endsWith("n3 is alive elsewhere: stop it"), reason);
+  }
+
+  @Test
+  void aNodeWithoutMembersJoinsWhoInvitesIt() throws Exception {
+    Node n4 = new Node(BootstrapDecisionTest.profile("n4"), "n4");
+    Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1", "n2", "n3"), "n2");
+    n2.identity.enter(group("group"));
+    network.admits(
+        "n2:0",
+        request -> {
+          List<GroupSpec.Member> members = new ArrayList<>(group("group").peers());
+          members.add(GroupSpec.Member.of(FakeReplicator.peer("n4"), false));
+          return JoinReply.newBuilder()
+              .setGroup(new GroupSpec("group", 1, members).toProto())
+              .build();
+        });
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<GroupSpec> joined = threads.submit(n4.bootstrap::run);
+      await().until(() -> n4.bootstrap.reason().contains("names no members"));
+      Identity host = BootstrapDecisionTest.profile("n2").identity("n2", false);
+      n4.hello.hello(
+          HelloRequest.newBuilder()
+              .setFrom(host.toBuilder().setCluster("another"))
+              .setInvites(true)
+              .build());
+      assertFalse(joined.isDone());
+      n4.hello.hello(HelloRequest.newBuilder().setFrom(host).setInvites(true).build());
+      assertEquals("group", joined.get(20, TimeUnit.SECONDS).groupId());
+    }
+  }
+
+  /** The first primary names nobody but itself, and its replicas go on without it. */
+  @Test
+  void aFounderWhoseDiskIsGoneJoinsTheMembersThatDialIt() throws Exception {
+    starts("n2", "group");
+    network.admits(
+        "n2:0",
+        request ->
+            JoinReply.newBuilder()
+                .setGroup(
+                    group("group")
+                        .with(List.of(GroupSpec.Member.of(FakeReplicator.peer("new"), false)))
+                        .toProto())
+                .build());
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1"), "new");
+    n1.bootstrap.listening(Duration.ofSeconds(20));
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<GroupSpec> started = threads.submit(n1.bootstrap::run);
+      await().until(() -> n1.bootstrap.reason().contains("membership.found_after"));
+      n1.standing.dialledBy("group", "n2:0");
+      assertEquals("group", started.get(20, TimeUnit.SECONDS).groupId());
+    }
+  }
+
+  @Test
+  void aClusterThatWasFoundedBesideAnotherGivesWay() throws Exception {
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1"), "new");
+    n1.bootstrap.run();
+    n1.standing.dialledBy(n1.identity.formed().orElseThrow().groupId(), "n3:0");
+    assertEquals(Optional.empty(), n1.bootstrap.refuted());
+    starts("n2", "group");
+    n1.standing.dialledBy("group", "n2:0");
+    String why = n1.bootstrap.refuted().orElseThrow();
+    assertTrue(why.startsWith("n2 at n2:0 has data of another cluster \"c\""), why);
+  }
+
+  @Test
+  void aClusterOfOneThatGrewStartsOnceAMajorityIsThere() throws Exception {
+    starts("n3", "alone");
+    assertEquals("alone", withTheDirectoryOfAClusterOfOne().bootstrap.run().groupId());
+  }
+
+  @Test
+  void aLoneMemberThatLostItsDiskDoesNotSpeakForThoseThatHaveTheData() throws Exception {
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1"), "new");
+    n1.identity.enter(
+        new GroupSpec("anew", 1, List.of(new GroupSpec.Member("new", "n1", "n1:0", "", "", true))));
+    Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1"), "n2");
+    n2.identity.enter(group("ours"));
+    n2.identity.settle(List.of("n1=n1:0"));
+    assertEquals("ours", n2.bootstrap.run().groupId());
+  }
+
+  @Test
+  void aRunningMemberTellsTheMembershipInForceAndItsLeader() {
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1"), "n1");
+    n1.identity.enter(
+        new GroupSpec("group", 1, List.of(GroupSpec.Member.of(FakeReplicator.peer("n1"), true))));
+    var replicator =
+        new FakeReplicator("n1")
+            .members(List.of(FakeReplicator.peer("n1")), List.of(FakeReplicator.peer("n2")));
+    replicator.become(new Leadership(Role.LEADER, 7, "n1", true));
+    List<String> greeted = new ArrayList<>();
+    n1.hello.started(replicator, from -> greeted.add(from.getName()));
+    var reply =
+        n1.hello.hello(
+            HelloRequest.newBuilder().setFrom(Identity.newBuilder().setName("n2")).build());
+    assertEquals("n1:0", reply.getLeaderGrpc());
+    assertEquals(7, reply.getTerm());
+    assertEquals(List.of("n2"), greeted);
+    GroupSpec told = GroupSpec.of(reply.getSelf().getGroup());
+    assertTrue(told.peer("n1").orElseThrow().voter() && !told.peer("n2").orElseThrow().voter());
+  }
+}

@@ -1,0 +1,445 @@
+package io.quorate.server.cluster.status;
+
+import static io.quorate.server.cluster.FakeReplicator.peer;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.proto.v1.Acknowledgement;
+import io.quorate.proto.v1.AtRisk;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LinkStatus;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ReplicaStatus;
+import io.quorate.proto.v1.Setback;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.FakeReplicator;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+/** As seen by a in {a, b, c}, mostly. */
+class StatusTest {
+  private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").lead(5);
+  private final Map<String, NodeStatus> nodes = new HashMap<>();
+
+  StatusTest() {
+    node("a", "leader", 100);
+    node("b", "follower", 100);
+    node("c", "follower", 100);
+  }
+
+  private void node(String id, String role, long applied) {
+    nodes.put(
+        id,
+        NodeStatus.newBuilder()
+            .setId(id)
+            .setNodeId(id)
+            .setRole(role)
+            .setState("running")
+            .setTerm(5)
+            .setLeader("a")
+            .setLeaderReady(role.equals("leader"))
+            .setCommitIndex(100)
+            .setAppliedIndex(applied)
+            .setOperations(applied * 2)
+            .setTimeMs(1_000_000 + applied * 10)
+            .build());
+  }
+
+  private RequestException silence = RequestException.unavailable("silent");
+
+  private NodeStatus get(String id) {
+    return Objects.requireNonNull(nodes.get(id));
+  }
+
+  private void state(String id, String state) {
+    nodes.put(id, get(id).toBuilder().setState(state).build());
+  }
+
+  private StatusService service() {
+    return new StatusService(
+        "c",
+        raft,
+        () -> nodes.get("a"),
+        (id, timeout) ->
+            nodes.containsKey(id)
+                ? CompletableFuture.completedFuture(nodes.get(id))
+                : CompletableFuture.failedFuture(silence));
+  }
+
+  private ClusterStatus status() {
+    return service().cluster(Deadline.after(Duration.ofSeconds(1))).join();
+  }
+
+  private OkToStopReply okToStop(String node) {
+    return service().okToStop(node, Deadline.after(Duration.ofSeconds(1))).join();
+  }
+
+  private NodeStatus of(String id) {
+    return status().getNodesList().stream()
+        .filter(node -> node.getId().equals(id))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void aHealthyClusterIsWritableAndToleratesOneFailure() {
+    ClusterStatus status = status();
+    assertTrue(status.getWritable());
+    assertEquals("", status.getReason());
+    assertEquals(1, status.getFailureTolerance());
+    assertEquals("a", status.getLeader());
+    assertEquals(100, status.getCommitIndex());
+    assertEquals(
+        List.of("a", "b", "c"), status.getNodesList().stream().map(NodeStatus::getId).toList());
+    assertTrue(
+        status.getNodesList().stream()
+            .allMatch(node -> node.getVoter() && node.getReachable() && node.getLagMs() == 0));
+  }
+
+  @Test
+  void aNodeThatCannotAppendIsNotCounted() {
+    nodes.put("b", get("b").toBuilder().setState("recovering").setCannotAppend(true).build());
+
+    assertTrue(status().getWritable());
+    assertEquals(0, status().getFailureTolerance());
+    assertEquals(List.of(), status().getSuccessorsList());
+    assertFalse(okToStop("c").getOk());
+    assertTrue(okToStop("b").getOk());
+  }
+
+  @Test
+  void aSilentMemberIsListedWithWhatIsKnown() {
+    nodes.remove("c");
+    ClusterStatus status = status();
+    assertTrue(status.getWritable());
+    assertEquals(0, status.getFailureTolerance());
+    NodeStatus c = of("c");
+    assertFalse(c.getReachable());
+    assertEquals("unreachable", c.getState());
+    assertEquals("c:0", c.getAddress());
+    assertTrue(c.getVoter());
+    assertEquals(-1, c.getLagMs(), "not known is not zero");
+  }
+
+  @Test
+  void whoAnswersInThePlaceOfAMemberIsNamed() {
+    nodes.remove("c");
+    silence =
+        RequestException.of(
+            ErrorCode.WRONG_CLUSTER,
+            Outcome.NOT_APPLIED,
+            "a node of another cluster answers at c:0");
+    assertEquals("a node of another cluster answers at c:0", of("c").getReason());
+  }
+
+  /** What the leader a has heard, whoever answers here. */
+  private void heard(long silentMsOfB, long silentMsOfC) {
+    nodes.put(
+        "a",
+        get("a").toBuilder()
+            .addAcknowledgements(
+                Acknowledgement.newBuilder().setPeerId("b").setSilentMs(silentMsOfB))
+            .addAcknowledgements(
+                Acknowledgement.newBuilder().setPeerId("c").setSilentMs(silentMsOfC))
+            .build());
+  }
+
+  @Test
+  void whoAnswersAndAcknowledgesNothingDoesNotCount() {
+    heard(40, 34_000);
+    assertEquals(0, status().getFailureTolerance());
+    assertEquals("cut_off", of("c").getState());
+    assertEquals("leader a has heard nothing from it for 34000 ms", of("c").getReason());
+    assertEquals("running", of("b").getState());
+    assertFalse(okToStop("a").getOk());
+    assertFalse(okToStop("b").getOk());
+    assertTrue(okToStop("c").getOk());
+  }
+
+  @Test
+  void whatOnlyTheLeaderHasIsToldBeforeItIsStopped() {
+    assertFalse(status().hasAtRisk());
+    nodes.put(
+        "a",
+        Objects.requireNonNull(nodes.get("a")).toBuilder()
+            .setAtRisk(AtRisk.newBuilder().setOperations(7).setBytes(900))
+            .build());
+    assertEquals(7, status().getAtRisk().getOperations());
+    assertTrue(
+        okToStop("a").getConsequencesList().toString().contains("the last 7 acknowledged writes"));
+  }
+
+  @Test
+  void thePauseBetweenTwoHeartbeatsIsNoSilence() {
+    raft.minElectionTimeout = Duration.ofSeconds(20);
+    heard(40, 9_000);
+    assertEquals("running", of("c").getState());
+    assertEquals(1, status().getFailureTolerance());
+  }
+
+  @Test
+  void whoSharesItsNameIsAskedForByItsId() {
+    raft.members(List.of(peer("a"), peer("b"), peer("c1", "c"), peer("c2", "c")), List.of());
+    var failure = assertThrows(CompletionException.class, () -> okToStop("c"));
+    assertEquals(
+        "2 members are called c; give the id of the one you mean: c1 (at c:0) or c2 (at c:0)",
+        assertInstanceOf(RequestException.class, failure.getCause()).error().getMessage());
+    assertEquals(1, okToStop("c2").getConsequencesCount(), "that one does not answer");
+  }
+
+  @Test
+  void whoAcknowledgesCountsAlthoughItDoesNotAnswerHere() {
+    heard(40, 50);
+    nodes.remove("c");
+    assertEquals(1, status().getFailureTolerance());
+    assertEquals("unreachable", of("c").getState());
+    assertFalse(okToStop("b").getOk(), "c may have died since");
+  }
+
+  @Test
+  void aLeaderThatHearsNobodyIsNoMajority() {
+    heard(-1, 5000);
+    assertEquals("no majority: 1 of 3 voters can be reached, not b, c", status().getReason());
+  }
+
+  @Test
+  void withoutAMajorityItSaysWhoIsMissing() {
+    nodes.remove("b");
+    nodes.remove("c");
+    ClusterStatus status = status();
+    assertFalse(status.getWritable());
+    assertEquals("no majority: 1 of 3 voters can be reached, not b, c", status.getReason());
+    assertEquals(0, status.getFailureTolerance());
+  }
+
+  @Test
+  void aFullOrHaltedVoterDoesNotCountAlthoughItAnswers() {
+    state("b", "disk_full");
+    assertEquals(1, status().getFailureTolerance(), "it goes on with what is left");
+    nodes.put("b", get("b").toBuilder().setRole("none").build());
+    assertEquals(0, status().getFailureTolerance());
+    state("c", "halted");
+    assertFalse(status().getWritable());
+    assertTrue(of("c").getReachable());
+  }
+
+  @Test
+  void withMostDisksFullItIsNotWritable() {
+    state("a", "disk_full");
+    assertTrue(status().getWritable());
+    state("c", "disk_full");
+    assertFalse(status().getWritable());
+    assertTrue(status().getReason().startsWith("the disks of a, c are full"));
+  }
+
+  @Test
+  void withoutALeaderItIsNotWritableButStillAnswers() {
+    node("a", "candidate", 90);
+    assertEquals("no leader: an election is under way", status().getReason());
+    assertEquals("", status().getLeader());
+    assertEquals(10, of("a").getLagEntries(), "behind the highest commit index known");
+    nodes.put("a", get("a").toBuilder().setRole("leader").build());
+    assertEquals("leader a is not ready yet", status().getReason());
+  }
+
+  @Test
+  void aSilentPrimaryIsStillNamedAndItsReplicasSayHowOldTheirStateIs() {
+    raft.members(List.of(FakeReplicator.peer("b")), List.of(FakeReplicator.peer("a")));
+    nodes.remove("b");
+    node("a", "learner", 100);
+    var replica = get("a").toBuilder().setLagMs(4000);
+    replica.getReplicationBuilder().setMode("async");
+    nodes.put("a", replica.build());
+
+    assertEquals("b", status().getReplication().getPrimary());
+    assertEquals(4000, of("a").getLagMs());
+  }
+
+  @Test
+  void ofTwoThatClaimToLeadTheHigherTermIsBelieved() {
+    node("b", "leader", 100);
+    nodes.put("b", get("b").toBuilder().setTerm(6).build());
+    assertEquals("b", status().getLeader());
+    assertEquals(6, status().getTerm());
+  }
+
+  private void leaderSays(ReplicaStatus.Builder replica) {
+    nodes.put("a", get("a").toBuilder().clearReplicas().addReplicas(replica).build());
+  }
+
+  @Test
+  void lagIsWhatTheLeaderMeasured() {
+    node("b", "follower", 60);
+    NodeStatus b = of("b");
+    assertEquals(40, b.getLagEntries());
+    assertEquals(80, b.getLagOperations());
+    assertEquals(-1, b.getLagMs(), "nobody measured it");
+    assertFalse(b.hasLagBytes());
+    var word = ReplicaStatus.newBuilder().setNodeId("b").setReplicaState("connected");
+    leaderSays(word.setLagMs(300).setLagBytes(4096));
+    assertEquals(300, of("b").getLagMs());
+    assertEquals(4096, of("b").getLagBytes());
+    assertEquals("running", of("b").getState());
+    leaderSays(word.setLagMs(8_000).clearLagBytes().setReplicaState("lagging"));
+    assertFalse(of("b").hasLagBytes());
+    assertEquals("lagging", of("b").getState());
+    nodes.remove("b");
+    assertEquals(8_000, of("b").getLagMs(), "the leader knows it of a silent one, too");
+  }
+
+  @Test
+  void theLowestPlaceLeadsNext() {
+    assertEquals(List.of("c", "b"), status().getSuccessorsList(), "as an election would decide");
+    nodes.put("c", get("c").toBuilder().setSuccession(2).build());
+    nodes.put("b", get("b").toBuilder().setSuccession(1).build());
+    assertEquals(List.of("b", "c"), status().getSuccessorsList());
+    nodes.remove("c");
+    assertEquals(List.of(), status().getSuccessorsList(), "b alone is no majority");
+  }
+
+  private void apart(String from, String to, long microseconds) {
+    var link = LinkStatus.newBuilder().setPeerId(to).setRoundTripUs(microseconds);
+    nodes.put(from, get(from).toBuilder().addLinks(link).build());
+  }
+
+  @Test
+  void nodesOfOneRegionThatAreFarApartAreNamed() {
+    apart("a", "b", 900);
+    apart("a", "c", 1_850);
+    apart("c", "a", 1_850);
+    assertEquals(List.of(), status().getWarningsList(), "they may be anywhere");
+    nodes.replaceAll((id, node) -> node.toBuilder().setRegion("eu-west-1").build());
+    assertEquals(
+        List.of(
+            "a and c in region eu-west-1 are 1.8 ms apart (there and back): a write waits for"
+                + " that"),
+        status().getWarningsList());
+  }
+
+  @Test
+  void clocksAreComparedWithTheLeaders() {
+    for (String id : List.of("a", "b")) {
+      long wall = System.currentTimeMillis() + (id.equals("b") ? 3_600_000 : 0);
+      nodes.put(id, get(id).toBuilder().setWallMs(wall).build());
+    }
+    assertEquals(0, of("a").getClockOffsetMs());
+    assertTrue(Math.abs(of("b").getClockOffsetMs() - 3_600_000) < 60_000, of("b")::toString);
+    assertFalse(of("c").hasClockOffsetMs(), "an older node does not say its time");
+  }
+
+  @Test
+  void duringAJointConfigurationTheWorseMajorityCounts() {
+    raft.joint(Set.of("a", "b", "c"), Set.of("a", "d", "e"));
+    ClusterStatus status = status();
+    assertFalse(status.getWritable());
+    assertTrue(status.getReason().endsWith("not d, e"), status.getReason());
+  }
+
+  @Test
+  void stoppingOneOfThreeIsFineAndToleratesNoMore() {
+    OkToStopReply reply = okToStop("b");
+    assertTrue(reply.getOk(), reply::toString);
+    assertEquals(0, reply.getFailureToleranceAfter());
+    assertTrue(
+        reply.getConsequencesList().contains("no further voter may fail while it is stopped"));
+    assertTrue(reply.getConsequencesList().stream().anyMatch(text -> text.contains("ALL")));
+  }
+
+  @Test
+  void stoppingTheLeaderIsFineAndHandsOver() {
+    OkToStopReply reply = okToStop("a");
+    assertTrue(reply.getOk());
+    assertTrue(reply.getConsequencesList().getFirst().contains("a leads"));
+  }
+
+  @Test
+  void stoppingTheSecondOfThreeIsNot() {
+    nodes.remove("c");
+    OkToStopReply reply = okToStop("b");
+    assertFalse(reply.getOk());
+    assertEquals(
+        "without b no majority would be left: only a of 3 voters; reads and writes would stop",
+        reply.getReason());
+    OkToStopReply down = okToStop("c");
+    assertTrue(down.getOk(), "it is down already");
+    assertTrue(down.getConsequencesList().getFirst().contains("changes nothing"));
+  }
+
+  @Test
+  void stoppingTheOnlyNodeIsNot() {
+    raft.voters("a");
+    assertFalse(okToStop("a").getOk());
+    assertTrue(okToStop("a").getReason().contains("only voter"));
+  }
+
+  @Test
+  void stoppingALearnerNeverStopsWrites() {
+    raft.members(List.of(peer("a"), peer("b")), List.of(peer("c")));
+    OkToStopReply reply = okToStop("c");
+    assertTrue(reply.getOk());
+    assertTrue(
+        reply.getConsequencesList().stream().anyMatch(text -> text.contains("does not vote")));
+    assertFalse(okToStop("b").getOk());
+  }
+
+  @Test
+  void aClusterWithoutMajorityIsNotMadeWorseSilently() {
+    nodes.remove("b");
+    nodes.remove("c");
+    OkToStopReply reply = okToStop("b");
+    assertFalse(reply.getOk());
+    assertTrue(reply.getReason().contains("no majority as it is"));
+  }
+
+  @Test
+  void aRemainingMajorityThatNeedsALaggardIsSaid() {
+    node("c", "follower", 1);
+    nodes.replaceAll(
+        (id, node) ->
+            node.toBuilder()
+                .setCommitIndex(5000)
+                .setAppliedIndex(id.equals("c") ? 1 : 5000)
+                .build());
+    OkToStopReply reply = okToStop("b");
+    assertTrue(reply.getOk());
+    assertTrue(
+        reply.getConsequencesList().stream()
+            .anyMatch(text -> text.contains("needs a voter that is behind")),
+        reply::toString);
+  }
+
+  @Test
+  void anUnknownNodeIsNotFound() {
+    CompletionException failure = assertThrows(CompletionException.class, () -> okToStop("x"));
+    RequestException cause = assertInstanceOf(RequestException.class, failure.getCause());
+    assertEquals(ErrorCode.NOT_FOUND, cause.error().getCode());
+  }
+
+  @Test
+  void theLeaderSaysWhatKeepsAMemberFromItsPlaceUnlessThatOneKnowsBetter() {
+    nodes.put(
+        "a",
+        get("a").toBuilder()
+            .addSetbacks(Setback.newBuilder().setPeerId("b").setReason("b is behind"))
+            .addSetbacks(Setback.newBuilder().setPeerId("c").setReason("c waits"))
+            .build());
+    nodes.put("c", get("c").toBuilder().setReason("its disk is full").build());
+    assertEquals(
+        List.of("", "b is behind", "its disk is full"),
+        status().getNodesList().stream().map(NodeStatus::getReason).toList());
+  }
+}

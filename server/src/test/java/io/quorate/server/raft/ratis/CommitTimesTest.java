@@ -1,0 +1,45 @@
+package io.quorate.server.raft.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class CommitTimesTest {
+  private static final long MS = 1_000_000;
+  private long commit = -1;
+  private long nanos = 5_000 * MS;
+  private final CommitTimes times = new CommitTimes(() -> commit, () -> nanos);
+
+  private void look(long ms, long index) {
+    nanos += ms * MS;
+    commit = index;
+    times.look();
+  }
+
+  @Test
+  void itKnowsSinceWhenAnEntryIsMissing() {
+    assertEquals(Optional.of(Duration.ZERO), times.sinceNextAfter(-1));
+    look(0, 10);
+    look(1_000, 20);
+    look(500, 20);
+    assertEquals(Optional.of(Duration.ZERO), times.sinceNextAfter(20));
+    assertEquals(Optional.of(Duration.ofMillis(500)), times.sinceNextAfter(15));
+    assertEquals(Optional.of(Duration.ofMillis(500)), times.sinceNextAfter(10));
+    assertEquals(Optional.empty(), times.sinceNextAfter(5), "committed before it looked");
+    commit = 21;
+    assertEquals(Optional.of(Duration.ZERO), times.sinceNextAfter(20), "committed just now");
+  }
+
+  @Test
+  void whatIsLongAgoIsKnownRoughlyAndWhatIsRecentWell() {
+    for (int i = 0; i < 100_000; i++) {
+      look(100, i);
+    }
+    assertEquals(1_000, times.sinceNextAfter(99_988).orElseThrow().toMillis());
+    long roughly = times.sinceNextAfter(49_999).orElseThrow().toMillis();
+    assertTrue(Math.abs(roughly - 5_000_000) <= 250_000, "found " + roughly);
+  }
+}

@@ -1,0 +1,39 @@
+package io.quorate.server.raft.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.server.metrics.Metrics;
+import org.apache.ratis.metrics.MetricRegistryInfo;
+import org.junit.jupiter.api.Test;
+
+class MicrometerMetricRegistriesTest {
+  private static final String MEMBER = "id-1@group-A";
+  private final MicrometerMetricRegistries registries = new MicrometerMetricRegistries();
+
+  private static MetricRegistryInfo info(String component) {
+    return new MetricRegistryInfo(MEMBER, "ratis", component, "");
+  }
+
+  private static boolean shows(String meter) {
+    var node = Metrics.ofMember(MEMBER).orElseThrow();
+    return node.find(meter).tag(Metrics.RATIS_MEMBER, MEMBER).meter() != null;
+  }
+
+  @Test
+  void theServersMetersSurviveALossOfLeadershipAndEndWithTheDivision() {
+    String meter = "quorate.ratis.server.num_failed_client_write_on_server";
+    var server = info("server");
+    var elections = info("leader_election");
+    try (var _ = new Metrics("test", "n1", "id-1")) {
+      registries.create(elections);
+      registries.create(server).counter("numFailedClientWriteOnServer").inc();
+      assertTrue(shows(meter));
+      registries.remove(server); // as Ratis does when it leads no more
+      assertTrue(shows(meter));
+      registries.remove(elections);
+      registries.remove(server); // as it does when the division closes
+      assertFalse(shows(meter));
+    }
+  }
+}

@@ -1,0 +1,60 @@
+package io.quorate.server.raft.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
+import org.apache.ratis.proto.grpc.RaftClientProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RaftPortTest {
+  /** Each of these calls would go past the engine's sessions and our membership. */
+  @Test
+  void ratisServicesForClientsAndAdministratorsAreRefused(@TempDir Path directory)
+      throws Exception {
+    int port = TestRatis.freePort();
+    var channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+    try (var _ = TestRatis.host("a", TestRatis.settings(directory, port, Duration.ofMillis(300)))) {
+      var methods =
+          Stream.of(
+                  RaftClientProtocolServiceGrpc.getServiceDescriptor(),
+                  AdminProtocolServiceGrpc.getServiceDescriptor())
+              .flatMap(service -> service.getMethods().stream())
+              .toList();
+      for (MethodDescriptor<?, ?> method : methods) {
+        assertEquals(
+            Status.Code.PERMISSION_DENIED, call(channel, method), method.getFullMethodName());
+      }
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static <Q, R> Status.Code call(Channel channel, MethodDescriptor<Q, R> method)
+      throws Exception {
+    var ended = new CompletableFuture<Status>();
+    ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<R>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ended.complete(status);
+          }
+        },
+        new Metadata());
+    call.halfClose(); // a unary call is not sent before
+    return ended.get(30, TimeUnit.SECONDS).getCode();
+  }
+}

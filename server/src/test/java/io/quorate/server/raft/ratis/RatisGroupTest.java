@@ -1,0 +1,100 @@
+package io.quorate.server.raft.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.Engine;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.Role;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node of a group, with Ratis and a state, and nothing else of a server. */
+class RatisGroupTest {
+  /** Longer than any test: nobody is elected. */
+  private static final Duration NEVER = Duration.ofSeconds(30);
+
+  private final Ticker ticker = new Ticker();
+  private final Semaphore openings = new Semaphore(1);
+  private final RatisHost host;
+  private final RatisGroup replicator;
+
+  RatisGroupTest(@TempDir Path directory) throws IOException {
+    var a = TestRatis.peer("a", TestRatis.freePort());
+    var b = TestRatis.peer("b", TestRatis.freePort());
+    var settings =
+        TestRatis.settings(
+            directory.resolve("raft"), Integer.parseInt(a.raft().replaceFirst(".*:", "")), NEVER);
+    host = TestRatis.host("a", settings);
+    replicator =
+        new RatisGroup(
+            host,
+            settings,
+            GroupSpec.founded(new UUID(7, 8).toString(), List.of(a, b)),
+            new LocalStateHost(
+                new LocalState(Runnable::run),
+                () -> {
+                  openings.acquireUninterruptibly();
+                  return Engine.open(directory.resolve("state"), StoreOptions.SMALL);
+                },
+                new NoCheckpoints()),
+            new ReplicationTracker(Runnable::run),
+            Map::of,
+            ticker);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    openings.release(); // a test that failed may have left a start waiting
+    replicator.close();
+    host.close();
+    ticker.close();
+  }
+
+  @Test
+  void anElectionThatIsWonBeforeTheServerIsUpCounts() throws Exception {
+    BlockingQueue<Role> heard = new LinkedBlockingQueue<>();
+    replicator.onLeadershipChange(() -> heard.add(replicator.leadership().role()));
+    replicator.leaderReady(); // on Ratis' thread, which closes the division if this fails
+    assertEquals(Role.NONE, heard.poll(10, TimeUnit.SECONDS));
+    replicator.start();
+    Role told;
+    do { // it is also told that there are members now
+      told = heard.poll(10, TimeUnit.SECONDS);
+    } while (told == Role.NONE);
+    assertEquals(Role.FOLLOWER, told, "told once it is known");
+  }
+
+  @Test
+  void aStartOfTheDivisionThatWasNotWaitedForCountsWhenItEnds() throws Exception {
+    replicator.start();
+    DivisionLifecycle division = replicator.division();
+    division.stop();
+
+    Thread.currentThread().interrupt(); // sooner than the longest wait
+    assertThrows(IOException.class, division::start);
+    assertTrue(Thread.interrupted());
+    assertTrue(division.isStopped());
+
+    openings.release();
+    division.start();
+    assertEquals(Role.FOLLOWER, replicator.leadership().role());
+  }
+}

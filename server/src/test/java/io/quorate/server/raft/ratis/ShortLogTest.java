@@ -1,0 +1,73 @@
+package io.quorate.server.raft.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.Engine;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.ratis.log.LogSegmentFile;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A follower whose state is further than its log: it was killed while it installed a checkpoint, or
+ * the power failed before the log was written. Ratis takes no entry after such a log for as long as
+ * the leader stays; a node deletes it before its start, and goes on.
+ */
+class ShortLogTest {
+  private final PeerAddress self;
+  private final int port;
+  private final Path directory;
+
+  ShortLogTest(@TempDir Path directory) throws IOException {
+    this.directory = directory;
+    port = TestRatis.freePort();
+    self = TestRatis.peer("follower", port);
+  }
+
+  private RaftServer start() throws IOException {
+    return TestRatis.start(
+        self.id(),
+        GroupSpec.founded(
+            SimulatedLeader.GROUP.toString(),
+            List.of(TestRatis.peer("leader", 1), self, TestRatis.peer("c", 2))),
+        new RatisHost.Hosted(
+            TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5)),
+            TestRatis.host(directory.resolve("state")),
+            new ReplicationTracker(Runnable::run),
+            new DiskFence(),
+            () -> true,
+            List.of()));
+  }
+
+  private AppendResult append(long from, long to) throws InterruptedException {
+    try (var leader = new SimulatedLeader(self.id(), port)) {
+      leader.append(from, to);
+      return leader.reply().getResult();
+    }
+  }
+
+  @Test
+  void goesOnFromTheState() throws Exception {
+    try (var _ = start()) {
+      assertEquals(AppendResult.SUCCESS, append(0, 5));
+    }
+    try (var engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL)) {
+      engine.advance(1, 10);
+      engine.flush();
+    }
+    LogSegmentFile.deleteAll(
+        directory.resolve("raft").resolve(SimulatedLeader.GROUP.toString()).resolve("current"));
+    try (var _ = start()) {
+      assertEquals(AppendResult.SUCCESS, append(11, 12));
+    }
+  }
+}

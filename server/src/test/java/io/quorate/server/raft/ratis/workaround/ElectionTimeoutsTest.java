@@ -1,0 +1,54 @@
+package io.quorate.server.raft.ratis.workaround;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Test;
+
+class ElectionTimeoutsTest {
+  private static final DivisionProperties CONFIGURED =
+      new DivisionProperties() {
+        @Override
+        public TimeDuration minRpcTimeout() {
+          return TimeDuration.valueOf(150, TimeUnit.MILLISECONDS);
+        }
+
+        @Override
+        public TimeDuration maxRpcTimeout() {
+          return TimeDuration.valueOf(300, TimeUnit.MILLISECONDS);
+        }
+
+        @Override
+        public TimeDuration rpcSleepTime() {
+          return TimeDuration.ONE_SECOND;
+        }
+
+        @Override
+        public TimeDuration rpcSlownessTimeout() {
+          return TimeDuration.ONE_MINUTE;
+        }
+      };
+
+  private final ElectionTimeouts timeouts = new ElectionTimeouts(CONFIGURED);
+
+  @Test
+  void electionsWaitLongerAndALeaderIsBelievedInAsBefore() {
+    timeouts.stretch(4);
+    assertEquals(600, timeouts.minRpcTimeoutMs());
+    assertEquals(1200, timeouts.maxRpcTimeoutMs());
+    assertEquals(CONFIGURED.minRpcTimeout(), timeouts.minRpcTimeout());
+  }
+
+  /** As Ratis reads them; it fails for good to stand for election when they cross. */
+  @Test
+  void whoReadsBothWhileTheyShrinkGetsNoMaximumBelowTheMinimum() {
+    timeouts.stretch(16);
+    int min = timeouts.minRpcTimeoutMs();
+    timeouts.stretch(1);
+    assertTrue(timeouts.maxRpcTimeoutMs() >= min);
+    assertEquals(300, timeouts.maxRpcTimeoutMs());
+  }
+}

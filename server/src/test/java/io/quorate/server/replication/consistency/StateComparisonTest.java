@@ -1,0 +1,261 @@
+package io.quorate.server.replication.consistency;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.KvOperation;
+import io.quorate.command.Precondition;
+import io.quorate.command.ProposedCommand;
+import io.quorate.engine.Engine;
+import io.quorate.engine.View;
+import io.quorate.proto.internal.v1.CompareReply;
+import io.quorate.proto.internal.v1.CompareRequest;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Difference;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ScrubReport;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.FakeReplicator;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members apply the same entries, but for what a test plants. */
+class StateComparisonTest {
+  /** More than are listed at once. */
+  private static final int KEYS = 3000;
+
+  @TempDir private Path folder;
+  private final Map<String, Member> members = new TreeMap<>();
+  private String dispute = "";
+  private String damaged = "";
+  private long index;
+
+  private final class Member {
+    final LocalState state = new LocalState(Runnable::run);
+    final Engine engine;
+    final ScrubSnapshot copy;
+    String wrong = "";
+
+    Member(String name) {
+      engine = Engine.open(folder.resolve(name), StoreOptions.SMALL);
+      state.opened(engine);
+      copy =
+          new ScrubSnapshot(
+              state,
+              why -> {
+                wrong = why;
+                return true;
+              });
+    }
+
+    void apply(Command... commands) {
+      engine.apply(
+          1,
+          index,
+          new Entry(index, index, List.of(commands).stream().map(ProposedCommand::of).toList()));
+      state.applied(engine.applied());
+    }
+  }
+
+  private void start(String... names) {
+    for (String name : names) {
+      members.put(name, new Member(name));
+    }
+    IntStream.range(0, KEYS)
+        .mapToObj(key -> put("key-%05d".formatted(key), "x".repeat(200)))
+        .gather(Gatherers.windowFixed(500)) // within the work budget of one entry
+        .forEach(puts -> applyToAll(puts.toArray(Command[]::new)));
+  }
+
+  private Member member(String name) {
+    return Objects.requireNonNull(members.get(name));
+  }
+
+  private void applyToAll(Command... commands) {
+    index++;
+    members.values().forEach(member -> member.apply(commands));
+  }
+
+  private void applyTo(String member, Command... commands) {
+    index++;
+    member(member).apply(commands);
+  }
+
+  private static Command put(String key, String value) {
+    return new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value));
+  }
+
+  private ScrubReport compare() throws InterruptedException {
+    return compare(members.keySet(), members.keySet());
+  }
+
+  private ScrubReport compare(Set<String> asked, Set<String> voters) throws InterruptedException {
+    Membership all = new FakeReplicator("a").voters(voters.toArray(String[]::new)).membership();
+    var comparison =
+        new StateComparison(
+            asked,
+            all,
+            this::ask,
+            (space, key) -> {
+              try (View view = member("a").engine.view()) {
+                return view.name(space, key);
+              }
+            },
+            progress -> {});
+    ScrubReport report = comparison.run("a", this::logMark);
+    dispute = comparison.dispute(asked);
+    members.values().forEach(member -> assertEquals(0, member.engine.openViews()));
+    return report;
+  }
+
+  private CompletableFuture<CompareReply> ask(String member, CompareRequest step) {
+    if (step.hasVerify() && member.equals(damaged)) {
+      return CompletableFuture.failedFuture(RequestException.corrupt("planted"));
+    }
+    return members.containsKey(member)
+        ? member(member).copy.answer(step)
+        : CompletableFuture.failedFuture(new IOException("it is away"));
+  }
+
+  /** After the mark members differ, as they do while writes go on and one is behind. */
+  private CompletableFuture<Long> logMark() {
+    applyToAll(new Command.DigestMark());
+    long mark = index;
+    members.keySet().stream()
+        .limit(members.size() - 1)
+        .forEach(member -> applyTo(member, put("key-00007", "later on " + member)));
+    return CompletableFuture.completedFuture(mark);
+  }
+
+  @AfterEach
+  void close() {
+    members
+        .values()
+        .forEach(
+            member -> {
+              member.copy.close();
+              member.engine.close();
+            });
+  }
+
+  @Test
+  void equalCopiesMatchWhateverIsWrittenMeanwhile() throws InterruptedException {
+    start("a", "b", "c");
+    ScrubReport report = compare();
+    assertEquals("match", report.getResult(), report::toString);
+    members.values().forEach(member -> assertEquals(report, member.copy.report()));
+    assertEquals(KEYS, report.getKeys());
+  }
+
+  @Test
+  void itNamesTheRecordsAndWhoIsWrong() throws InterruptedException {
+    start("a", "b", "c", "d", "e");
+    applyToAll(
+        new DocumentOperation.CreateCollection(
+            Collection.newBuilder().setName("people").setDimension(2).build()));
+    Document ada = Document.newBuilder().setId("ada").addVector(1).addVector(0).build();
+    Document bob = ada.toBuilder().setId("bob").build();
+    applyToAll(documents(ada, bob));
+    applyTo("b", put("key-00005", "wrong"), put("key-02000x", "too much"));
+    applyTo("b", new KvOperation.Delete(Bytes.utf8("key-02999")));
+    applyTo("c", documents(ada.toBuilder().setVector(0, 2).build()));
+
+    ScrubReport report = compare();
+    assertEquals("differ", report.getResult());
+    assertEquals(
+        List.of("key-00005 b", "key-02000x b", "key-02999 b"),
+        report.getDifferencesList().stream()
+            .filter(each -> each.getKind().equals("key"))
+            .map(StateComparisonTest::text)
+            .toList());
+    assertTrue(
+        report.getDifferencesList().stream()
+            .anyMatch(
+                each ->
+                    each.getKind().equals("document")
+                        && each.getCollection().equals("people")
+                        && text(each).equals("ada c")),
+        report::toString);
+    assertFalse(report.toString().contains("bob"), report::toString);
+    assertEquals(List.of("b"), report.getDifferences(2).getAbsentList());
+    assertEquals("", member("a").wrong);
+    assertTrue(member("b").wrong.contains("key key-00005 and 2 more"));
+    assertFalse(member("c").wrong.isEmpty());
+    assertEquals("", dispute);
+  }
+
+  private static Command documents(Document... documents) {
+    return new DocumentOperation.Put("people", List.of(documents), Precondition.NONE);
+  }
+
+  private static String text(Difference difference) {
+    return difference.getKey().toStringUtf8() + " " + String.join(", ", difference.getWrongList());
+  }
+
+  @Test
+  void ofTwoNobodyIsCalledWrong() throws InterruptedException {
+    start("a", "b");
+    applyTo("b", put("key-00005", "wrong"));
+    ScrubReport report = compare();
+    assertEquals("differ", report.getResult());
+    assertEquals("a | b", report.getDifferences(0).getParties());
+    assertEquals(0, report.getDifferences(0).getWrongCount());
+    assertTrue(members.values().stream().allMatch(member -> member.wrong.isEmpty()));
+    assertTrue(dispute.contains("a | b (key key-00005)"), dispute);
+  }
+
+  /** Each of them is outvoted, and together they are a majority of the voters. */
+  @Test
+  void nodesWithoutWhichNobodyCouldBeElectedServeOn() throws InterruptedException {
+    start("a", "b", "c");
+    applyTo("b", put("key-00005", "wrong"));
+    applyTo("c", put("key-00006", "wrong"));
+    ScrubReport report = compare();
+    assertEquals(List.of("b"), report.getDifferences(0).getWrongList());
+    assertEquals(List.of("c"), report.getDifferences(1).getWrongList());
+    assertTrue(members.values().stream().allMatch(member -> member.wrong.isEmpty()));
+    assertTrue(dispute.contains("the data of b, c is wrong"), dispute);
+  }
+
+  /** A witness is not compared, and may be away. */
+  @Test
+  void nobodyHaltsWhoseVoteIsNeeded() throws InterruptedException {
+    start("a", "b");
+    damaged = "b";
+    assertEquals("differ", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
+    assertEquals("", member("b").wrong);
+    assertTrue(dispute.contains("the data of b is wrong"), dispute);
+    start("w");
+    assertEquals("differ", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
+    assertEquals("planted", member("b").wrong);
+  }
+
+  @Test
+  void whoCannotBeAskedIsNotCalledEqual() throws InterruptedException {
+    start("a", "b", "c");
+    member("c").state.halt("planted");
+    ScrubReport report = compare();
+    assertEquals("not_checked", report.getResult());
+    assertEquals("match", report.getNodes(1).getResult());
+    assertEquals("it has halted", report.getNodes(2).getReason());
+  }
+}

@@ -1,0 +1,95 @@
+package io.quorate.server.replication.promotion;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.ClusterCodec;
+import io.quorate.command.ReplicaSet;
+import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.GroupSpec;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Of the nodes b and c, which have data, and the witness a. */
+class MemberStatesTest {
+  private static final ReplicaSet ALL = electing("a", "b", "c");
+
+  private static ReplicaSet electing(String... members) {
+    return ReplicaSet.electing("b", Set.of(members), false, 1);
+  }
+
+  private static TakeOverReply reply(String id, long end, ReplicaSet... known) {
+    return TakeOverReply.newBuilder()
+        .setNodeId(id)
+        .setLastTerm(1)
+        .setLastIndex(end)
+        .addWitnesses("a")
+        .addAllInDoubt(Arrays.stream(known).map(ClusterCodec::encode).toList())
+        .build();
+  }
+
+  private static MemberStates answers(TakeOverReply... replies) {
+    Map<String, TakeOverReply> byId = new TreeMap<>();
+    for (TakeOverReply reply : replies) {
+      byId.put(reply.getNodeId(), reply);
+    }
+    return new MemberStates(new GroupSpec("group", 1, List.of(), null), byId);
+  }
+
+  @Test
+  void ofEqualLogsOneWithDataIsGoneOnFrom() {
+    assertEquals("b", answers(reply("a", 7, ALL), reply("b", 7, ALL)).founder("a"));
+    assertEquals("a", answers(reply("a", 8, ALL), reply("b", 7, ALL)).founder("b"));
+    MemberStates all = answers(reply("a", 7, ALL), reply("b", 7, ALL), reply("c", 7, ALL));
+    assertEquals("b", all.founder("b"));
+    assertEquals("c", all.founder("c"));
+  }
+
+  @Test
+  void withoutTheTargetOneThatCanTakeWritesFounds() {
+    TakeOverReply full = reply("b", 7, ALL).toBuilder().setUnfit("its disk is full").build();
+    assertEquals("c", answers(full, reply("c", 7, ALL)).founder("d"));
+  }
+
+  /** Node c was the leader, and died after only the witness had heard of the change. */
+  @Test
+  void membersElectOnTheLogOfAWitnessWhileOneIsAddedOrRemoved() {
+    ReplicaSet removed = electing("a", "b");
+    assertFalse(answers(reply("a", 8, ALL, removed), reply("b", 7, ALL)).isStuck("b"));
+    ReplicaSet added = electing("a", "b", "c", "d");
+    MemberStates three = answers(reply("a", 8, ALL, added), reply("b", 7, ALL), reply("d", 7, ALL));
+    assertFalse(three.isStuck("b"));
+    assertTrue(three.mayElect("a"));
+  }
+
+  @Test
+  void whileAMemberIsReplacedNothingBeginsOnTheLogOfAWitness() {
+    ReplicaSet next = electing("a", "b", "d");
+    assertTrue(answers(reply("a", 8, ALL, next), reply("b", 7, ALL)).isStuck("b"));
+    assertFalse(answers(reply("a", 8, ALL, next), reply("b", 8, ALL, next)).isStuck("b"));
+    assertFalse(answers(reply("a", 8, ALL), reply("b", 7, ALL)).isStuck("b"));
+  }
+
+  @Test
+  void aDamagedLogCountsOnlyIfAnotherLogReachesItsFloor() {
+    TakeOverReply damaged = reply("b", 5, ALL).toBuilder().setFloorTerm(1).setFloorIndex(9).build();
+
+    assertFalse(answers(damaged, reply("c", 7, ALL)).loss().isNone());
+    assertTrue(answers(damaged, reply("c", 9, ALL)).loss().isNone());
+    // No majority had entries 8 and 9, so they were never acknowledged.
+    assertTrue(answers(reply("a", 7, ALL), damaged, reply("c", 7, ALL)).loss().isNone());
+  }
+
+  @Test
+  void aWitnessDoesNotGoOnAlone() {
+    assertThrows(RequestException.class, answers(reply("a", 7, ALL))::checkData);
+    answers(reply("a", 7, ALL), reply("b", 1, ALL)).checkData();
+  }
+}

@@ -1,0 +1,312 @@
+package io.quorate.server.replication.promotion;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
+
+import io.quorate.command.Entry;
+import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What whoever asks for a take-over is told, and what is left behind. */
+@Timeout(60)
+class PromotionCoordinatorTest {
+  @TempDir private Path folder;
+
+  private static Error fails(ErrorCode code, String words, Executable request) {
+    Error error = assertThrows(RequestException.class, request).error();
+    assertEquals(code, error.getCode(), error::toString);
+    assertSays(words, error.getMessage());
+    return error;
+  }
+
+  private static void assertSays(String words, String message) {
+    assertTrue(message.contains(words), message);
+  }
+
+  @Test
+  void aSwitchFailsWhenItsTargetDiesAlthoughAnotherMemberTakesWrites() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      members.get(1).onSeal = () -> members.get(2).up = false;
+      Error error =
+          fails(
+              ErrorCode.ABANDONED,
+              "n2 has not become the primary: n2 does not answer any more",
+              () -> members.get(3).promote("n2", false));
+      assertSays(members.serving().getFirst() + " is the primary now", error.getMessage());
+      assertFalse(members.isAnySealed());
+    }
+  }
+
+  @Test
+  @Timeout(value = 15, threadMode = SEPARATE_THREAD)
+  void writesResumeSoonWhenTheTargetFreezesWhileThePrimaryIsSealed() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      members.get(1).onSeal = () -> members.get(2).frozen = true;
+      assertAbandonedForSilence(members);
+    }
+  }
+
+  @Test
+  @Timeout(value = 15, threadMode = SEPARATE_THREAD)
+  void writesResumeSoonWhenTheTargetFreezesAfterItHasBegunItsEpoch() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      members.get(2).freezesAfter = TakeOverRequest::hasEnter;
+      assertAbandonedForSilence(members);
+    }
+  }
+
+  @Test
+  void aTargetThatWasSilentForAWhileIsNotBlamedForRefusing() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      members.get(1).onSeal = () -> members.get(2).up = false;
+      members.afterSeal =
+          () -> {
+            members.get(1).onSeal = () -> {};
+            members.get(2).up = true;
+          };
+      fails(
+          ErrorCode.ABANDONED,
+          "n2 stopped responding during the promotion",
+          () -> members.get(1).promote("n2", false));
+    }
+  }
+
+  @Test
+  void aModeChangeIsRefusedWhileAMemberRunsAnOlderVersion() {
+    try (var members = new FakeMembers(folder, 3, "async")) {
+      members.get(1).entryVersion = 1;
+      members.get(2).entryVersion = 1;
+      members.get(3).entryVersion = 0;
+      fails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
+      assertFalse(members.isAnySealed());
+
+      members.get(3).entryVersion = 1;
+      assertEquals(2, setSync(members).getEpoch());
+      assertTrue(isModeRecorded(members));
+    }
+  }
+
+  @Test
+  void aModeChangeNeedsToKnowTheVersionOfAnUnreachableMember() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      members.get(1).entryVersion = 6;
+      members.get(2).entryVersion = 6;
+      members.get(3).up = false;
+      fails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
+
+      members.get(1).entryVersion = Entry.VERSION;
+      assertEquals(2, setSync(members).getEpoch());
+    }
+  }
+
+  @Test
+  void anEpochThatBeganDuringAnUpgradeRecordsNoModeUntilTheModeIsSet() {
+    try (var members = new FakeMembers(folder, 3, "sync")) {
+      members.get(3).entryVersion = 0;
+      members.get(1).promote("n2", false);
+      assertFalse(isModeRecorded(members));
+
+      members.get(3).entryVersion = Entry.VERSION;
+      assertEquals(3, setSync(members).getEpoch());
+      assertTrue(isModeRecorded(members));
+      assertSays("already sync", setSync(members).getMessage());
+    }
+  }
+
+  private static PromotionReply setSync(FakeMembers members) {
+    return members.get(1).takeOver.promote(PromotionRequest.newBuilder().setMode("sync").build());
+  }
+
+  private static boolean isModeRecorded(FakeMembers members) {
+    return members.get(1).group.toProto().getLineage().getModeRecorded();
+  }
+
+  private static void assertAbandonedForSilence(FakeMembers members) {
+    fails(ErrorCode.ABANDONED, "n2 does not answer", () -> members.get(1).promote("n2", false));
+    assertEquals(1, members.serving().size());
+  }
+
+  /** As one does that has just started, and replays its log on a busy machine. */
+  @Test
+  void aReplicaThatIsSlowToAnswerIsWaitedForWhereItIsNeeded() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      members.get(2).takes = Duration.ofSeconds(2);
+      assertEquals("n2", members.get(1).promote("n2", false).getTo());
+
+      members.get(2).up = false;
+      members.get(3).takes = Duration.ofSeconds(2);
+      assertEquals("n1", members.get(1).promote("n1", false).getTo());
+    }
+  }
+
+  @Test
+  void aFounderWhoseAnswerIsLostMayBeThePrimaryBesideTheOldOne() {
+    try (var members = new FakeMembers(folder, 3, "async")) {
+      members.get(1).up = false;
+      members.losesAnswer =
+          request -> {
+            if (request.hasEnter()) {
+              members.get(2).up = false;
+              members.get(1).up = true;
+            }
+            return request.hasEnter();
+          };
+      Error error =
+          fails(ErrorCode.UNAVAILABLE, "epoch 2", () -> members.get(3).promote("n2", true));
+      assertEquals(Outcome.UNKNOWN, error.getOutcome());
+    }
+  }
+
+  @Test
+  void whoHasLeftThePrimarySealedSaysSoAndWhatHelps() {
+    try (var members = new FakeMembers(folder, 2, "async")) {
+      var n1 = members.get(1);
+      n1.onSeal = () -> members.get(2).up = false;
+      String advice = "quorate replication promote --node n1 --accept-loss";
+      Error error = fails(ErrorCode.UNAVAILABLE, advice, () -> n1.promote("n2", false));
+      assertEquals(Outcome.UNKNOWN, error.getOutcome());
+      assertSays("no member that answers takes writes", error.getMessage());
+      assertEquals(List.of(), members.serving());
+      fails(ErrorCode.REFUSED, advice, () -> n1.promote("n2", true));
+      fails(ErrorCode.REFUSED, advice, () -> n1.promote("", true));
+      assertTrue(n1.promote("n1", true).getDone());
+      assertEquals(List.of("n1"), members.serving());
+    }
+  }
+
+  @Test
+  void noReplicaIsSealedInVainWhenThePrimaryCannotWriteItsPromise() throws IOException {
+    try (var members = new FakeMembers(folder, 3, "async")) {
+      Files.createDirectory(folder.resolve("n1/node.json.new"));
+      var n2 = members.get(2);
+      var error = assertThrows(RequestException.class, () -> n2.promote("n2", false)).error();
+      assertFalse(members.isAnySealed());
+      assertEquals(List.of("n1"), members.serving());
+      assertEquals(ErrorCode.REFUSED, error.getCode());
+      assertSays("n1 cannot write its promise", error.getMessage());
+    }
+  }
+
+  @Test
+  void replicasThatAreEnoughReplaceAPrimaryThatCannotWriteItsPromise() throws IOException {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      Files.createDirectory(folder.resolve("n1/node.json.new"));
+      assertEquals("n2", members.get(2).promote("n2", false).getTo());
+    }
+  }
+
+  /** The ids decide whose list a look takes, so each replica lags once. */
+  @Test
+  void aReplicaThatLagsBehindARemovalDoesNotBringTheMemberBack() {
+    for (int round = 0; round < 2; round++) {
+      try (var members = new FakeMembers(folder.resolve("round" + round), 4, "semi-sync")) {
+        var stay = List.of(members.get(1), members.get(2), members.get(3));
+        var replicas =
+            stay.stream().skip(1).sorted(Comparator.comparing(each -> each.address.id())).toList();
+        var late = replicas.get(round);
+        var next = replicas.get(1 - round);
+        for (var member : List.of(members.get(1), next)) {
+          member.knows(member.group.groupId(), "semi-sync", stay);
+          member.end = new TermIndex(1, 12);
+        }
+        members.get(1).up = false;
+        members.get(4).up = round == 1;
+        late.promote(next.address.name(), false);
+        assertEquals(
+            List.of("n1", "n2", "n3"),
+            next.group.peers().stream().map(GroupSpec.Member::name).sorted().toList());
+      }
+    }
+  }
+
+  @Test
+  void theReplyTellsWhatItHasCost() {
+    try (var members = new FakeMembers(folder.resolve("async"), 2, "async")) {
+      assertSays("Nobody took writes for", members.get(1).promote("n2", false).getMessage());
+      members.get(2).up = false;
+      String message = members.get(1).promote("n1", true).getMessage();
+      assertSays("Acknowledged writes may be lost", message);
+      assertSays("ms from the request on", message);
+      assertFalse(message.contains("at most"), message);
+    }
+    try (var members = new FakeMembers(folder.resolve("semi-sync"), 2, "semi-sync")) {
+      members.get(1).up = false;
+      assertSays(
+          "Writes will wait for 1 member instead of 2 until n1 is back",
+          members.get(2).promote("n2", false).getMessage());
+    }
+  }
+
+  @Test
+  void aPromotionThroughAnotherNodeIsRefusedWhileOneIsUnderWay() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      var second = new CompletableFuture<PromotionReply>();
+      members.afterSeal =
+          () -> {
+            members.afterSeal = () -> {};
+            second.completeAsync(() -> members.get(3).promote("n3", false), Runnable::run);
+          };
+      assertEquals(2, members.get(2).promote("n2", false).getEpoch());
+      assertEquals(List.of("n2"), members.serving());
+      assertFalse(members.isAnySealed());
+      var refusal = (RequestException) second.exceptionNow();
+      assertEquals(ErrorCode.REFUSED, refusal.error().getCode());
+      assertSays("another promotion is under way", refusal.error().getMessage());
+    }
+  }
+
+  @Test
+  void aTargetThatCannotWriteItsPromiseIsNotTriedAgainAndAgain() throws IOException {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      Files.createDirectory(folder.resolve("n2/node.json.new"));
+      var n1 = members.get(1);
+      fails(ErrorCode.ABANDONED, "n2 could not be sealed", () -> n1.promote("n2", false));
+      assertEquals(List.of("n1"), members.serving());
+      assertEquals(3, n1.group.epoch());
+    }
+  }
+
+  @Test
+  void aWipedReplicaThatIsReplacedJustBeforeTheSealDoesNotComeBack() {
+    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+      var n1 = members.get(1);
+      var n2 = members.get(2);
+      var wiped = members.get(3).address;
+      members.get(3).up = false;
+      var anew = new PeerAddress("anew", "anew", wiped.grpc(), wiped.raft(), wiped.http());
+      var others = n1.group.peers().stream().filter(peer -> !peer.id().equals(wiped.id())).toList();
+      var replaced = n1.group.with(others).withLearner(anew);
+      n1.onSeal = () -> n1.group = replaced;
+
+      assertEquals("n2", n1.promote("n2", false).getTo());
+      assertEquals(
+          List.of("anew"),
+          n2.group.peers().stream()
+              .filter(peer -> peer.grpc().equals(wiped.grpc()))
+              .map(GroupSpec.Member::id)
+              .toList());
+    }
+  }
+}

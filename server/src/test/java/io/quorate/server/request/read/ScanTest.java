@@ -1,0 +1,342 @@
+package io.quorate.server.request.read;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.ReadOptions;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ScanPage;
+import io.quorate.proto.v1.ScanRequest;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.LeaderChangeNotifier;
+import io.quorate.server.transport.peer.FakeGroup;
+import io.quorate.server.transport.peer.FakePeerTransport;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class ScanTest {
+  private static final int MOST_PINNED = 5;
+  private static final CursorLimits PINS = new CursorLimits(MOST_PINNED, Duration.ofSeconds(60));
+
+  private final RequestContext soon = RequestContext.own(Duration.ofMinutes(1));
+  private static final ReadOptions EVENTUAL =
+      ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL).build();
+
+  @TempDir Path folder;
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
+  private final AtomicLong nanos = new AtomicLong(1_000_000_000);
+  private EngineReplica replica;
+  private ReadService reader;
+
+  @BeforeEach
+  void open() {
+    replica = new EngineReplica(folder);
+    reader = readerOf(group);
+    for (int i = 0; i < 10; i++) {
+      replica.put(1, 1 + i, "k" + i, "v" + i);
+    }
+  }
+
+  private ReadService readerOf(FakeGroup node) {
+    var links = new FakePeerTransport();
+    return new ReadService(
+        node,
+        replica,
+        links,
+        new ReadIndex(node, links, nanos::get),
+        new LeaderChangeNotifier(node),
+        "n1",
+        PINS,
+        _ -> {},
+        Runnable::run,
+        nanos::get);
+  }
+
+  @AfterEach
+  void close() {
+    reader.close();
+    assertEquals(0, reader.pinnedScans());
+    replica.close();
+  }
+
+  private static ScanRequest.Builder range(String start, String end) {
+    return ScanRequest.newBuilder()
+        .setStart(ByteString.copyFromUtf8(start))
+        .setEnd(ByteString.copyFromUtf8(end))
+        .setOptions(EVENTUAL);
+  }
+
+  private CompletableFuture<ReadReply> read(ScanRequest.Builder scan) {
+    return reader.read(ReadRequest.newBuilder().setOptions(EVENTUAL).setScan(scan).build(), soon);
+  }
+
+  private static List<String> keys(Iterable<KeyValue> records) {
+    List<String> keys = new ArrayList<>();
+    records.forEach(record -> keys.add(record.getKey().toStringUtf8()));
+    return keys;
+  }
+
+  private static List<String> values(Iterable<KeyValue> records) {
+    List<String> values = new ArrayList<>();
+    records.forEach(record -> values.add(record.getValue().toStringUtf8()));
+    return values;
+  }
+
+  @Test
+  void pagesOfAPinnedScanAreOfOneState() {
+    var scan = range("k1", "k6").setLimit(3).setPin(true);
+    ReadReply first = read(scan).join();
+    assertEquals(List.of("k1", "k2", "k3"), keys(first.getScan().getKvsList()));
+    assertEquals(1, reader.pinnedScans());
+    replica.put(1, 11, "k4", "changed");
+    ReadReply second = read(scan.setPage(first.getScan().getNextPage())).join();
+    assertEquals(List.of("v4", "v5"), values(second.getScan().getKvsList()));
+    assertEquals(first.getEvidence(), second.getEvidence());
+    assertTrue(second.getScan().getNextPage().isEmpty());
+    assertEquals(second, read(scan).join(), "the last page can be asked for again");
+    nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+    assertEquals(ErrorCode.PAGE_EXPIRED, Failures.of(read(scan)).getCode());
+    assertEquals(0, reader.pinnedScans());
+  }
+
+  @Test
+  void aScanThatGoesNoFurtherIsReleased() {
+    ByteString page = pinnedPage();
+    assertTrue(read(range("", "").setPage(page).setRelease(true)).join().hasScan());
+    assertEquals(0, reader.pinnedScans());
+    read(range("", "").setPage(page).setRelease(true)).join();
+  }
+
+  @Test
+  void aPageCanBeAskedForTwice() {
+    var scan = range("", "").setLimit(3).setPin(true);
+    ByteString next = read(scan).join().getScan().getNextPage();
+    ReadReply second = read(scan.setPage(next)).join();
+    assertEquals(second, read(scan.setPage(next)).join());
+  }
+
+  @Test
+  void aPageTokenOfAnOlderVersionSaysSo() {
+    var scan = range("", "").setLimit(3);
+    byte[] old = read(scan).join().getScan().getNextPage().toByteArray();
+    old[0] = 1;
+    old[20] ^= 1; // the hash of the range was another one
+    var error = Failures.of(read(scan.setPage(ByteString.copyFrom(old))));
+    assertEquals(ErrorCode.PAGE_EXPIRED, error.getCode(), error::getMessage);
+  }
+
+  @Test
+  void retriedPagesOfASlowScanLeaveThreadsToOthers() throws InterruptedException {
+    var scan = range("", "").setLimit(3).setPin(true);
+    scan.setPage(read(scan).join().getScan().getNextPage());
+    CursorTable.Pin pin =
+        reader.pages.find(
+            PageToken.decode(scan.getPage(), ScanRange.of(group.groupId, scan.build())));
+    var slow = new CompletableFuture<Void>();
+    var begun = new CountDownLatch(1);
+    Thread.startVirtualThread(
+        () ->
+            pin.read(
+                _ -> {
+                  begun.countDown();
+                  return slow.join();
+                }));
+    begun.await();
+    var retried = new ArrayList<CompletableFuture<ReadReply>>();
+    for (int i = 0; i < 100; i++) {
+      retried.add(read(scan));
+    }
+    try {
+      read(range("", "")).orTimeout(10, TimeUnit.SECONDS).join();
+    } finally {
+      slow.complete(null);
+    }
+    retried.forEach(page -> assertEquals(3, page.join().getScan().getKvsCount()));
+  }
+
+  @Test
+  void aPageOfAnotherClusterIsRefused() {
+    var scan = range("", "").setLimit(3);
+    ByteString next = read(scan).join().getScan().getNextPage();
+    group.groupId = "00000000-0000-0000-0000-000000000001";
+    assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(read(scan.setPage(next))).getCode());
+  }
+
+  @Test
+  void pagesOfAnUnpinnedScanAreOfTheStateOfTheirTime() {
+    var scan = range("k1", "k6").setLimit(3);
+    ReadReply first = read(scan).join();
+    assertEquals(0, reader.pinnedScans());
+    replica.put(1, 11, "k4", "changed");
+    ReadReply second = read(scan.setPage(first.getScan().getNextPage())).join();
+    assertEquals(List.of("changed", "v5"), values(second.getScan().getKvsList()));
+    assertEquals(11, second.getEvidence().getAppliedIndex());
+  }
+
+  @Test
+  void aByteBudgetEndsAPageAfterTheRecordThatReachesIt() {
+    var scan = range("", "").setPageBytes(5);
+    ScanPage page = read(scan).join().getScan();
+    assertEquals(List.of("k0", "k1"), keys(page.getKvsList()));
+    assertFalse(page.getNextPage().isEmpty());
+    assertEquals(
+        ErrorCode.INVALID_ARGUMENT,
+        Failures.of(read(range("", "").setPageBytes((4 << 20) + 1))).getCode());
+  }
+
+  @Test
+  void anEmptyRangeIsAnEmptyPage() {
+    ScanPage page = read(range("k5", "k5").setPin(true)).join().getScan();
+    assertEquals(0, page.getKvsCount());
+    assertTrue(page.getNextPage().isEmpty());
+    assertEquals(0, reader.pinnedScans());
+  }
+
+  private ByteString pinnedPage() {
+    return read(range("", "").setLimit(3).setPin(true)).join().getScan().getNextPage();
+  }
+
+  private ErrorCode pageError(ByteString page) {
+    return Failures.of(read(range("", "").setLimit(3).setPin(true).setPage(page))).getCode();
+  }
+
+  @Test
+  void aPageExpiresAMinuteAfterTheLastOne() {
+    ByteString page = pinnedPage();
+    nanos.addAndGet(Duration.ofSeconds(60).toNanos() - 1);
+    read(range("", "").setLimit(3).setPage(page)).join();
+    nanos.addAndGet(Duration.ofSeconds(60).toNanos() - 1);
+    read(range("", "").setLimit(3).setPage(page)).join();
+    nanos.addAndGet(Duration.ofSeconds(60).toNanos());
+    assertEquals(ErrorCode.PAGE_EXPIRED, pageError(page));
+    assertEquals(0, reader.pinnedScans());
+  }
+
+  @Test
+  void aReplacedStateVoidsEveryPage() {
+    ByteString page = pinnedPage();
+    replica.generation = 2;
+    assertEquals(ErrorCode.PAGE_EXPIRED, pageError(page));
+  }
+
+  @Test
+  void aPageOfAnotherNodeIsRefused() {
+    ByteString page = pinnedPage();
+    try (ReadService other = readerOf(new FakeGroup("b", "a", "b", "c"))) {
+      var request =
+          ReadRequest.newBuilder()
+              .setOptions(EVENTUAL)
+              .setScan(range("", "").setPage(page))
+              .build();
+      assertEquals(ErrorCode.PAGE_EXPIRED, Failures.of(other.read(request, soon)).getCode());
+    }
+  }
+
+  @Test
+  void aPageOfAnotherRangeOrNoTokenAtAllIsRefused() {
+    ByteString page = pinnedPage();
+    assertEquals(
+        ErrorCode.INVALID_ARGUMENT, Failures.of(read(range("k1", "").setPage(page))).getCode());
+    assertEquals(ErrorCode.INVALID_ARGUMENT, pageError(ByteString.copyFromUtf8("?")));
+    assertEquals(ErrorCode.INVALID_ARGUMENT, pageError(page.substring(0, 12)));
+    assertEquals(
+        ErrorCode.INVALID_ARGUMENT, pageError(ByteString.EMPTY.concat(page.substring(0, 26))));
+  }
+
+  @Test
+  void scansOfWhichNoSecondPageIsAskedForGiveWayToOneAnother() {
+    ByteString used = pinnedPage();
+    var scan = range("", "").setLimit(3);
+    read(scan.setPage(used)).join();
+    nanos.addAndGet(1);
+    ByteString first = pinnedPage();
+    for (int i = 0; i < 3 * MOST_PINNED; i++) {
+      nanos.addAndGet(1);
+      pinnedPage();
+    }
+    assertEquals(MOST_PINNED, reader.pinnedScans());
+    assertEquals(ErrorCode.PAGE_EXPIRED, pageError(first));
+    read(scan.setPage(used)).join();
+  }
+
+  @Test
+  void ofScansThatAreReadOnTheOneThatRestedLongestGivesWay() {
+    var pages = new ArrayList<ByteString>();
+    var scan = range("", "").setLimit(3);
+    for (int i = 0; i < MOST_PINNED; i++) {
+      pages.add(pinnedPage());
+      read(scan.setPage(pages.getLast())).join();
+      nanos.addAndGet(1);
+    }
+    read(scan.setPage(pages.getFirst())).join();
+    nanos.addAndGet(1);
+    pinnedPage();
+    assertEquals(ErrorCode.PAGE_EXPIRED, pageError(pages.get(1)));
+    read(scan.setPage(pages.getFirst())).join();
+  }
+
+  @Test
+  void aStreamedScanIsOfOneStateAndEndsAtItsLimit() {
+    var scan = reader.scan(range("", "").setPageBytes(5).setLimit(5).build(), soon).join();
+    replica.put(1, 11, "k3", "changed");
+    ScanPage first = scan.next();
+    assertEquals(List.of("k0", "k1"), keys(first.getKvsList()));
+    assertEquals("local", first.getEvidence().getMethod());
+    assertEquals(List.of("v2", "v3"), values(scan.next().getKvsList()));
+    ScanPage last = scan.next();
+    assertEquals(List.of("k4"), keys(last.getKvsList()));
+    assertTrue(last.getNextPage().isEmpty());
+    assertEquals(0, reader.pinnedScans());
+    assertThrows(IllegalStateException.class, scan::next);
+  }
+
+  @Test
+  void aStreamThatBrokeGoesOnByItsLastToken() {
+    ByteString next;
+    try (var scan = reader.scan(range("", "").setPageBytes(5).build(), soon).join()) {
+      next = scan.next().getNextPage();
+      assertEquals(1, reader.pinnedScans());
+    }
+    assertEquals(0, reader.pinnedScans());
+    assertEquals(
+        "k2",
+        keys(read(range("", "").setLimit(1).setPage(next)).join().getScan().getKvsList())
+            .getFirst());
+  }
+
+  @Test
+  void aStreamedScanThatRestsTooLongExpires() {
+    try (var scan = reader.scan(range("", "").setPageBytes(5).build(), soon).join()) {
+      scan.next();
+      nanos.addAndGet(PINS.rest().toNanos());
+      RequestException expired = assertThrows(RequestException.class, scan::next);
+      assertEquals(ErrorCode.PAGE_EXPIRED, expired.error().getCode());
+    }
+  }
+
+  @Test
+  void aStreamedScanDoesNotContinueAPage() {
+    var request = range("", "").setPage(pinnedPage()).build();
+    assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(reader.scan(request, soon)).getCode());
+  }
+}

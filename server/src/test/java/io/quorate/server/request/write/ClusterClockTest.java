@@ -1,0 +1,70 @@
+package io.quorate.server.request.write;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class ClusterClockTest {
+  private static final long START_MS = 1_800_000_000_000L;
+
+  /** Real time since the start. */
+  private long nowMs;
+
+  private ClusterClock clock(long wallAheadMs) {
+    return new ClusterClock(
+        () -> TimeUnit.MILLISECONDS.toNanos(nowMs), () -> START_MS + nowMs + wallAheadMs);
+  }
+
+  @Test
+  void aLeaseLastsItsTimeAfterAnIdleMinuteAndAChangeOfLeader() {
+    ClusterClock first = clock(0);
+    first.lead(START_MS);
+    long lastLogged = first.now();
+    nowMs += 60_000;
+    ClusterClock second = clock(0);
+    second.lead(lastLogged);
+    long granted = second.now();
+    nowMs += 19_999;
+    assertTrue(second.now() < granted + 20_000, "it ended early");
+    nowMs += 1;
+    assertEquals(granted + 20_000, second.now());
+  }
+
+  @Test
+  void noLeaseIsEverShorterThanItsTime() {
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    Random random = new Random(seed);
+    for (int run = 0; run < 200; run++) {
+      nowMs = 0;
+      List<ClusterClock> nodes = new ArrayList<>();
+      for (int node = 0; node < 3; node++) {
+        nodes.add(clock(random.nextLong(-172_800_000, 172_800_000)));
+      }
+      ClusterClock leader = nodes.getFirst();
+      leader.lead(START_MS);
+      long logged = START_MS;
+      List<long[]> entries = new ArrayList<>(); // real time, cluster time
+      for (int step = 0; step < 100; step++) {
+        nowMs += random.nextBoolean() ? random.nextLong(100) : random.nextLong(120_000);
+        if (random.nextInt(4) == 0) {
+          leader = nodes.get(random.nextInt(nodes.size()));
+          leader.lead(logged);
+        }
+        long time = leader.now();
+        assertTrue(time >= logged, () -> "it went back, seed " + seed);
+        logged = time;
+        for (long[] earlier : entries) {
+          // Both are rounded down to a millisecond.
+          assertTrue(
+              time - earlier[1] <= nowMs - earlier[0] + 1, () -> "it ran too fast, seed " + seed);
+        }
+        entries.add(new long[] {nowMs, time});
+      }
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package io.quorate.server.request.write;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.KvOperation;
+import io.quorate.command.Precondition;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.Result;
+import io.quorate.command.SessionOperation;
+import io.quorate.engine.Engine;
+import io.quorate.session.SessionCapacity;
+import io.quorate.store.StoreOptions;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The forecast against the engine, which applies the same entries some time later. */
+class EarlyAckPolicyTest {
+  private static final Bytes KEY = Bytes.utf8("key");
+  private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v".repeat(300)));
+
+  private final long seed = Long.getLong("quorate.seed", System.nanoTime());
+  private final Random random = new Random(seed);
+  private final Set<Result.Reason> refusals = EnumSet.noneOf(Result.Reason.class);
+  private long session = 1;
+  private long sequence;
+  private long acknowledged;
+  private long index;
+
+  private record Logged(Entry entry, BitSet certain, AtomicBoolean applied) {}
+
+  @Test
+  void aNewTermMayHaveEntriesThatTheForecastHasNotSeen() {
+    EarlyAckPolicy forecast = new EarlyAckPolicy(() -> true, (_, _) -> new SessionCapacity(0, 100));
+    assertTrue(forecast.beginTerm());
+    AtomicBoolean applied = new AtomicBoolean();
+    assertTrue(forecast.certain(put(1, 1), applied::get).isEmpty());
+    assertTrue(forecast.certain(put(2, 1), () -> false).isEmpty());
+    applied.set(true);
+    assertTrue(forecast.certain(put(3, 1), () -> false).get(0));
+  }
+
+  /** A leader that is not ready stamps the time of the last applied entry. */
+  @Test
+  void aSessionThatAnEntryAheadEndsStaysEnded() {
+    EarlyAckPolicy forecast =
+        new EarlyAckPolicy(
+            () -> true, (_, timeMs) -> new SessionCapacity(0, timeMs < 10 ? 100 : 0));
+    assertTrue(forecast.certain(put(1, 10), () -> false).isEmpty());
+    assertTrue(forecast.certain(put(2, 9), () -> false).isEmpty());
+  }
+
+  private static Entry put(long sequence, long timeMs) {
+    return new Entry(1, timeMs, timeMs, List.of(new ProposedCommand(1, sequence, 0, PUT)));
+  }
+
+  @Test
+  void aPutThatIsCalledCertainIsNeitherRefusedNorADuplicate(@TempDir Path folder) {
+    System.out.println("seed " + seed);
+    try (Engine engine = Engine.open(folder.resolve("state"), StoreOptions.DEFAULT)) {
+      EarlyAckPolicy forecast = new EarlyAckPolicy(() -> true, engine::sessionRoom);
+      Queue<Logged> log = new ArrayDeque<>();
+      long timeMs = 1;
+      int certain = 0;
+      for (int i = 0; i < 10_000; i++) {
+        timeMs += random.nextInt(100) == 0 ? 2000 : 1;
+        List<ProposedCommand> commands = new ArrayList<>();
+        for (int n = random.nextInt(3); n >= 0; n--) {
+          commands.add(next());
+        }
+        Entry entry = new Entry(Entry.VERSION, timeMs, timeMs, commands);
+        AtomicBoolean applied = new AtomicBoolean();
+        log.add(new Logged(entry, forecast.certain(entry, applied::get), applied));
+        while (!log.isEmpty() && random.nextInt(5) < 3) {
+          certain += apply(engine, log.remove());
+        }
+      }
+      assertTrue(certain > 1000, certain + " were certain, seed " + seed);
+      assertEquals(
+          EnumSet.complementOf(
+              EnumSet.of(
+                  Result.Reason.ALREADY_EXISTS, Result.Reason.INVALID, Result.Reason.TOO_LARGE)),
+          refusals,
+          "seed " + seed);
+    }
+  }
+
+  private int apply(Engine engine, Logged logged) {
+    List<AppliedCommand> results = engine.apply(1, ++index, logged.entry());
+    logged.applied().set(random.nextInt(10) > 0); // or its outcome stays unknown
+    for (int place = 0; place < results.size(); place++) {
+      AppliedCommand result = results.get(place);
+      if (logged.certain().get(place)) {
+        assertInstanceOf(Result.PutDone.class, result.result(), () -> result + ", seed " + seed);
+        assertFalse(result.duplicate(), "seed " + seed);
+      } else if (result.result() instanceof Result.Rejected rejected) {
+        refusals.add(rejected.reason());
+      }
+    }
+    return logged.certain().cardinality();
+  }
+
+  private ProposedCommand next() {
+    return switch (random.nextInt(80)) {
+      case 0, 1, 2 -> {
+        sequence = acknowledged = 0;
+        yield ProposedCommand.of(new SessionOperation.Open("", ++session));
+      }
+      case 3 -> ProposedCommand.of(new SessionOperation.Close(session));
+      case 4 -> ProposedCommand.of(new SessionOperation.Resolve(session, sequence + 2));
+      case 5 ->
+          ProposedCommand.of(
+              new Command.Configure(
+                  0, 0, 0, 1000, 2 + random.nextInt(40), 200 + random.nextInt(4000)));
+      case 6 -> inSession(new KvOperation.Put(KEY, KEY, Precondition.ABSENT, 0, false));
+      case 7 -> inSession(new KvOperation.Put(KEY, KEY, Precondition.NONE, 7, false));
+      case 8, 9 -> inSession(new KvOperation.Put(KEY, KEY, Precondition.NONE, 0, true));
+      case 10, 11 ->
+          new ProposedCommand(session, Math.max(1, sequence - random.nextInt(4)), 0, PUT);
+      case 12 -> ProposedCommand.of(PUT);
+      default -> inSession(PUT);
+    };
+  }
+
+  private ProposedCommand inSession(Command command) {
+    if (random.nextInt(5) == 0) {
+      acknowledged = sequence;
+    }
+    return new ProposedCommand(session, ++sequence, acknowledged, command);
+  }
+}

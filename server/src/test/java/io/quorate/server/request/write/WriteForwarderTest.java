@@ -1,0 +1,304 @@
+package io.quorate.server.request.write;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.proto.internal.v1.ForwardReply;
+import io.quorate.proto.internal.v1.ForwardResult;
+import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OpenSession;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Causes;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.ColdReads;
+import io.quorate.server.raft.LeaderChangeNotifier;
+import io.quorate.server.transport.peer.FakeGroup;
+import io.quorate.server.transport.peer.FakePeerTransport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class WriteForwarderTest {
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").follows("b", 5);
+  private final FakePeerTransport links = new FakePeerTransport();
+  private final WriteForwarder forwarder =
+      new WriteForwarder(group, links, new LeaderChangeNotifier(group));
+
+  private CompletableFuture<WriteReply> forward(long sequence) {
+    return forward(
+        WriteRequest.newBuilder().setSessionId(1).setSequence(sequence).build(),
+        Duration.ofSeconds(20));
+  }
+
+  private CompletableFuture<WriteReply> forward(WriteRequest write, Duration patience) {
+    return forwardAll(List.of(write), patience).getFirst();
+  }
+
+  private List<CompletableFuture<WriteReply>> forwardAll(
+      List<WriteRequest> writes, Duration patience) {
+    return forwarder.writeAll(writes, RequestContext.own(patience), Runnable::run);
+  }
+
+  private static Error error(CompletableFuture<?> future) {
+    ExecutionException failure =
+        assertThrows(ExecutionException.class, () -> future.get(20, TimeUnit.SECONDS));
+    return assertInstanceOf(
+            RequestException.class, Causes.of(Objects.requireNonNull(failure.getCause())))
+        .error();
+  }
+
+  private static void reply(FakePeerTransport.Asked asked) {
+    var reply = ForwardReply.newBuilder();
+    for (WriteRequest write : asked.frame().getForward().getWritesList()) {
+      reply.addResults(
+          ForwardResult.newBuilder()
+              .setReply(WriteReply.newBuilder().setNode("did " + write.getSequence())));
+    }
+    asked.answer().complete(LinkFrame.newBuilder().setForwarded(reply).build());
+  }
+
+  private static void refuse(FakePeerTransport.Asked asked, RequestException refusal) {
+    var reply =
+        ForwardReply.newBuilder().addResults(ForwardResult.newBuilder().setError(refusal.error()));
+    asked.answer().complete(LinkFrame.newBuilder().setForwarded(reply).build());
+  }
+
+  @Test
+  void theLeadersReplyIsPassedOn() {
+    var reply = forward(7);
+    assertEquals("b", links.await(0).peer());
+    reply(links.await(0));
+    assertEquals("did 7", reply.join().getNode());
+  }
+
+  @Test
+  void writesGoOutWhileReadsWaitForAColdDisk() throws InterruptedException {
+    var reads = new ColdReads();
+    var _ = forward(7);
+    links.await(0);
+    assertTrue(reads.goOn());
+  }
+
+  @Test
+  void theLeaderIsToldHowLongItMayWork() {
+    var _ = forward(WriteRequest.newBuilder().setTimeoutMs(60_000).build(), Duration.ofMillis(700));
+    int timeoutMs = links.await(0).frame().getForward().getWrites(0).getTimeoutMs();
+    assertTrue(timeoutMs > 0 && timeoutMs <= 700, "was " + timeoutMs);
+  }
+
+  @Test
+  void whatCameTogetherGoesTogetherAndWhatTakesItsOwnTimeAlone() {
+    var all = Concern.newBuilder().setKind(Concern.Kind.ALL);
+    WriteRequest put = WriteRequest.getDefaultInstance();
+    WriteRequest toAll = WriteRequest.newBuilder().setConcern(all).build();
+    WriteRequest open =
+        WriteRequest.newBuilder()
+            .setOperation(Operation.newBuilder().setOpenSession(OpenSession.getDefaultInstance()))
+            .build();
+    var _ = forwardAll(List.of(put, put, toAll, put, put, put, open, put), Duration.ofSeconds(20));
+    assertEquals(
+        List.of(2, 1, 3, 1, 1),
+        links.asked.stream().map(asked -> asked.frame().getForward().getWritesCount()).toList());
+  }
+
+  @Test
+  void whatWasRefusedTogetherIsTriedAgainTogether() {
+    WriteRequest put = WriteRequest.getDefaultInstance();
+    var replies = forwardAll(List.of(put, put), Duration.ofSeconds(20));
+    links.await(0).breaks(false);
+    reply(links.await(1));
+    replies.forEach(reply -> assertEquals("did 0", reply.join().getNode()));
+  }
+
+  @Test
+  void whatAnotherNodeForwardedGoesNoFurther() {
+    RequestContext forwarded =
+        new RequestContext(
+            Deadline.after(Duration.ofSeconds(20)), new Caller(Caller.Origin.NODE, "c"));
+    var reply =
+        forwarder
+            .writeAll(List.of(WriteRequest.getDefaultInstance()), forwarded, Runnable::run)
+            .getFirst();
+    assertEquals(ErrorCode.NOT_LEADER, error(reply).getCode());
+    assertTrue(links.asked.isEmpty());
+  }
+
+  private static void awaitLatch(CountDownLatch latch) {
+    try {
+      assertTrue(latch.await(10, TimeUnit.SECONDS));
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @Test
+  void whatWasNotSentIsSentToTheNextLeader() {
+    var reply = forward(7);
+    links.await(0).breaks(false);
+    group.follows("c", 6);
+    await().until(() -> links.asked.getLast().peer().equals("c") || unsent());
+    reply(links.asked.getLast());
+    assertEquals("did 7", reply.join().getNode());
+  }
+
+  /** Meanwhile the old leader may be tried again. */
+  private boolean unsent() {
+    FakePeerTransport.Asked last = links.asked.getLast();
+    if (last.peer().equals("b") && !last.answer().isDone()) {
+      last.breaks(false);
+    }
+    return false;
+  }
+
+  @Test
+  void aTargetThatDoesNotLeadSendsTheWriteOn() {
+    var reply = forward(7);
+    FakePeerTransport.Asked first = links.await(0);
+    group.follows("c", 6);
+    refuse(first, RequestException.notLeader("", "no"));
+    assertEquals("c", links.await(1).peer());
+    reply(links.await(1));
+    assertEquals("did 7", reply.join().getNode());
+  }
+
+  @Test
+  void whatWasSentAndNotAnsweredIsUnknownAndNeverSentAgain() {
+    var reply = forward(7);
+    links.await(0).breaks(true);
+    Error error = error(reply);
+    assertEquals(ErrorCode.LEADERSHIP_LOST, error.getCode());
+    assertEquals(Outcome.UNKNOWN, error.getOutcome());
+    assertTrue(error.getMessage().contains("name-b"), error.getMessage());
+    group.follows("c", 6);
+    assertEquals(1, links.asked.size());
+  }
+
+  @Test
+  void aRefusalWhoseOutcomeIsNotCertainIsNotRetried() {
+    var reply = forward(7);
+    refuse(
+        links.await(0), RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, "who knows"));
+    assertEquals(Outcome.UNKNOWN, error(reply).getOutcome());
+    assertEquals(1, links.asked.size());
+  }
+
+  @Test
+  void aFinalRefusalIsPassedOn() {
+    var reply = forward(7);
+    refuse(links.await(0), RequestException.tooLarge("much"));
+    assertEquals(ErrorCode.TOO_LARGE, error(reply).getCode());
+  }
+
+  @Test
+  void anAnswerWithoutAResultIsUnknown() {
+    var reply = forward(7);
+    links.await(0).answer().complete(LinkFrame.getDefaultInstance());
+    assertEquals(Outcome.UNKNOWN, error(reply).getOutcome());
+  }
+
+  @Test
+  void aSilentLeaderLeavesTheOutcomeUnknownAtTheDeadline() {
+    Error error = error(forward(WriteRequest.getDefaultInstance(), Duration.ofMillis(50)));
+    assertEquals(ErrorCode.TIMEOUT, error.getCode());
+    assertEquals(Outcome.UNKNOWN, error.getOutcome());
+  }
+
+  @RepeatedTest(3)
+  void whatExpiresWhileItIsPackedIsNotSaidToHaveHadNoEffect() {
+    CountDownLatch go = new CountDownLatch(1);
+    links.onAsk = asked -> awaitLatch(go);
+    List<WriteRequest> writes =
+        IntStream.range(0, WriteForwarder.MOST_WRITES)
+            .mapToObj(
+                i ->
+                    WriteRequest.newBuilder().setSequence(i).setTimeoutMs(1 + i * 31 % 200).build())
+            .toList();
+    CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS).execute(go::countDown);
+    var replies = forwardAll(writes, Duration.ofSeconds(20));
+    Set<Long> withoutEffect =
+        LongStream.range(0, replies.size())
+            .filter(i -> error(replies.get((int) i)).getOutcome() == Outcome.NOT_APPLIED)
+            .boxed()
+            .collect(Collectors.toSet());
+    assertEquals(
+        List.of(),
+        links.asked.stream()
+            .flatMap(asked -> asked.frame().getForward().getWritesList().stream())
+            .map(WriteRequest::getSequence)
+            .filter(withoutEffect::contains)
+            .toList());
+  }
+
+  @Test
+  void aLeaderIsWaitedFor() {
+    group.follows("", 5);
+    var reply = forward(7);
+    assertTrue(links.asked.isEmpty());
+    group.follows("c", 6);
+    assertEquals("c", links.await(0).peer());
+    reply(links.await(0));
+    assertEquals("did 7", reply.join().getNode());
+  }
+
+  @Test
+  void withoutALeaderItIsUnavailableAndNotApplied() {
+    group.follows("", 5);
+    Error error = error(forward(WriteRequest.getDefaultInstance(), Duration.ofMillis(100)));
+    assertEquals(ErrorCode.UNAVAILABLE, error.getCode());
+    assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
+  }
+
+  @Test
+  void nobodyIsWaitedForLongerThanTwoSeconds() {
+    group.follows("", 5);
+    long began = System.nanoTime();
+    assertEquals(ErrorCode.UNAVAILABLE, error(forward(7)).getCode());
+    assertTrue(System.nanoTime() - began < Duration.ofSeconds(6).toNanos());
+  }
+
+  @Test
+  void aNodeThatHasBecomeTheLeaderSaysSo() {
+    group.leads(6);
+    assertEquals(ErrorCode.NOT_LEADER, error(forward(7)).getCode());
+  }
+
+  @Test
+  void howMuchIsOnItsWayIsBounded() {
+    group.follows("", 5);
+    List<CompletableFuture<WriteReply>> waiting = new ArrayList<>();
+    for (int i = 0; i < WriteForwarder.MOST_WRITES; i++) {
+      waiting.add(forward(i));
+    }
+    assertEquals(ErrorCode.OVERLOADED, error(forward(0)).getCode());
+    links.onAsk = WriteForwarderTest::reply;
+    group.follows("c", 6);
+    waiting.forEach(CompletableFuture::join);
+    assertFalse(forward(0).isCompletedExceptionally());
+  }
+}

@@ -1,0 +1,169 @@
+package io.quorate.server.request.write;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.LeaseOperation;
+import io.quorate.command.Result;
+import io.quorate.command.SessionOperation;
+import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.LeaseGrant;
+import io.quorate.proto.v1.OpenSession;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.transport.peer.FakeGroup;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class WriteServiceTest {
+  private static final WriteRequest OPEN =
+      write(
+          Operation.newBuilder()
+              .setOpenSession(OpenSession.newBuilder().setClient("c").setSessionId(7)));
+
+  private final List<Command> logged = new CopyOnWriteArrayList<>();
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
+  private final Ticker ticker = new Ticker();
+  private final CompletableFuture<Void> membersAsked = new CompletableFuture<>();
+  private Supplier<CompletableFuture<Void>> asking = () -> membersAsked;
+  private final Proposer proposer =
+      new Proposer(
+          group,
+          new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
+          () -> Entry.VERSION,
+          () -> 0,
+          System::currentTimeMillis,
+          (commands, bytes) -> {},
+          ticker);
+  private final WriteService service =
+      new WriteService(
+          group,
+          proposer,
+          new WriteConcerns(group, new ReplicationTracker(Runnable::run), id -> false),
+          (requests, call, answering) ->
+              List.of(CompletableFuture.failedFuture(new AssertionError())),
+          new WriteValidator(1 << 20),
+          new WriteReplies(group.groupId(), "a"),
+          () -> asking.get());
+
+  @BeforeEach
+  void commitAtOnce() {
+    group.leads(2);
+    group.proposals =
+        entry -> {
+          entry.commands().forEach(each -> logged.add(each.command()));
+          return CompletableFuture.completedFuture(
+              new CommittedEntry(
+                  new TermIndex(2, logged.size()),
+                  entry.commands().stream()
+                      .map(each -> new AppliedCommand(new Result.Done(), logged.size(), false))
+                      .toList()));
+        };
+  }
+
+  @AfterEach
+  void close() {
+    proposer.close();
+    ticker.close();
+  }
+
+  private static WriteRequest write(Operation.Builder operation) {
+    return WriteRequest.newBuilder().setOperation(operation).build();
+  }
+
+  private CompletableFuture<WriteReply> write(WriteRequest request) {
+    return service
+        .writeAll(List.of(request), RequestContext.own(Duration.ofSeconds(30)), Runnable::run)
+        .getFirst();
+  }
+
+  private CompletableFuture<WriteReply> grant(long id) {
+    return write(
+        write(
+            Operation.newBuilder()
+                .setLeaseGrant(LeaseGrant.newBuilder().setLeaseId(id).setTtlMs(5_000))));
+  }
+
+  @Test
+  void aWriteThatCannotSucceedFailsAlone() {
+    WriteRequest put =
+        write(
+            Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("key"))));
+    List<CompletableFuture<WriteReply>> replies =
+        service.writeAll(
+            List.of(put, WriteRequest.getDefaultInstance(), put),
+            RequestContext.own(Duration.ofSeconds(30)),
+            Runnable::run);
+    assertEquals(
+        replies.get(0).join().getToken(), replies.get(2).join().getToken(), "one entry for both");
+    assertInstanceOf(RequestException.class, replies.get(1).exceptionNow());
+  }
+
+  @Test
+  void aBugInOneWriteKeepsNoneOfTheOthersBack() {
+    asking =
+        () -> {
+          throw new IllegalStateException("a test's bug");
+        };
+    WriteRequest grant =
+        write(Operation.newBuilder().setLeaseGrant(LeaseGrant.newBuilder().setTtlMs(5_000)));
+    List<CompletableFuture<WriteReply>> replies =
+        service.writeAll(
+            List.of(grant, OPEN, grant), RequestContext.own(Duration.ofSeconds(30)), Runnable::run);
+    assertInstanceOf(IllegalStateException.class, replies.get(1).exceptionNow());
+    replies.getFirst().join();
+    replies.getLast().join();
+  }
+
+  @Test
+  void sessionsOfTwoClustersHaveTwoIds() {
+    membersAsked.complete(null);
+    write(OPEN).join();
+    write(OPEN).join();
+    long first = ((SessionOperation.Open) logged.get(0)).sessionId();
+    long second = ((SessionOperation.Open) logged.get(1)).sessionId();
+    assertNotEquals(first, second);
+    // Counted ids stay below this for as long as anybody lives.
+    assertTrue(Math.min(first, second) > 1L << 32, first + " and " + second);
+  }
+
+  @Test
+  void aSessionWaitsUntilItIsKnownWhatTheMembersApply() throws Exception {
+    CompletableFuture<WriteReply> opened = write(OPEN);
+    assertThrows(TimeoutException.class, () -> opened.get(50, TimeUnit.MILLISECONDS));
+    grant(0).join();
+    membersAsked.complete(null);
+    opened.get(30, TimeUnit.SECONDS);
+    assertEquals(2, logged.size());
+  }
+
+  @Test
+  void aLeaseHasTheIdThatWasAskedForOrOneThatIsNowhereElse() {
+    grant(5).join();
+    grant(0).join();
+    assertEquals(new LeaseOperation.Grant(5, 5_000), logged.get(0));
+    assertTrue(((LeaseOperation.Grant) logged.get(1)).leaseId() > 1L << 32);
+  }
+}

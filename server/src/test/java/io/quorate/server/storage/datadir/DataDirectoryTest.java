@@ -1,0 +1,518 @@
+package io.quorate.server.storage.datadir;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.command.ReplicaSet;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.raft.Ballot;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+class DataDirectoryTest {
+  private static final String GROUP = UUID.randomUUID().toString();
+
+  @TempDir Path temp;
+
+  private DataDirectory open() {
+    return DataDirectory.open(temp.resolve("data"), "c", "n1");
+  }
+
+  private static GroupSpec groupOf(DataDirectory directory) {
+    return new GroupSpec(
+        GROUP,
+        1,
+        List.of(new GroupSpec.Member(directory.nodeId(), "n1", "h:0", "h:1", "h:2", true)));
+  }
+
+  /** A directory whose node has entered the group; its id. */
+  private String formed() {
+    try (DataDirectory directory = open()) {
+      directory.enter(groupOf(directory));
+      return directory.nodeId();
+    }
+  }
+
+  private static Path state(Path data) throws IOException {
+    return Files.createDirectories(data.resolve("groups").resolve(GROUP).resolve("state"));
+  }
+
+  private static String refusal(Executable opening) {
+    return String.valueOf(assertThrows(StartupException.class, opening).getMessage());
+  }
+
+  private static void delete(Path tree) throws IOException {
+    try (Stream<Path> files = Files.walk(tree)) {
+      for (Path file : files.sorted(java.util.Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  @Test
+  void anEmptyDirectoryGetsAnIdentityThatStays() {
+    String id;
+    try (DataDirectory directory = open()) {
+      id = directory.nodeId();
+      assertEquals(Optional.empty(), directory.formed());
+      assertFalse(directory.rejoins());
+      assertTrue(Files.isDirectory(directory.groups()));
+    }
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
+    }
+  }
+
+  @Test
+  void theGroupIsRememberedAndRaftFindsADirectoryThatNeverVoted() throws IOException {
+    String id = formed();
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
+      assertEquals(groupOf(directory), directory.formed().orElseThrow());
+      assertEquals(
+          "term=0\nvotedFor=\n",
+          Files.readString(directory.folder(GROUP).log().resolve("raft-meta")));
+    }
+  }
+
+  @Test
+  void anIdentityEntersOneGroupOnly() {
+    formed();
+    try (DataDirectory directory = open()) {
+      GroupSpec other = new GroupSpec(UUID.randomUUID().toString(), 1, groupOf(directory).peers());
+      assertThrows(IllegalStateException.class, () -> directory.enter(other));
+      GroupSpec withoutUs = new GroupSpec(GROUP, 1, List.of());
+      assertThrows(IllegalArgumentException.class, () -> directory.enter(withoutUs));
+      assertEquals(GROUP, directory.formed().orElseThrow().groupId());
+    }
+  }
+
+  @Test
+  void ownAddressesFollowTheConfiguration() {
+    String id = formed();
+    try (DataDirectory directory = open()) {
+      directory.refresh(new PeerAddress(id, "n1", "new:0", "new:1", "new:2"));
+    }
+    try (DataDirectory directory = open()) {
+      assertEquals("new:1", directory.formed().orElseThrow().peer(id).orElseThrow().raft());
+      assertTrue(directory.formed().orElseThrow().peer(id).orElseThrow().voter());
+    }
+  }
+
+  @Test
+  void aWipedLogEndsTheIdentityAndKeepsWhatIsLeft() throws IOException {
+    String id = formed();
+    Path data = temp.resolve("data");
+    Files.writeString(state(data).resolve("file"), "kept");
+    delete(data.resolve("groups").resolve(GROUP).resolve("current"));
+    String renewed;
+    try (DataDirectory directory = open()) {
+      renewed = directory.nodeId();
+      assertNotEquals(id, renewed);
+      assertEquals(Optional.empty(), directory.formed());
+      assertTrue(directory.rejoins());
+      assertFalse(Files.exists(directory.folder(GROUP).root()));
+      assertEquals("kept", Files.readString(state(data.resolve("old-" + id)).resolve("file")));
+      assertTrue(Files.readString(data.resolve("old-" + id).resolve("node.json")).contains(id));
+    }
+    try (DataDirectory directory = open()) {
+      assertEquals(renewed, directory.nodeId(), "renewed once, not at every start");
+      assertTrue(directory.rejoins());
+    }
+  }
+
+  @Test
+  void aMissingRaftMetaAloneEndsTheIdentity() throws IOException {
+    String id = formed();
+    Files.delete(temp.resolve("data/groups").resolve(GROUP).resolve("current/raft-meta"));
+    try (DataDirectory directory = open()) {
+      assertNotEquals(id, directory.nodeId());
+    }
+  }
+
+  @Test
+  void aLogThatAnEarlierVersionMarkedAsDamagedIsKept() throws IOException {
+    String id = formed();
+    Files.writeString(temp.resolve("data/groups").resolve(GROUP).resolve("DAMAGED"), "a reason");
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
+    }
+  }
+
+  @Test
+  void aLogThatAnEarlierVersionSetAsideIsTakenBack() throws IOException {
+    String id = formed();
+    Path data = temp.resolve("data");
+    Path meta = Path.of("groups", GROUP, "current", "raft-meta");
+    Files.delete(data.resolve(meta));
+    open().close();
+    Path old = data.resolve("old-" + id);
+    Files.writeString(old.resolve(meta), "term=3\nvotedFor=\n");
+    Files.writeString(old.resolve("groups").resolve(GROUP).resolve("DAMAGED"), "a reason");
+
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
+      assertTrue(directory.formed().isPresent());
+      assertTrue(Files.exists(data.resolve(meta)));
+    }
+  }
+
+  @Test
+  void segmentsWithoutRaftMetaAreNotSetAside() throws IOException {
+    String id = formed();
+    Path log = temp.resolve("data/groups").resolve(GROUP).resolve("current");
+    Files.move(log.resolve("raft-meta"), log.resolve("log_inprogress_0"));
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
+    }
+  }
+
+  @Test
+  void aLostStateAloneKeepsTheIdentity() throws IOException {
+    String id = formed();
+    delete(state(temp.resolve("data")));
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
+      assertTrue(directory.formed().isPresent());
+    }
+  }
+
+  @Test
+  void aRenewalThatWasInterruptedIsCompleted() throws IOException {
+    String id = formed();
+    Path data = temp.resolve("data");
+    // The log is moved, node.json is not yet replaced.
+    Files.createDirectories(data.resolve("old-" + id));
+    Files.move(data.resolve("groups"), data.resolve("old-" + id).resolve("groups"));
+    try (DataDirectory directory = open()) {
+      assertNotEquals(id, directory.nodeId());
+      assertTrue(Files.exists(data.resolve("old-" + id).resolve("groups").resolve(GROUP)));
+    }
+  }
+
+  @Test
+  void aGroupThatWasPreparedAndNotEnteredIsNotStarted() throws IOException {
+    String id;
+    try (DataDirectory directory = open()) {
+      id = directory.nodeId();
+      Files.createDirectories(directory.folder(GROUP).log());
+    }
+    try (DataDirectory directory = open()) {
+      assertEquals(id, directory.nodeId());
+      assertFalse(Files.exists(directory.folder(GROUP).root()));
+    }
+  }
+
+  /**
+   * As 0.1.0 left it: what {@link #formed} makes today, with the group's parts beside each other.
+   */
+  private String formedInFirstLayout() throws IOException {
+    String id = formed();
+    Path data = temp.resolve("data");
+    Files.writeString(state(data).resolve("file"), "kept");
+    Path group = data.resolve("groups").resolve(GROUP);
+    Files.move(group.resolve("state"), data.resolve("state"));
+    Files.writeString(data.resolve("installed-checkpoint"), "17");
+    Files.createDirectories(data.resolve("transfer/part"));
+    Files.move(data.resolve("groups"), data.resolve("raft"));
+    Path record = data.resolve("node.json");
+    String json = Files.readString(record);
+    assertTrue(json.contains("\"format\" : 2"), json);
+    Files.writeString(record, json.replace("\"format\" : 2", "\"format\" : 1"));
+    return id;
+  }
+
+  private void assertMoved(String id) throws IOException {
+    Path data = temp.resolve("data");
+    try (DataDirectory directory = open()) {
+      GroupDirectory group = directory.folder(GROUP);
+      assertEquals(id, directory.nodeId());
+      assertEquals("kept", Files.readString(group.state().resolve("file")));
+      assertEquals("17", Files.readString(group.installedCheckpoint()));
+      assertTrue(Files.exists(group.root().resolve("transfer/part")));
+      assertTrue(Files.exists(group.raftMeta()));
+      for (String old : List.of("raft", "state", "transfer", "installed-checkpoint")) {
+        assertFalse(Files.exists(data.resolve(old)), old);
+      }
+      assertTrue(
+          Files.readString(data.resolve("node.json")).contains("\"format\" : 2"),
+          "an older version would take the log for lost");
+    }
+  }
+
+  @Test
+  void theFirstLayoutIsLeftAndTheIdentityStays() throws IOException {
+    String id = formedInFirstLayout();
+    assertMoved(id);
+    assertMoved(id);
+  }
+
+  @Test
+  void aMoveOutOfTheFirstLayoutThatWasInterruptedGoesOn() throws IOException {
+    String id = formedInFirstLayout();
+    Path data = temp.resolve("data");
+    Files.createDirectories(data.resolve("groups"));
+    Files.move(data.resolve("raft").resolve(GROUP), data.resolve("groups").resolve(GROUP));
+    assertMoved(id);
+  }
+
+  @Test
+  void aLogThatWasWipedInTheFirstLayoutEndsTheIdentity() throws IOException {
+    String id = formedInFirstLayout();
+    delete(temp.resolve("data/raft"));
+    try (DataDirectory directory = open()) {
+      assertNotEquals(id, directory.nodeId());
+      Path old = temp.resolve("data").resolve("old-" + id);
+      assertEquals("kept", Files.readString(state(old).resolve("file")));
+    }
+  }
+
+  @Test
+  void dataThatWasCopiedBesideANewIdentityIsKept() throws IOException {
+    String id;
+    try (DataDirectory directory = open()) {
+      id = directory.nodeId();
+    }
+    Files.writeString(state(temp.resolve("data")).resolve("file"), "kept");
+    open().close();
+    Path old = temp.resolve("data").resolve("old-" + id);
+    assertEquals("kept", Files.readString(state(old).resolve("file")));
+  }
+
+  /** 0.1.0 made empty folders for a node that had not entered a group yet. */
+  @Test
+  void whatAnEndedIdentityLeftOutlivesTheFirstLayout() throws IOException {
+    open().close();
+    Path kept = left(UUID.randomUUID().toString(), 10);
+    Files.createDirectories(temp.resolve("data/raft"));
+    Files.createDirectories(temp.resolve("data/state"));
+    open().close();
+    assertTrue(Files.exists(kept.resolve("state/gen-1/file")));
+    assertFalse(Files.exists(temp.resolve("data/raft")));
+  }
+
+  @Test
+  void aLinkInTheFirstLayoutLeadsToTheSameFolder() throws IOException {
+    String id = formedInFirstLayout();
+    Path elsewhere = temp.resolve("elsewhere");
+    Files.move(temp.resolve("data/state"), elsewhere);
+    Files.createSymbolicLink(temp.resolve("data/state"), Path.of("../elsewhere"));
+    assertMoved(id);
+  }
+
+  @Test
+  void aCopyThatWasNotFinishedIsNotTaken() throws IOException {
+    formedInFirstLayout();
+    Files.createDirectories(temp.resolve("data/groups").resolve(GROUP));
+    assertTrue(refusal(this::open).contains("not finished"));
+  }
+
+  @Test
+  void dataOfAnotherNodeOrClusterIsRefusedWithBothNames() {
+    formed();
+    String cluster = refusal(() -> DataDirectory.open(temp.resolve("data"), "other", "n1"));
+    assertTrue(cluster.contains("\"c\"") && cluster.contains("\"other\""), cluster);
+    String node = refusal(() -> DataDirectory.open(temp.resolve("data"), "c", "n2"));
+    assertTrue(node.contains("\"n1\"") && node.contains("\"n2\""), node);
+    open().close(); // A refusal holds no lock.
+  }
+
+  @Test
+  void aNewerFormatIsRefused() throws IOException {
+    Path data = Files.createDirectories(temp.resolve("data"));
+    Files.writeString(data.resolve("node.json"), "{\"format\":3,\"something\":\"new\"}");
+    String message = refusal(this::open);
+    assertTrue(message.contains("format 3") && message.contains("newer"), message);
+  }
+
+  @Test
+  void anUnreadableRecordIsRefusedAndNotReplaced() throws IOException {
+    Path data = Files.createDirectories(temp.resolve("data"));
+    for (String text : List.of("", "{\"format\":1", "{\"format\":1}", "[]")) {
+      Files.writeString(data.resolve("node.json"), text);
+      assertThrows(StartupException.class, this::open, text);
+      assertEquals(text, Files.readString(data.resolve("node.json")));
+    }
+  }
+
+  @Test
+  void aLogWithoutARecordIsRefused() throws IOException {
+    formed();
+    Files.delete(temp.resolve("data/node.json"));
+    assertTrue(refusal(this::open).contains("node.json"));
+  }
+
+  @Test
+  void aSecondOpenInTheSameProcessIsRefused() {
+    try (DataDirectory first = open()) {
+      String message = refusal(this::open);
+      assertTrue(message.contains("pid " + ProcessHandle.current().pid()), message);
+      assertFalse(first.nodeId().isEmpty());
+    }
+    open().close();
+  }
+
+  @Test
+  void anotherProcessHoldsTheDirectoryUntilItDies() throws Exception {
+    Process holder =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Holder.class.getName(),
+                temp.resolve("data").toString())
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    try (BufferedReader out =
+        new BufferedReader(
+            new InputStreamReader(holder.getInputStream(), StandardCharsets.UTF_8))) {
+      while (!"held".equals(out.readLine())) {
+        assertTrue(holder.isAlive(), "the other process ended before it held the directory");
+      }
+      String message = refusal(this::open);
+      assertTrue(
+          message.contains("is used by a running process (pid " + holder.pid() + ")"), message);
+    } finally {
+      holder.destroyForcibly();
+      assertTrue(holder.waitFor(10, TimeUnit.SECONDS));
+    }
+    open().close();
+  }
+
+  /** Opens a directory and keeps it until it is killed. */
+  static final class Holder {
+    private Holder() {}
+
+    public static void main(String[] args) throws IOException {
+      try (DataDirectory directory = DataDirectory.open(Path.of(args[0]), "c", "n1")) {
+        System.out.println("held");
+        System.out.flush();
+        System.in.read();
+        System.out.println("gave up " + directory.nodeId());
+      }
+    }
+  }
+
+  /** As an identity that ended this long ago left it. */
+  private Path left(String id, long minutesAgo) throws IOException {
+    Path old = Files.createDirectories(temp.resolve("data").resolve("old-" + id));
+    Files.writeString(Files.createDirectories(old.resolve("state/gen-1")).resolve("file"), "kept");
+    Files.setLastModifiedTime(
+        old, FileTime.from(Instant.now().minus(Duration.ofMinutes(minutesAgo))));
+    return old;
+  }
+
+  @Test
+  void onlyTheNewestOfTheEndedIdentitiesIsKept() throws IOException {
+    formed();
+    Path oldest = left(UUID.randomUUID().toString(), 30);
+    Path newest = left(UUID.randomUUID().toString(), 10);
+    Path middle = left(UUID.randomUUID().toString(), 20);
+    Path somebodys = left("notes", 40);
+    open().close();
+    assertFalse(Files.exists(oldest));
+    assertFalse(Files.exists(middle));
+    assertTrue(Files.exists(newest.resolve("state/gen-1/file")));
+    assertTrue(Files.exists(somebodys), "no identity's");
+  }
+
+  @Test
+  void anIdentityThatEndsNowIsTheNewest() throws IOException {
+    String ending = formed();
+    Path before = left(UUID.randomUUID().toString(), 10);
+    delete(temp.resolve("data/groups"));
+    open().close();
+    assertFalse(Files.exists(before));
+    assertTrue(Files.exists(temp.resolve("data").resolve("old-" + ending)));
+  }
+
+  @Test
+  void aLineageThatAnOlderVersionWroteCanBeRead() throws IOException {
+    String id = formed();
+    String lineage =
+        """
+        "lineage": {
+          "id": "second",
+          "ancestors": [{"id": "first", "epoch": 1, "last_term": 1, "last_index": 7, "forced": false}],
+          "founding": {"primary": "%s", "members": ["%s"], "rule": 1, "mode": "async",
+            "sync_quorum": 1, "forced": false, "epoch": 2, "elected": true},
+          "before": [],
+          "restored": false
+        },
+        """
+            .formatted(id, id);
+    String json =
+        Files.readString(temp.resolve("data/node.json"))
+            .replace("\"peers\"", lineage + "\"peers\"");
+
+    NodeRecord record = NodeRecord.parse(json.getBytes(StandardCharsets.UTF_8), "node.json");
+
+    EpochHistory read = requireNonNull(requireNonNull(record.formed()).lineage());
+    assertFalse(read.modeRecorded());
+    assertFalse(read.ancestors().getFirst().restored());
+    // The older version rejects unknown fields, and must still be able to start on this file.
+    var mapper = new ObjectMapper();
+    assertEquals(mapper.readTree(json), mapper.readTree(record.toJson()));
+  }
+
+  /** A crash may come before the log has gone on: then it is still that of the former epoch. */
+  @Test
+  void aNodeGoesOnInALaterEpochWithTheLogOfTheFormerOne() throws IOException {
+    formed();
+    GroupSpec next;
+    try (DataDirectory directory = open()) {
+      GroupSpec first = groupOf(directory);
+      assertEquals(Optional.of(Ballot.of(first)), directory.promised());
+      Ballot ballot = new Ballot(2, UUID.randomUUID().toString());
+      directory.promise(ballot);
+      next =
+          new GroupSpec(
+              GROUP,
+              2,
+              first.peers(),
+              new EpochHistory(
+                  ballot.id(),
+                  List.of(new EpochHistory.Ancestor(GROUP, 1, 1, 7, false)),
+                  new ReplicaSet(
+                      directory.nodeId(), Set.of(directory.nodeId()), 1, "async", 1, false, 2),
+                  List.of()));
+      directory.succeed(next);
+      assertEquals(Optional.of(first), directory.former());
+    }
+    try (DataDirectory directory = open()) {
+      assertEquals(Optional.of(next), directory.formed());
+      assertEquals(Optional.of(Ballot.of(next)), directory.promised());
+      assertTrue(directory.former().isPresent());
+      Files.writeString(
+          directory.folder(GROUP).log().resolve("raft-meta"), "term=1000000000001\nvotedFor=\n");
+      assertEquals(Optional.empty(), directory.former());
+    }
+    try (DataDirectory directory = open()) {
+      assertEquals(Optional.of(next), directory.formed());
+    }
+  }
+}

@@ -1,0 +1,241 @@
+package io.quorate.server.storage.index;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.Precondition;
+import io.quorate.command.ProposedCommand;
+import io.quorate.document.IndexedContent;
+import io.quorate.engine.Engine;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Hit;
+import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.server.request.read.EngineReplica;
+import io.quorate.store.StoreOptions;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Full-text search in a collection created before analyzer versions existed, and in a new one. */
+class AnalyzerVersionsTest {
+  private static final String OLD = "old";
+  private static final String NEW = "new";
+  private static final List<String> BOTH = List.of(OLD, NEW);
+
+  private final Engine engine;
+  private final SearchIndexes indexes;
+
+  /** While set, the indexer does no work, so searches analyze the documents themselves. */
+  private volatile boolean indexerPaused = true;
+
+  AnalyzerVersionsTest(@TempDir Path directory) {
+    engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
+    create(Entry.TEXTS, OLD);
+    indexes =
+        new SearchIndexes(
+            directory,
+            new EngineReplica(engine),
+            () -> indexerPaused,
+            damage -> {
+              throw damage;
+            });
+    create(Entry.VERSION, NEW);
+  }
+
+  @AfterEach
+  void close() {
+    indexes.close();
+    engine.close();
+  }
+
+  @Test
+  void chineseAndJapaneseQuestionsFindDocumentsThatLackSomeOfTheirCharacters() {
+    put("zh", "这是一个分布式数据库");
+    put("ja", "パッケージを管理するツールです");
+    for (var collection : BOTH) {
+      assertEquals(List.of("zh"), ids(query(collection, "什么是分布式数据库")), collection);
+      assertEquals(List.of("ja"), ids(query(collection, "管理するツールは何ですか")), collection);
+      assertEquals(List.of(), ids(query(collection, "什么是分布式数据库").setAllWords(true)));
+      assertEquals(List.of("zh"), ids(query(collection, "数据库").setAllWords(true)));
+    }
+  }
+
+  @Test
+  void adjacentCharactersRankAboveScatteredOnes() {
+    put("a-scattered", "据说库存的数量不够");
+    put("b-adjacent", "这是一个新的分布式数据库");
+    for (var collection : BOTH) {
+      assertEquals("b-adjacent", ids(query(collection, "数据库")).getFirst(), collection);
+      assertEquals(List.of("b-adjacent"), ids(query(collection, "\"数据库\"")), collection);
+    }
+  }
+
+  @Test
+  void onlyNewCollectionsFoldAndSegmentEveryScript() {
+    var queries =
+        List.of(
+            List.of("Mu\u0308ller", "Müller"),
+            List.of("Ελληνικά", "ελληνικα"),
+            List.of("ΟΔΟΣ", "οδος"),
+            List.of("ёлка", "елка"),
+            List.of("l'ordinateur", "ordinateur"),
+            List.of("데이터베이스를", "데이터베이스"),
+            List.of("パッケージマネージャ", "パッケージ"),
+            List.of("ｶﾞｲﾄﾞ", "ガイド"),
+            List.of("การที่ได้ต้องแสดงว่างานดี", "แสดง"));
+    queries.forEach(pair -> put(pair.getFirst(), pair.getFirst()));
+    Runnable check =
+        () ->
+            assertAll(
+                queries.stream()
+                    .map(
+                        pair ->
+                            () -> {
+                              var text = pair.getLast();
+                              assertEquals(List.of(pair.getFirst()), ids(query(NEW, text)), text);
+                              assertEquals(List.of(), ids(query(OLD, text)), text);
+                            }));
+    check.run();
+    indexerPaused = false;
+    await().atMost(Duration.ofSeconds(30)).until(() -> indexedDocuments() == 2L * queries.size());
+    check.run();
+  }
+
+  @Test
+  void excerptsUseTheAnalyzerOfTheCollection() {
+    put("el", "Η ΟΔΟΣ είναι");
+    put("zh", "这是一个分布式数据库系统");
+    assertEquals("Η [ΟΔΟΣ] είναι", excerpt(query(NEW, "οδος")));
+    assertEquals("这是一个分布式[数据库]系统", excerpt(query(NEW, "数据库")));
+    assertEquals("这是一个分布式[数][据][库]系统", excerpt(query(OLD, "数据库")));
+  }
+
+  @Test
+  void anExcerptOfALongTextWithoutSpacesContinuesAfterTheMatch() {
+    put("zh", "数据库" + "很好".repeat(200));
+    assertTrue(excerpt(query(OLD, "数据库")).contains("[库]很好"));
+  }
+
+  @Test
+  void aHybridSearchAcceptsAnyText() {
+    put("a", "snail");
+    put("b", "fox");
+    assertAll(
+        BOTH.stream()
+            .flatMap(
+                collection ->
+                    Stream.of(
+                        () -> assertEquals(List.of("a", "b"), hybrid(collection, "???")),
+                        () -> assertEquals("b", hybrid(collection, "fox ".repeat(257)).getFirst()),
+                        () ->
+                            assertEquals(
+                                "b", hybrid(collection, "fox ".repeat(5000)).getFirst()))));
+  }
+
+  @Test
+  void anInchSignOrAnUnpairedQuoteDoesNotStartAPhrase() {
+    put("a", "a monitor with HDMI and a stand");
+    for (var collection : BOTH) {
+      for (var text :
+          List.of("27\" monitor with stand", "\"monitor with stand", "27\" monitor or 32\" TV")) {
+        assertEquals(List.of("a"), ids(query(collection, text)), text);
+      }
+      assertEquals(List.of(), ids(query(collection, "27\" \"monitor with stand\"")));
+    }
+  }
+
+  /** The expected digest and label were computed by the code before analyzer versions existed. */
+  @Test
+  void anOldCollectionKeepsItsDigestAndItsIndexDirectory(@TempDir Path directory) {
+    try (var old = Engine.open(directory, StoreOptions.SMALL)) {
+      var create = ProposedCommand.of(new DocumentOperation.CreateCollection(options(OLD)));
+      var _ = old.apply(1, 1, new Entry(Entry.TEXTS, 1, 1, List.of(create)));
+      try (var view = old.view()) {
+        assertEquals("e46cf8dbb1872fc90fe0955f9a0caaba", view.digest().root());
+        assertEquals(
+            "4096-old-words-177aefccffa6f74acbf1c497eac76e10",
+            view.read(IndexedContent::all).getLast().label());
+      }
+    }
+  }
+
+  private static Collection options(String name) {
+    return Collection.newBuilder().setName(name).setDimension(2).addTexts("body").build();
+  }
+
+  private void create(int entryVersion, String name) {
+    apply(entryVersion, new DocumentOperation.CreateCollection(options(name)));
+  }
+
+  private void put(String id, String text) {
+    var document =
+        Document.newBuilder().setId(id).addVector(1).addVector((float) engine.applied().index());
+    document
+        .getMetadataBuilder()
+        .addFieldsBuilder()
+        .setName("body")
+        .getValueBuilder()
+        .setText(text);
+    for (var collection : BOTH) {
+      apply(
+          Entry.VERSION,
+          new DocumentOperation.Put(collection, List.of(document.build()), Precondition.NONE));
+    }
+  }
+
+  private void apply(int entryVersion, Command command) {
+    long index = Math.max(0, engine.applied().index()) + 1;
+    var _ =
+        engine.apply(
+            1, index, new Entry(entryVersion, index, index, List.of(ProposedCommand.of(command))));
+  }
+
+  private long indexedDocuments() {
+    try (var view = engine.view()) {
+      return view
+          .collections(ListCollections.getDefaultInstance(), indexes.of(1))
+          .getCollectionsList()
+          .stream()
+          .flatMap(collection -> collection.getIndexingList().stream())
+          .filter(index -> index.getContent().equals("words"))
+          .mapToLong(index -> index.getDocuments())
+          .sum();
+    }
+  }
+
+  private static SearchDocuments.Builder query(String collection, String text) {
+    return SearchDocuments.newBuilder().setCollection(collection).setK(10).setText(text);
+  }
+
+  private List<Hit> hits(SearchDocuments.Builder query) {
+    try (var view = engine.view()) {
+      return view.search(query.build(), indexes.of(1), () -> {}).getHitsList();
+    }
+  }
+
+  private List<String> ids(SearchDocuments.Builder query) {
+    return hits(query).stream().map(hit -> hit.getDocument().getId()).toList();
+  }
+
+  private List<String> hybrid(String collection, String text) {
+    return ids(query(collection, text).addVector(1).addVector(0));
+  }
+
+  private String excerpt(SearchDocuments.Builder query) {
+    return hits(query).getFirst().getExcerpts(0).getPiecesList().stream()
+        .map(piece -> piece.getMatch() ? "[" + piece.getText() + "]" : piece.getText())
+        .collect(Collectors.joining());
+  }
+}

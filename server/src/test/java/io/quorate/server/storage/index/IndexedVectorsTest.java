@@ -1,0 +1,389 @@
+package io.quorate.server.storage.index;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.Limits;
+import io.quorate.command.Precondition;
+import io.quorate.command.ProposedCommand;
+import io.quorate.document.DistinctVectors;
+import io.quorate.document.IndexedContent;
+import io.quorate.engine.Engine;
+import io.quorate.engine.View;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Metric;
+import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.server.request.read.EngineReplica;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.lucene.index.IndexWriter;
+import org.apache.lucene.index.IndexWriterConfig;
+import org.apache.lucene.index.SegmentInfos;
+import org.apache.lucene.store.FSDirectory;
+import org.apache.lucene.util.StringHelper;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An index of vectors, step by step, beside the state that it is of. */
+@Tag("integration")
+class IndexedVectorsTest {
+  private static final String NAME = "documents";
+  private static final int DIMENSION = 16;
+
+  @TempDir Path folder;
+
+  private static void apply(Engine engine, Command command) {
+    long index = Math.max(0, engine.applied().index()) + 1;
+    var _ = engine.apply(1, index, new Entry(index, index, List.of(ProposedCommand.of(command))));
+  }
+
+  private Engine open(String name) {
+    return open(name, DIMENSION);
+  }
+
+  private Engine open(String name, int dimension) {
+    var engine = Engine.open(folder.resolve(name), StoreOptions.SMALL);
+    var options =
+        Collection.newBuilder().setName(NAME).setDimension(dimension).setMetric(Metric.EUCLIDEAN);
+    apply(engine, new DocumentOperation.CreateCollection(options.build()));
+    return engine;
+  }
+
+  private static Document document(String id, float[] vector) {
+    var document = Document.newBuilder().setId(id);
+    for (var each : vector) {
+      document.addVector(each);
+    }
+    return document.build();
+  }
+
+  private static void put(Engine engine, List<Document> documents) {
+    apply(engine, new DocumentOperation.Put(NAME, documents, Precondition.NONE));
+  }
+
+  private VectorIndex index(View view) throws IOException {
+    var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+    return new VectorIndex(vectors, folder.resolve("index"));
+  }
+
+  /** Until nothing is left to do. */
+  private static void follow(VectorIndex index, View view) throws IOException {
+    index.meet(view, 1);
+    do {
+      if (index.wanted() > 0 && index.wanted() <= view.operations()) {
+        index.see(view.changes(index.wanted(), 10_000));
+      }
+    } while (index.goOn(view) || !index.isComplete());
+  }
+
+  private static float[] draw(Random random, float center, float spread) {
+    var vector = new float[DIMENSION];
+    for (var i = 0; i < DIMENSION; i++) {
+      vector[i] = center + spread * (float) random.nextGaussian();
+    }
+    return vector;
+  }
+
+  /** Lucene by itself takes 1,024 dimensions. */
+  @Test
+  void theWidestVectorsAreTaken() throws IOException {
+    var vector = new float[Limits.DIMENSION];
+    vector[Limits.DIMENSION - 1] = 1;
+    try (var engine = open("state", vector.length)) {
+      put(engine, List.of(document("wide", vector)));
+      try (var view = engine.view();
+          var index = index(view)) {
+        follow(index, view);
+        try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
+          assertEquals(1, part.nearest(vector, 1, 10, null).size());
+        }
+      }
+    }
+  }
+
+  /** The index was closed in the middle of a step, and then the state lost the entry. */
+  @Test
+  void whatAnEntryThatIsLostDidHidesNoDocument() throws IOException {
+    var shared = draw(new Random(1), 0, 1);
+    try (var kept = open("kept");
+        var ahead = open("ahead")) {
+      for (var engine : List.of(kept, ahead)) {
+        put(engine, List.of(document("a", shared), document("b", shared)));
+      }
+      put(ahead, List.of(document("b", draw(new Random(2), 0, 1))));
+      try (var before = kept.view();
+          var after = ahead.view()) {
+        try (var index = index(before)) {
+          follow(index, before);
+          for (var each : index.keys(after, null, 10)) {
+            if (index.isIn(each)) {
+              index.settle(after, each);
+            }
+          }
+        }
+        try (var index = index(before)) {
+          follow(index, before);
+          try (var part = Objects.requireNonNull(index.part(1, before.operations()))) {
+            assertNull(part.nearest(shared, 1, 10, null).getFirst().holder(), "two have it");
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void anIndexAtRestIsOneGraph() throws IOException {
+    var random = new Random(7);
+    try (var engine = open("state")) {
+      for (var round = 0; round < 2; round++) {
+        var from = 500 * round;
+        put(
+            engine,
+            IntStream.range(from, from + 500)
+                .mapToObj(i -> document("d" + i, draw(random, 0, 1)))
+                .toList());
+        try (var view = engine.view();
+            var index = index(view)) {
+          follow(index, view);
+          var now = Objects.requireNonNull(index.open(1, view.operations()));
+          assertEquals(1, now.reader().leaves().size());
+          now.reader().decRef();
+        }
+      }
+    }
+  }
+
+  /** Else each search near them would find too little, and compare all vectors instead. */
+  @Test
+  void deletedVectorsThatNoGraphLeadsToAreNoHits() throws IOException {
+    var random = new Random(7);
+    try (var engine = open("state")) {
+      var crowd = new ArrayList<Document>();
+      var far = new ArrayList<Document>();
+      for (var i = 0; i < 400; i++) {
+        crowd.add(document("crowd" + i, draw(random, 0, 1)));
+        far.add(document("far" + i, draw(random, 50, 1e-4f)));
+      }
+      put(engine, List.of(document("first", draw(random, 1 << 16, 1)))); // beside it, all are near
+      try (var first = engine.view();
+          var index = index(first)) {
+        follow(index, first);
+      }
+      put(engine, crowd);
+      put(engine, far);
+      try (var before = engine.view();
+          var index = index(before)) {
+        follow(index, before);
+        assertFalse(lone(index, before).isEmpty(), "the graph leads to all");
+        var ids = Stream.concat(far.stream(), crowd.stream().skip(200)).map(Document::getId);
+        apply(
+            engine,
+            new DocumentOperation.Delete(
+                NAME, ids.toList(), Precondition.NONE, Fields.getDefaultInstance()));
+        try (var view = engine.view()) {
+          follow(index, view);
+          try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
+            for (var near : part.nearest(draw(random, 50, 1e-4f), 10, 64, null)) {
+              assertTrue(Objects.requireNonNull(near.holder()).utf8().startsWith("crowd"));
+            }
+          }
+        }
+      }
+    }
+  }
+
+  /** Lucene's scores of near vectors are all the same where their lengths are around 1. */
+  @Test
+  void nearOnesAreToldApartFarFromZero() throws IOException {
+    var seed = System.nanoTime();
+    var random = new Random(seed);
+    try (var engine = open("state")) {
+      var all = new ArrayList<Document>();
+      for (var i = 0; i < 12_000; i++) {
+        all.add(document("d" + i, draw(random, 50, 1e-2f)));
+      }
+      for (var i = 0; i < all.size(); i += 1000) {
+        put(engine, all.subList(i, i + 1000));
+      }
+      try (var view = engine.view();
+          var index = index(view)) {
+        follow(index, view);
+        var found = 0;
+        try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
+          for (var i = 0; i < 50; i++) {
+            var wanted = draw(random, 50, 1e-2f);
+            var nearest =
+                all.stream()
+                    .sorted(Comparator.comparingDouble(each -> distance(each, wanted)))
+                    .limit(10)
+                    .map(each -> Bytes.utf8(each.getId()))
+                    .collect(Collectors.toSet());
+            found +=
+                (int)
+                    part.nearest(wanted, 10, 66, null).stream()
+                        .limit(10)
+                        .filter(each -> nearest.contains(each.holder()))
+                        .count();
+          }
+        }
+        assertTrue(found >= 450, "found %d of 500, seed %d".formatted(found, seed));
+      }
+    }
+  }
+
+  private static double distance(Document document, float[] from) {
+    var sum = 0.0;
+    for (var i = 0; i < from.length; i++) {
+      var difference = (double) document.getVector(i) - from[i];
+      sum += difference * difference;
+    }
+    return sum;
+  }
+
+  private static List<UnreachableVectors.Lone> lone(VectorIndex index, View view)
+      throws IOException {
+    var now = Objects.requireNonNull(index.open(1, view.operations()));
+    now.reader().decRef();
+    return now.companion().stream().flatMap(List::stream).toList();
+  }
+
+  @Test
+  void anIndexOfAnotherFormatIsNotOpened() throws IOException {
+    try (var engine = open("state");
+        var view = engine.view()) {
+      try (var files = FSDirectory.open(folder.resolve("index"));
+          var writer = new IndexWriter(files, new IndexWriterConfig())) {
+        writer.setLiveCommitData(Map.of("changes", "1").entrySet());
+      }
+      assertThrows(IOException.class, () -> index(view));
+      assertThrows(IOException.class, () -> IndexPosition.of(folder.resolve("index")));
+    }
+  }
+
+  private IndexManager<DistinctVectors, VectorIndex> keeper(Engine engine) {
+    return new IndexManager<>(
+        new IndexManager.Kind<>("vectors", DistinctVectors.class, 1, false, VectorIndex::new),
+        folder,
+        new EngineReplica(engine),
+        () -> false,
+        damage -> {
+          throw damage;
+        });
+  }
+
+  /** Which commit it is. */
+  private static String commit(Path index) throws IOException {
+    try (var files = FSDirectory.open(index)) {
+      return StringHelper.idToString(SegmentInfos.readLatestCommit(files).getId());
+    }
+  }
+
+  @Test
+  void anIndexThatIsHereIsNotGivenUpForOneThatNobodyKnowsTheStateOf() throws IOException {
+    try (var engine = open("state")) {
+      put(engine, List.of(document("a", draw(new Random(1), 0, 1))));
+      try (var view = engine.view()) {
+        var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+        try (var keeper = keeper(engine)) {
+          await()
+              .until(
+                  () ->
+                      keeper
+                          .progress(vectors.collection())
+                          .anyMatch(each -> each.getDocuments() == 1));
+        }
+        var own = folder.resolve("vectors").resolve(vectors.label());
+        var before = commit(own);
+        var received =
+            folder.resolve("received/vectors").resolve(Long.toString(vectors.collection()));
+        try (var unfinished = new VectorIndex(vectors, received)) {
+          unfinished.settle(view, unfinished.keys(view, null, 1).getFirst());
+        }
+        assertTrue(IndexPosition.of(received).isUnknown());
+        try (var _ = keeper(engine)) {
+          await().until(() -> !Files.exists(received));
+        }
+        assertEquals(before, commit(own));
+      }
+    }
+  }
+
+  private static float[] drawWide(Random random) {
+    var vector = new float[128];
+    for (var i = 0; i < vector.length; i++) {
+      vector[i] = (float) random.nextGaussian();
+    }
+    return vector;
+  }
+
+  private static SearchDocuments search(float[] vector, boolean exact) {
+    return SearchDocuments.newBuilder()
+        .setCollection(NAME)
+        .setK(10)
+        .addAllVector(document("wanted", vector).getVectorList())
+        .setExact(exact)
+        .build();
+  }
+
+  /** In so many dimensions a graph misses some. Other tests measure recall by the exact search. */
+  @Test
+  void anExactSearchMissesNoneAboveItsLastScore() {
+    var random = new Random(7);
+    var any = drawWide(random);
+    try (var engine = open("state", any.length)) {
+      var all =
+          IntStream.range(0, 4_000).mapToObj(i -> document("d" + i, drawWide(random))).toList();
+      for (var i = 0; i < all.size(); i += 500) {
+        put(engine, all.subList(i, i + 500));
+      }
+      try (var indexes =
+              new SearchIndexes(
+                  folder,
+                  new EngineReplica(engine),
+                  () -> false,
+                  damage -> {
+                    throw damage;
+                  });
+          var view = engine.view()) {
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .pollInSameThread()
+            .until(() -> !view.search(search(any, false), indexes.of(1), () -> {}).getExact());
+        for (var i = 0; i < 50; i++) {
+          var wanted = drawWide(random);
+          var hits = view.search(search(wanted, true), indexes.of(1), () -> {}).getHitsList();
+          var least = hits.getLast().getScore() - 1e-9;
+          assertEquals(
+              all.stream()
+                  .filter(each -> -Math.sqrt(distance(each, wanted)) >= least)
+                  .map(Document::getId)
+                  .collect(Collectors.toSet()),
+              hits.stream().map(hit -> hit.getDocument().getId()).collect(Collectors.toSet()));
+        }
+      }
+    }
+  }
+}

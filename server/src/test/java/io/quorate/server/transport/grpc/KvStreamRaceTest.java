@@ -1,0 +1,125 @@
+package io.quorate.server.transport.grpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.quorate.proto.v1.ClientFrame;
+import io.quorate.proto.v1.ServerFrame;
+import io.quorate.server.api.Caller;
+import io.quorate.server.transport.rpc.StatusMapper;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Frames that meet another thread, which keeps the stream busy. */
+class KvStreamRaceTest {
+  private static final int FRAMES = 200_000;
+
+  private final Transport transport = new Transport();
+  private final FakeTopology topology = new FakeTopology();
+  private final ExecutorService loop = Executors.newSingleThreadExecutor();
+  private volatile boolean over;
+
+  @AfterEach
+  void stop() {
+    over = true;
+    loop.shutdownNow();
+  }
+
+  @Test
+  void everyRequestIsAnsweredOnceAndBeforeTheEnd() throws InterruptedException {
+    KvStream stream = open();
+    var _ = Thread.ofPlatform().daemon().start(this::wakeTheStream);
+    for (int id = 1; id <= FRAMES; id++) {
+      assertTrue(transport.asked.tryAcquire(20, TimeUnit.SECONDS), "no further frame is asked for");
+      ClientFrame frame = ClientFrame.newBuilder().addRequests(TestGrpcServer.write(id)).build();
+      loop.execute(() -> stream.onNext(frame.toByteString()));
+    }
+    loop.execute(stream::onCompleted);
+    assertTrue(transport.completed.tryAcquire(20, TimeUnit.SECONDS), "the stream does not end");
+    assertEquals(FRAMES, transport.replies.get());
+  }
+
+  private KvStream open() {
+    KvStream stream =
+        new KvStream(
+            transport,
+            loop,
+            Caller.SELF,
+            new FakeWrites(),
+            new FakeReads(),
+            topology,
+            new StatusMapper("n1"),
+            ended -> {});
+    stream.open();
+    loop.execute(transport.ready);
+    return stream;
+  }
+
+  private void wakeTheStream() {
+    while (!over) {
+      topology.change(topology.current());
+    }
+  }
+
+  /** Takes everything at once. */
+  private static final class Transport extends ServerCallStreamObserver<ServerFrame> {
+    final Semaphore asked = new Semaphore(0);
+    final Semaphore completed = new Semaphore(0);
+    final AtomicInteger replies = new AtomicInteger();
+    Runnable ready = () -> {};
+
+    @Override
+    public void request(int count) {
+      asked.release(count);
+    }
+
+    @Override
+    public boolean isReady() {
+      return true;
+    }
+
+    @Override
+    public void onNext(ServerFrame frame) {
+      replies.addAndGet(frame.getRepliesCount());
+    }
+
+    @Override
+    public void onCompleted() {
+      completed.release();
+    }
+
+    @Override
+    public void setOnReadyHandler(Runnable handler) {
+      ready = handler;
+    }
+
+    @Override
+    public void onError(Throwable failure) {}
+
+    @Override
+    public void disableAutoInboundFlowControl() {}
+
+    @Override
+    public void disableAutoRequest() {}
+
+    @Override
+    public void setMessageCompression(boolean enable) {}
+
+    @Override
+    public boolean isCancelled() {
+      return false;
+    }
+
+    @Override
+    public void setOnCancelHandler(Runnable handler) {}
+
+    @Override
+    public void setCompression(String compression) {}
+  }
+}

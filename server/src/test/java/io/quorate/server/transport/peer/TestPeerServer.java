@@ -1,0 +1,145 @@
+package io.quorate.server.transport.peer;
+
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.internal.v1.CompareReply;
+import io.quorate.proto.internal.v1.ElectionAnswer;
+import io.quorate.proto.internal.v1.FormerLeader;
+import io.quorate.proto.internal.v1.LeaderLost;
+import io.quorate.proto.internal.v1.LeadershipIntent;
+import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.Progress;
+import io.quorate.proto.internal.v1.ReadIndexReply;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.WriteApi;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** A node's answering side on a loopback port. */
+public final class TestPeerServer implements AutoCloseable {
+  final AtomicInteger progressWanted = new AtomicInteger();
+  final List<Long> commonLogs = Collections.synchronizedList(new ArrayList<>());
+  final List<Progress> progress = Collections.synchronizedList(new ArrayList<>());
+  public final List<LeadershipIntent> intents = Collections.synchronizedList(new ArrayList<>());
+  final List<FormerLeader> formerLeaders = Collections.synchronizedList(new ArrayList<>());
+  final List<CompletableFuture<WriteReply>> writes =
+      Collections.synchronizedList(new ArrayList<>());
+  final List<CompletableFuture<ReadIndexReply>> readIndexes =
+      Collections.synchronizedList(new ArrayList<>());
+  volatile boolean sound = true;
+
+  private final FakeGroup group;
+  private final int port;
+  private Server server;
+
+  private final BiConsumer<String, LeaderLost> leaderLost;
+  private final Consumer<LeadershipIntent> intent;
+
+  TestPeerServer(FakeGroup group) {
+    this(group, (from, lost) -> {}, intent -> {});
+  }
+
+  /** With somebody who hears what becomes of leaders. */
+  public TestPeerServer(
+      FakeGroup group,
+      BiConsumer<String, LeaderLost> leaderLost,
+      Consumer<LeadershipIntent> intent) {
+    this.group = group;
+    this.leaderLost = leaderLost;
+    this.intent = intent;
+    this.server = start(0);
+    this.port = server.getPort();
+  }
+
+  private Server start(int onPort) {
+    WriteApi write =
+        (requests, call, answering) -> {
+          List<CompletableFuture<WriteReply>> replies =
+              requests.stream().map(_ -> new CompletableFuture<WriteReply>()).toList();
+          writes.addAll(replies);
+          return replies;
+        };
+    PeerRequestDispatcher handler =
+        new PeerRequestDispatcher(
+            group,
+            new PeerRequestHandlers(
+                write,
+                _ -> {
+                  readIndexes.add(new CompletableFuture<>());
+                  return readIndexes.getLast();
+                },
+                () -> sound,
+                () -> NodeStatus.newBuilder().setId("status of " + group.self()).build(),
+                progress::add,
+                replicas -> {},
+                progressWanted::incrementAndGet,
+                commonLogs::add,
+                leaderLost,
+                each -> {
+                  intents.add(each);
+                  intent.accept(each);
+                },
+                (asking, question) ->
+                    CompletableFuture.completedFuture(
+                        ElectionAnswer.newBuilder().setVoted(true).setSight(asking).build()),
+                report -> {
+                  formerLeaders.add(report);
+                  return CompletableFuture.completedFuture(null);
+                },
+                step ->
+                    CompletableFuture.completedFuture(
+                        CompareReply.newBuilder().setRecords(7).build())));
+    try {
+      return NettyServerBuilder.forAddress(new InetSocketAddress("localhost", onPort))
+          .directExecutor()
+          .addService(
+              new NodeGrpc.NodeImplBase() {
+                @Override
+                public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
+                  ((ServerCallStreamObserver<LinkFrame>) replies).setOnCancelHandler(() -> {});
+                  return handler.serve(replies);
+                }
+              })
+          .build()
+          .start();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public String address() {
+    return "localhost:" + port;
+  }
+
+  public void stop() {
+    server.shutdownNow();
+    try {
+      server.awaitTermination(5, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** With another incarnation. */
+  public void startAgain() {
+    server = start(port);
+  }
+
+  @Override
+  public void close() {
+    stop();
+  }
+}
