@@ -12,10 +12,6 @@
   <name>Quorate: bench</name>
   <description>Micro benchmarks and the load generator</description>
 
-  <properties>
-    <jacoco.version>0.8.14</jacoco.version>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -24,10 +20,6 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-embedded</artifactId>
     </dependency>
     <!-- The load generator, and how results are printed. -->
     <dependency>
@@ -52,19 +44,6 @@
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
     </dependency>
-    <!-- Marks the code that runs, for bench/way. -->
-    <dependency>
-      <groupId>org.jacoco</groupId>
-      <artifactId>org.jacoco.core</artifactId>
-      <version>${jacoco.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.jacoco</groupId>
-      <artifactId>org.jacoco.agent</artifactId>
-      <version>${jacoco.version}</version>
-      <classifier>runtime</classifier>
-      <scope>runtime</scope>
-    </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
@@ -88,7 +67,7 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- target/lib: what bench/micro and bench/way need beside the jars of the command line. -->
+      <!-- target/lib: the libraries that bench/micro needs in addition to the runnable jar. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -100,7 +79,7 @@
               <goal>copy-dependencies</goal>
             </goals>
             <configuration>
-              <includeArtifactIds>jmh-core,jopt-simple,commons-math3,org.jacoco.core,org.jacoco.agent</includeArtifactIds>
+              <includeArtifactIds>jmh-core,jopt-simple,commons-math3</includeArtifactIds>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
             </configuration>
           </execution>
