@@ -21,9 +21,11 @@
     <module>proto</module>
     <module>history</module>
     <module>client</module>
+    <module>checker</module>
     <module>ratis-statemachine</module>
     <module>server</module>
     <module>embedded</module>
+    <module>harness</module>
     <module>cli</module>
     <module>testkit</module>
     <module>bench</module>
@@ -99,6 +101,16 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-embedded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-checker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-harness</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -442,6 +454,13 @@
                 <!-- Not dependencyConvergence: gRPC and Guava disagree about annotation jars. -->
                 <requireUpperBoundDeps/>
                 <banDuplicatePomDependencyVersions/>
+                <bannedDependencies>
+                  <message>quorate-cli may only be launched (runtime or test scope); move shared code to harness or checker</message>
+                  <excludes>
+                    <exclude>io.quorate:quorate-cli:*:jar:compile</exclude>
+                    <exclude>io.quorate:quorate-cli:*:jar:provided</exclude>
+                  </excludes>
+                </bannedDependencies>
               </rules>
             </configuration>
           </execution>

@@ -21,10 +21,15 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-server</artifactId>
     </dependency>
-    <!-- The load generator, and how results are printed. -->
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-harness</artifactId>
+    </dependency>
+    <!-- The benchmarks start nodes from the runnable jar. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-cli</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <!-- Clusters of real processes, and the load on them. -->
     <dependency>

@@ -27,7 +27,17 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-checker</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-harness</artifactId>
+    </dependency>
+    <!-- The tests launch the command line, and start nodes from its runnable jar. -->
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-cli</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

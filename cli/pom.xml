@@ -21,10 +21,13 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-server</artifactId>
     </dependency>
-    <!-- history check. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-history</artifactId>
+      <artifactId>quorate-checker</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-harness</artifactId>
     </dependency>
     <!-- kv verify asks each node by itself, which the client does not do. -->
     <dependency>
@@ -44,11 +47,6 @@
     <dependency>
       <groupId>org.jline</groupId>
       <artifactId>jline-reader</artifactId>
-    </dependency>
-    <!-- bench: latencies of many threads without a lock, whole in a few hundred KiB. -->
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <!-- doc import: Parquet. -->
     <dependency>
@@ -173,7 +171,7 @@
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/quorate.aot</argument>
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/quorate.jar</argument>
-                <argument>io.quorate.cli.local.TrainingRun</argument>
+                <argument>io.quorate.harness.local.TrainingRun</argument>
                 <argument>quorate.aot</argument>
               </arguments>
             </configuration>

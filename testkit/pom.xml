@@ -20,7 +20,7 @@
     <!-- Local clusters and the faults of the drills. It brings the server, whose class path the nodes are started with. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-cli</artifactId>
+      <artifactId>quorate-harness</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

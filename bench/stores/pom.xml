@@ -49,7 +49,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-cli</artifactId>
+      <artifactId>quorate-harness</artifactId>
       <scope>provided</scope>
       <exclusions>
         <exclusion>

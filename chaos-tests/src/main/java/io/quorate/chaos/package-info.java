@@ -8,7 +8,7 @@
  *
  * <p>Tests of one thing each are written out so. Beside them stands what composes at random: any
  * {@link io.quorate.chaos.workload.Workload} under any {@link io.quorate.chaos.nemesis.Nemesis},
- * judged by the checkers of {@code io.quorate.cli.history.check}, in a {@link
+ * judged by the checkers of {@code io.quorate.checker}, in a {@link
  * io.quorate.chaos.scenario.Scenario}; for hours with {@link io.quorate.chaos.Soak}.
  *
  * <p>The JVM of the tests runs in a network, mount and process namespace of its own where that is

@@ -53,7 +53,7 @@ class BackupIT {
           if (node == cluster.node(1 + round % 3)) {
             killWhileCopied(quorate, cluster, place, node);
           }
-          CommandLine.runHere(create(cluster, place, node)).expect(0);
+          InProcessCli.run(create(cluster, place, node)).expect(0);
         }
       }
       load.stop();
@@ -102,7 +102,7 @@ class BackupIT {
       throws IOException {
     var folder = cluster.folder().resolve("restored");
     var restored =
-        CommandLine.runHere(
+        InProcessCli.run(
                 restore(
                     place,
                     cluster.node(1),

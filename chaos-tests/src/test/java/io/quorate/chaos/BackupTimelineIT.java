@@ -1,6 +1,5 @@
 package io.quorate.chaos;
 
-import static io.quorate.chaos.cluster.CommandLine.runHere;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -60,8 +59,8 @@ class BackupTimelineIT {
       quorate
           .run("up", "--nodes=1", "--base-port", RESTORED_PORT, "--restore", repository())
           .expect(0);
-      assertEquals("good", runHere("kv", "get", "k", restored).expect(0).out().strip());
-      var first = id(runHere("backup", "create", repository(), restored, "-o=json"));
+      assertEquals("good", InProcessCli.run("kv", "get", "k", restored).expect(0).out().strip());
+      var first = id(InProcessCli.run("backup", "create", repository(), restored, "-o=json"));
       assertEquals(first, latest());
       backup("prune", "--keep", "1").expect(0);
       assertEquals(List.of(first), list().findValuesAsText("id"));
@@ -119,7 +118,7 @@ class BackupTimelineIT {
   }
 
   private String putAndBackUp(String value) {
-    runHere("kv", "put", "k", value, endpoints()).expect(0);
+    InProcessCli.run("kv", "put", "k", value, endpoints()).expect(0);
     return id(backup("create", "-o=json"));
   }
 
@@ -137,7 +136,7 @@ class BackupTimelineIT {
 
   private CommandLine.Ended backup(String verb, String... options) {
     var command = Stream.of("backup", verb, repository(), endpoints(), "--timeout=60s");
-    return runHere(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
+    return InProcessCli.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
   }
 
   private String repository() {

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -113,7 +112,7 @@ class DivergedHistoryIT {
             Cluster.SOON,
             () ->
                 Optional.of(
-                        CommandLine.runHere(
+                        InProcessCli.run(
                             "kv", "export", "--endpoints", givenUp.getLast().address()))
                     .filter(ended -> ended.code() == 0),
             cluster::describe);

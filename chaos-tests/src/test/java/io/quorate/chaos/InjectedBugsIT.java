@@ -9,7 +9,7 @@ import io.quorate.chaos.planted.Bug;
 import io.quorate.chaos.scenario.FaultPhase;
 import io.quorate.chaos.scenario.Scenario;
 import io.quorate.chaos.workload.Workloads;
-import io.quorate.cli.history.check.Violation;
+import io.quorate.checker.Violation;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;

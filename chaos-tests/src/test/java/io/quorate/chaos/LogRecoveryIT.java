@@ -111,7 +111,7 @@ class LogRecoveryIT {
   }
 
   private static CommandLine.Ended quorate(Cluster cluster, String line) {
-    return CommandLine.runHere((line + " --endpoints " + cluster.node(1).address()).split(" ", -1));
+    return InProcessCli.run((line + " --endpoints " + cluster.node(1).address()).split(" ", -1));
   }
 
   private static void damageAllAndRun(Cluster cluster, String plan, String apply)

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.chaos.cluster.CommandLine.Ended;
 import io.quorate.client.OperationId;
 import io.quorate.client.WriteConcern;
@@ -182,6 +181,6 @@ class LostMajorityIT {
   private Ended quorate(String... args) {
     var line = new ArrayList<>(List.of(args));
     line.addAll(List.of("--endpoints", endpoint, "--timeout", "30s"));
-    return CommandLine.runHere(line.toArray(String[]::new));
+    return InProcessCli.run(line.toArray(String[]::new));
   }
 }

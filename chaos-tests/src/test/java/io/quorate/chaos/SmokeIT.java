@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
@@ -29,9 +28,9 @@ class SmokeIT {
               assertEquals("a1", articles.search(VECTOR, 1).hits().getFirst().document().id());
               var repository = cluster.folder().resolve("backups").toString();
               var endpoints = "--endpoints=" + cluster.leader().address();
-              CommandLine.runHere("backup", "create", repository, endpoints, "--timeout=60s")
+              InProcessCli.run("backup", "create", repository, endpoints, "--timeout=60s")
                   .expect(0);
-              CommandLine.runHere("backup", "verify", repository).expect(0);
+              InProcessCli.run("backup", "verify", repository).expect(0);
             });
   }
 

@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.cli.output.Json;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.OpResult;
@@ -8,6 +7,9 @@ import io.quorate.client.OperationId;
 import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
+import io.quorate.harness.HarnessException;
+import io.quorate.harness.text.ToolName;
+import io.quorate.json.Json;
 import io.quorate.server.api.RequestException;
 import java.io.Serial;
 import java.util.List;
@@ -63,6 +65,17 @@ public final class CommandFailure extends RuntimeException {
     var error = e.error();
     var code = error.getCode().name();
     return of(exitCode(code), code, error.getMessage());
+  }
+
+  /** Converts the failure of a local cluster or a drill. */
+  static CommandFailure of(HarnessException e) {
+    var message = e.getMessage();
+    return switch (e.kind()) {
+      case FAILED -> failed(message);
+      case REFUSED -> refused(message);
+      case UNHEALTHY -> of(ExitCode.UNHEALTHY, "TIMEOUT", message);
+      case NOT_READY -> of(ExitCode.UNKNOWN, "TIMEOUT", message);
+    };
   }
 
   /** The same, where the verb gives it another exit code. */

@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.harness.text.DurationFormat;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
@@ -49,11 +50,6 @@ public final class Durations implements ITypeConverter<Duration> {
 
   /** The shortest form that {@link #convert} reads back, to a millisecond: {@code 1.5s}. */
   public static String text(Duration duration) {
-    var ms = duration.toMillis();
-    if (ms < 1_000) return ms + "ms";
-    if (ms % 1_000 != 0) return String.format(Locale.ROOT, "%.1fs", ms / 1_000.0);
-    if (ms % 60_000 != 0) return ms / 1_000 + "s";
-    if (ms % 3_600_000 != 0) return ms / 60_000 + "m";
-    return ms / 3_600_000 + "h";
+    return DurationFormat.of(duration);
   }
 }

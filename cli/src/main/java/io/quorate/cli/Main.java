@@ -3,6 +3,7 @@ package io.quorate.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.client.QuorateException;
+import io.quorate.harness.HarnessException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -75,6 +76,7 @@ public final class Main {
         switch (cause(thrown)) {
           case CommandFailure known -> known;
           case QuorateException e -> CommandFailure.of(e);
+          case HarnessException e -> CommandFailure.of(e);
           case java.nio.file.NoSuchFileException e ->
               CommandFailure.of(ExitCode.USAGE, "NO_SUCH_FILE", "there is no file " + e.getFile());
           case io.quorate.server.api.RequestException e -> CommandFailure.of(e);

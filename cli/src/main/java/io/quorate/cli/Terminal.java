@@ -3,7 +3,6 @@ package io.quorate.cli;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -33,12 +32,6 @@ public record Terminal(
   /** Whether somebody watches, so that progress is worth drawing and a question may be asked. */
   public boolean interactive() {
     return watched.getAsBoolean();
-  }
-
-  /** Of a program that is no command: nobody types, and nobody reads what is not asked for. */
-  public static Terminal ofProgram(Map<String, String> environment) {
-    var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-    return new Terminal(InputStream.nullInputStream(), nowhere, nowhere, environment, false);
   }
 
   /**

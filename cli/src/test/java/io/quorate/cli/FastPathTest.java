@@ -53,7 +53,7 @@ class FastPathTest {
   }
 
   private static boolean isShort(String line) {
-    var terminal = Terminal.ofProgram(Map.of());
+    var terminal = new Terminal(System.in, System.out, System.err, Map.of(), false);
     return FastPath.read(terminal, line.split(" ", -1)).isPresent();
   }
 

@@ -1,6 +1,6 @@
 package io.quorate.cli;
 
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,15 +1,15 @@
 package io.quorate.testkit;
 
-import io.quorate.cli.drill.fault.DiskStall;
-import io.quorate.cli.drill.fault.Partition;
-import io.quorate.cli.drill.fault.Stop;
-import io.quorate.cli.drill.fault.Wipe;
-import io.quorate.cli.local.LocalCluster;
-import io.quorate.cli.local.LocalNode;
-import io.quorate.cli.local.NodeProcess;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.QuorateException;
+import io.quorate.harness.fault.DiskStall;
+import io.quorate.harness.fault.Partition;
+import io.quorate.harness.fault.Stop;
+import io.quorate.harness.fault.Wipe;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

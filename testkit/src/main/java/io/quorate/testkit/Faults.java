@@ -1,7 +1,7 @@
 package io.quorate.testkit;
 
-import io.quorate.cli.local.LocalNode;
-import io.quorate.cli.local.NodeProcess;
+import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.local.NodeProcess;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 

@@ -1,8 +1,8 @@
 package io.quorate.testkit;
 
-import io.quorate.cli.local.LocalCluster;
-import io.quorate.cli.local.LocalNode;
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.LocalNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

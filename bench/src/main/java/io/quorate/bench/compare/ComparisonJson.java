@@ -3,7 +3,7 @@ package io.quorate.bench.compare;
 import io.quorate.bench.turns.Measured;
 import io.quorate.bench.turns.Round;
 import io.quorate.bench.turns.Spread;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;

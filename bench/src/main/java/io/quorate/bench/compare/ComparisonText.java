@@ -4,7 +4,7 @@ import io.quorate.bench.turns.Measured;
 import io.quorate.bench.turns.Round;
 import io.quorate.bench.turns.RoundsText;
 import io.quorate.bench.turns.Spread;
-import io.quorate.cli.output.Table;
+import io.quorate.harness.text.Table;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;

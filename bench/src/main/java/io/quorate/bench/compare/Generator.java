@@ -51,7 +51,8 @@ public final class Generator implements AutoCloseable {
     command.addAll(List.of("-Xms512m", "-Xmx512m", "-XX:+UseSerialGC"));
     command.addAll(
         List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
-    command.addAll(List.of("-cp", "target/classes:../cli/target/classes:" + libraries + "/*"));
+    var generator = "target/classes:../harness/target/classes:../checker/target/classes";
+    command.addAll(List.of("-cp", generator + ":" + libraries + "/*"));
     command.add(Generator.class.getName());
     command.addAll(endpoints);
     process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();

@@ -4,7 +4,7 @@ import io.quorate.bench.turns.Machine;
 import io.quorate.bench.turns.Measured;
 import io.quorate.bench.turns.Say;
 import io.quorate.bench.turns.Turns;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

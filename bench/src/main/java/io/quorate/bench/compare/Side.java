@@ -5,7 +5,7 @@ import io.quorate.bench.turns.Row;
 import io.quorate.bench.turns.Store;
 import io.quorate.chaos.cluster.LogFile;
 import io.quorate.chaos.cluster.Site;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import io.quorate.bench.peers.Result.Compared;
 import io.quorate.bench.peers.Result.Failed;
 import io.quorate.bench.turns.Machine;
 import io.quorate.bench.turns.Say;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import io.quorate.bench.peers.Result.Failed;
 import io.quorate.bench.peers.Result.NotOffered;
 import io.quorate.bench.turns.Round;
 import io.quorate.bench.turns.Spread;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 
 /** A result for scripts, with all rounds. Times are microseconds. */
 final class ResultJson {

@@ -1,6 +1,5 @@
 package io.quorate.bench.search;
 
-import io.quorate.bench.micro.EngineReplica;
 import io.quorate.bench.micro.ServerDefaults;
 import io.quorate.bench.turns.Say;
 import io.quorate.chaos.Await;

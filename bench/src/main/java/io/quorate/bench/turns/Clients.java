@@ -1,6 +1,6 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.Target;
+import io.quorate.harness.load.Target;
 import java.util.List;
 
 /**

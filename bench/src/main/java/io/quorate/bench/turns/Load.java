@@ -1,11 +1,11 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.Keys;
-import io.quorate.cli.bench.load.LoadPlan;
-import io.quorate.cli.bench.load.LoadRun;
-import io.quorate.cli.bench.load.Loader;
-import io.quorate.cli.bench.load.OperationKind;
-import io.quorate.cli.bench.load.Schedule;
+import io.quorate.harness.load.Keys;
+import io.quorate.harness.load.LoadPlan;
+import io.quorate.harness.load.LoadRun;
+import io.quorate.harness.load.Loader;
+import io.quorate.harness.load.OperationKind;
+import io.quorate.harness.load.Schedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

@@ -1,6 +1,6 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.QuorateTarget;
 import io.quorate.client.AsyncKv;
 import io.quorate.client.Consistency;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
+import io.quorate.harness.load.QuorateTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;

@@ -1,8 +1,8 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.Latency;
-import io.quorate.cli.bench.load.Report;
-import io.quorate.cli.output.Json;
+import io.quorate.harness.load.Latency;
+import io.quorate.harness.load.Report;
+import io.quorate.json.Json;
 import java.io.Serializable;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.OperationKind;
+import io.quorate.harness.load.OperationKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.SecondSample;
+import io.quorate.harness.load.SecondSample;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.quorate.bench.turns;
 
-import io.quorate.cli.bench.load.OperationKind;
+import io.quorate.harness.load.OperationKind;
 
 /** What a row asks of a store. */
 public enum Work {

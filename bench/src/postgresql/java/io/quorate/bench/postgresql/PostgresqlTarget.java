@@ -1,6 +1,6 @@
 package io.quorate.bench.postgresql;
 
-import io.quorate.cli.bench.load.Target;
+import io.quorate.harness.load.Target;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;

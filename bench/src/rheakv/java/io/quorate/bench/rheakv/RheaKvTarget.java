@@ -1,7 +1,7 @@
 package io.quorate.bench.rheakv;
 
 import com.alipay.sofa.jraft.rhea.client.RheaKVStore;
-import io.quorate.cli.bench.load.Target;
+import io.quorate.harness.load.Target;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.bench.turns.Measured;
 import io.quorate.bench.turns.Row;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

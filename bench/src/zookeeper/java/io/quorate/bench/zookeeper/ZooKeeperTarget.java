@@ -1,7 +1,7 @@
 package io.quorate.bench.zookeeper;
 
-import io.quorate.cli.bench.load.Failure;
-import io.quorate.cli.bench.load.Target;
+import io.quorate.harness.load.Failure;
+import io.quorate.harness.load.Target;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.CreateMode;

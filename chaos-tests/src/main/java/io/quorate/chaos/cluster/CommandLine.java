@@ -2,13 +2,8 @@ package io.quorate.chaos.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.quorate.cli.Main;
-import io.quorate.cli.Terminal;
-import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -62,25 +57,6 @@ public record CommandLine(Path folder, Map<String, String> environment) {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted in " + List.of(args), e);
     }
-  }
-
-  /** The same in this JVM, for a command that is run too often to wait for a JVM each time. */
-  public static Ended runHere(String... args) {
-    var out = new ByteArrayOutputStream();
-    var err = new ByteArrayOutputStream();
-    var terminal =
-        new Terminal(
-            InputStream.nullInputStream(),
-            new PrintStream(out, true, StandardCharsets.UTF_8),
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of(),
-            false);
-    var code = Main.run(terminal, args);
-    return new Ended(
-        List.of(args),
-        code,
-        out.toString(StandardCharsets.UTF_8),
-        err.toString(StandardCharsets.UTF_8));
   }
 
   /** Starts one; what it writes goes to these files. */

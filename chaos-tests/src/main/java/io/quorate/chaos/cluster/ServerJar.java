@@ -1,6 +1,6 @@
 package io.quorate.chaos.cluster;
 
-import io.quorate.cli.local.NodeJvm;
+import io.quorate.harness.local.NodeJvm;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.quorate.chaos.cluster;
 
-import io.quorate.cli.local.NodeJvm;
+import io.quorate.harness.local.NodeJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

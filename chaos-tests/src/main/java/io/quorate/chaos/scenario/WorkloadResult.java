@@ -1,9 +1,9 @@
 package io.quorate.chaos.scenario;
 
 import io.quorate.chaos.workload.Workload;
-import io.quorate.cli.history.check.CheckResult;
-import io.quorate.cli.history.check.Violation;
-import io.quorate.cli.history.read.History;
+import io.quorate.checker.CheckResult;
+import io.quorate.checker.Violation;
+import io.quorate.checker.history.History;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.BankTotals;
-import io.quorate.cli.history.check.Checker;
+import io.quorate.checker.BankTotals;
+import io.quorate.checker.Checker;
 import io.quorate.client.Bytes;
 import io.quorate.client.Compare;
 import io.quorate.client.Consistency;

@@ -1,8 +1,8 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.Counters;
-import io.quorate.cli.history.check.InitialState;
+import io.quorate.checker.Checker;
+import io.quorate.checker.Counters;
+import io.quorate.checker.InitialState;
 import io.quorate.client.Compare;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;

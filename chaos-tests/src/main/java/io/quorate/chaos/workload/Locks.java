@@ -1,7 +1,7 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.LeaseExclusion;
+import io.quorate.checker.Checker;
+import io.quorate.checker.LeaseExclusion;
 import io.quorate.client.Compare;
 import io.quorate.client.Op;
 import io.quorate.client.OpResult;

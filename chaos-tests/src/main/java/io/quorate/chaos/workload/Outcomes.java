@@ -1,10 +1,10 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.AcknowledgedWrites;
-import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.InitialState;
-import io.quorate.cli.history.check.LinearizableRegisters;
-import io.quorate.cli.history.check.SessionGuarantees;
+import io.quorate.checker.AcknowledgedWrites;
+import io.quorate.checker.Checker;
+import io.quorate.checker.InitialState;
+import io.quorate.checker.LinearizableRegisters;
+import io.quorate.checker.SessionGuarantees;
 import io.quorate.client.Bytes;
 import io.quorate.client.Compare;
 import io.quorate.client.Consistency;

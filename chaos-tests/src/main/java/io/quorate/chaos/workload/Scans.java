@@ -1,7 +1,7 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.ScanPages;
+import io.quorate.checker.Checker;
+import io.quorate.checker.ScanPages;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Kv;
 import io.quorate.client.QuorateException;

@@ -1,7 +1,7 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.SessionGuarantees;
+import io.quorate.checker.Checker;
+import io.quorate.checker.SessionGuarantees;
 import io.quorate.client.Consistency;
 import io.quorate.client.ConsistencyToken;
 import io.quorate.client.Kv;

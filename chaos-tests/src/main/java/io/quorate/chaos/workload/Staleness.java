@@ -1,7 +1,7 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.BoundedStaleness;
-import io.quorate.cli.history.check.Checker;
+import io.quorate.checker.BoundedStaleness;
+import io.quorate.checker.Checker;
 import io.quorate.client.Consistency;
 import java.time.Duration;
 import java.util.List;

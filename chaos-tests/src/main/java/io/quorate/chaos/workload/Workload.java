@@ -1,6 +1,6 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.cli.history.check.Checker;
+import io.quorate.checker.Checker;
 import java.util.List;
 
 /** One kind of use of the store, and the promise that it puts to the test. For one run. */

@@ -1,10 +1,10 @@
 package io.quorate.chaos.inprocess;
 
 import io.quorate.chaos.Await;
-import io.quorate.cli.history.check.CheckResult;
-import io.quorate.cli.history.check.InitialState;
-import io.quorate.cli.history.check.LinearizableRegisters;
-import io.quorate.cli.history.read.History;
+import io.quorate.checker.CheckResult;
+import io.quorate.checker.InitialState;
+import io.quorate.checker.LinearizableRegisters;
+import io.quorate.checker.history.History;
 import io.quorate.history.Completion;
 import io.quorate.history.OperationKind;
 import io.quorate.history.RecordedOperation;

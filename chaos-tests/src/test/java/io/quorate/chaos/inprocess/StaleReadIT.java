@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.Report;
 import io.quorate.chaos.Scale;
-import io.quorate.cli.history.check.Violation;
+import io.quorate.checker.Violation;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

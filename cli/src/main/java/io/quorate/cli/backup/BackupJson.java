@@ -1,6 +1,6 @@
 package io.quorate.cli.backup;
 
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import io.quorate.server.backup.BackupManifest;
 
 /** A backup as scripts see it. */

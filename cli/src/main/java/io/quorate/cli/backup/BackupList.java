@@ -2,8 +2,8 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.output.Json;
-import io.quorate.cli.output.Table;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
 import io.quorate.server.backup.ProgressListener;

@@ -1,10 +1,10 @@
 package io.quorate.cli.bench;
 
-import io.quorate.cli.bench.load.LoadPlan;
-import io.quorate.cli.bench.load.LoadRun;
-import io.quorate.cli.bench.load.OperationKind;
-import io.quorate.cli.bench.load.Schedule;
-import io.quorate.cli.output.Json;
+import io.quorate.harness.load.LoadPlan;
+import io.quorate.harness.load.LoadRun;
+import io.quorate.harness.load.OperationKind;
+import io.quorate.harness.load.Schedule;
+import io.quorate.json.Json;
 import java.util.List;
 
 /**

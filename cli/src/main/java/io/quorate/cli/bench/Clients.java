@@ -1,7 +1,8 @@
 package io.quorate.cli.bench;
 
-import io.quorate.cli.bench.load.Loader;
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.load.Loader;
+import io.quorate.harness.load.QuorateTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;

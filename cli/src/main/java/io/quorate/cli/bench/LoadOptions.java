@@ -1,10 +1,10 @@
 package io.quorate.cli.bench;
 
-import io.quorate.cli.bench.load.Keys;
-import io.quorate.cli.bench.load.LoadPlan;
-import io.quorate.cli.bench.load.LoadRun;
-import io.quorate.cli.bench.load.Schedule;
 import io.quorate.command.Limits;
+import io.quorate.harness.load.Keys;
+import io.quorate.harness.load.LoadPlan;
+import io.quorate.harness.load.LoadRun;
+import io.quorate.harness.load.Schedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;

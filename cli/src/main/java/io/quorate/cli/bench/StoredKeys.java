@@ -1,11 +1,11 @@
 package io.quorate.cli.bench;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.bench.load.Keys;
 import io.quorate.client.Bytes;
 import io.quorate.client.Kv;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ScanOptions;
+import io.quorate.harness.load.Keys;
 import java.util.function.Consumer;
 
 /**

@@ -1,7 +1,7 @@
 /**
  * {@code quorate bench}: puts a running cluster under load and measures what clients get.
  *
- * <p>{@link io.quorate.cli.bench.load} is the generator and knows no store; here are the verbs, and
+ * <p>{@link io.quorate.harness.load} is the generator and knows no store; here are the verbs, and
  * what is Quorate's: clients, keys, interruption.
  *
  * <p>The path of a run ({@code BenchRun}): look whether the keys are there ({@code StoredKeys}) ·

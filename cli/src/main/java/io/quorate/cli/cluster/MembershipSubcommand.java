@@ -2,10 +2,10 @@ package io.quorate.cli.cluster;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.client.Admin;
 import io.quorate.client.MembershipChange;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import java.time.Duration;
 
 /** A verb that changes who belongs to the cluster, or as what. */

@@ -2,9 +2,9 @@ package io.quorate.cli.cluster;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.client.OkToStopResult;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

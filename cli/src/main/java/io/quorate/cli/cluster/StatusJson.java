@@ -1,8 +1,8 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.output.Json;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.json.Json;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

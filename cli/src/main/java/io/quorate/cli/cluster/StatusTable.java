@@ -1,8 +1,8 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.output.Table;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.harness.text.Table;
 import io.quorate.text.Terms;
 import java.util.Comparator;
 import java.util.List;

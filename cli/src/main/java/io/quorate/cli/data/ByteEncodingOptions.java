@@ -1,8 +1,8 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.output.Json;
 import io.quorate.client.Bytes;
 import io.quorate.client.KeyValue;
+import io.quorate.json.Json;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;

@@ -1,8 +1,8 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Output;
 import io.quorate.client.DeleteRangeResult;
+import io.quorate.json.Json;
 
 /** How a deleted range is shown. */
 final class DeletedRange {

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

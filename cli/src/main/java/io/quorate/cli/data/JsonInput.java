@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import io.quorate.text.Suggestions;
 import java.io.IOException;
 import java.util.HashSet;

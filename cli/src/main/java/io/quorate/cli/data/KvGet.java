@@ -2,11 +2,11 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.client.Bytes;
 import io.quorate.client.GetResult;
 import io.quorate.client.KeyValue;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -2,9 +2,9 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;

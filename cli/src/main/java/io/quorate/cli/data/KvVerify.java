@@ -2,11 +2,11 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
-import io.quorate.cli.output.Table;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.output.Json;
 import io.quorate.client.KeyValue;
 import io.quorate.client.OpResult;
+import io.quorate.json.Json;
 import java.util.Optional;
 
 /** What one operation did, as JSON: an object with one field, named after the operation. */

@@ -2,10 +2,10 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.client.OperationId;
 import io.quorate.client.OperationOutcome;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.output.Json;
 import io.quorate.client.ResponseHeader;
+import io.quorate.json.Json;
 
 /** What a read says of itself, as JSON. */
 final class ResponseHeaderJson {

@@ -2,10 +2,10 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
-import io.quorate.cli.output.Table;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.Command;
 

@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Plural;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -10,6 +9,7 @@ import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackDocument;
 import io.quorate.client.RolledBackKey;
 import io.quorate.client.RolledBackRecord;
+import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Table;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.RolledBackRecord;
+import io.quorate.harness.text.Table;
 import java.util.ArrayList;
 import picocli.CommandLine.Command;
 

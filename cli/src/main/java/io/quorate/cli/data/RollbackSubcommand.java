@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.output.Json;
 import io.quorate.client.Bytes;
 import io.quorate.client.Document;
 import io.quorate.client.QuorateClient;
@@ -9,6 +8,7 @@ import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackDocument;
 import io.quorate.client.RolledBackKey;
 import io.quorate.client.RolledBackRecord;
+import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

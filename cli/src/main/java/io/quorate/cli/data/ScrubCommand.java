@@ -2,12 +2,12 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
-import io.quorate.cli.output.Table;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScrubReport;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -2,8 +2,8 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.output.Json;
 import io.quorate.client.UncommittedWrites;
+import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 

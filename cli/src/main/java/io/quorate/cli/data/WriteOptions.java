@@ -1,10 +1,10 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.output.Json;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.Kv;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteInfo;
+import io.quorate.json.Json;
 import picocli.CommandLine.Option;
 
 /** The option of every write: what it waits for. And how its acknowledgement is shown. */

@@ -3,8 +3,9 @@ package io.quorate.cli.drill;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.output.Json;
-import io.quorate.cli.output.Table;
+import io.quorate.harness.drill.Drill;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import java.util.Arrays;
 import picocli.CommandLine.Command;
 

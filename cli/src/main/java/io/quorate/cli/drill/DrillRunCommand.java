@@ -5,7 +5,12 @@ import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.local.DataDirectoryOption;
-import io.quorate.cli.local.LocalCluster;
+import io.quorate.harness.drill.Drill;
+import io.quorate.harness.drill.DrillRun;
+import io.quorate.harness.drill.ReportFile;
+import io.quorate.harness.drill.ReportJson;
+import io.quorate.harness.drill.ReportText;
+import io.quorate.harness.local.LocalCluster;
 import io.quorate.text.Suggestions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -136,7 +141,7 @@ final class DrillRunCommand extends Subcommand {
   }
 
   private DrillRun.Order order(Drill drill, Path record) throws IOException {
-    var local = LocalCluster.find(data.path(), terminal());
+    var local = LocalCluster.find(data.path(), terminal().environment());
     var given = root().givenEndpoints();
     var host = local.filter(cluster -> given.isEmpty() || isMeant(cluster, given.get()));
     if (drill.needsHost() && host.isEmpty()) throw noHost(drill, local, given);

@@ -1,17 +1,17 @@
 package io.quorate.cli.history;
 
+import io.quorate.checker.CheckResult;
+import io.quorate.checker.Checker;
+import io.quorate.checker.InitialState;
+import io.quorate.checker.Violation;
+import io.quorate.checker.history.History;
+import io.quorate.checker.history.HistoryReader;
+import io.quorate.checker.history.MalformedHistoryException;
+import io.quorate.checker.history.Operation;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.history.check.CheckResult;
-import io.quorate.cli.history.check.Checker;
-import io.quorate.cli.history.check.InitialState;
-import io.quorate.cli.history.check.Violation;
-import io.quorate.cli.history.read.History;
-import io.quorate.cli.history.read.HistoryReader;
-import io.quorate.cli.history.read.MalformedHistoryException;
-import io.quorate.cli.history.read.Operation;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,6 +2,10 @@ package io.quorate.cli.local;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Main;
+import io.quorate.harness.local.AotCache;
+import io.quorate.harness.local.Directories;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.TrainingRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

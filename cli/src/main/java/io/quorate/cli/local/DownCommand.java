@@ -3,7 +3,8 @@ package io.quorate.cli.local;
 import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.output.Json;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.json.Json;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +32,7 @@ public final class DownCommand extends Subcommand {
 
   @Override
   public Integer call() throws Exception {
-    var cluster = LocalCluster.open(data.path(), terminal());
+    var cluster = LocalCluster.open(data.path(), terminal().environment());
     var ends = cluster.stop(cluster.file().nodes(), grace);
     if (wipe) cluster.wipe();
     if (output().json()) {

@@ -1,5 +1,7 @@
 package io.quorate.cli.local;
 
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.LocalNode;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

@@ -2,7 +2,9 @@ package io.quorate.cli.local;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.output.Json;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.LocalNode;
+import io.quorate.json.Json;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -18,7 +20,7 @@ abstract class NodeSubcommand extends Subcommand {
 
   @Override
   public final Integer call() throws Exception {
-    var cluster = LocalCluster.open(data.path(), terminal());
+    var cluster = LocalCluster.open(data.path(), terminal().environment());
     var before = cluster.node(name);
     var state = act(cluster, before);
     var node = cluster.node(name);

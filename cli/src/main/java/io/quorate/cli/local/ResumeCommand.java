@@ -1,5 +1,8 @@
 package io.quorate.cli.local;
 
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

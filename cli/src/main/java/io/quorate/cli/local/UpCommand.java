@@ -2,11 +2,16 @@ package io.quorate.cli.local;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.ToolName;
 import io.quorate.cli.backup.BackupProgress;
 import io.quorate.cli.backup.BackupSelector;
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Plural;
+import io.quorate.harness.local.ClusterFile;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.local.NodeConfigFile;
+import io.quorate.harness.local.NodeProcess;
+import io.quorate.harness.text.ToolName;
+import io.quorate.json.Json;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.RestoreJob;
 import io.quorate.server.config.IntendedRole;
@@ -129,8 +134,8 @@ public final class UpCommand extends Subcommand {
     var file = known.isPresent() ? again(known.get()) : anew();
     var moved = known.filter(before -> before.basePort() != file.basePort()).isPresent();
     var changed = moved || !settings.isEmpty() || !unset.isEmpty();
-    if (changed) NodeConfig.check(file, terminal().environment());
-    var cluster = new LocalCluster(terminal(), file);
+    if (changed) NodeConfigFile.check(file, terminal().environment());
+    var cluster = new LocalCluster(terminal().environment(), file);
     cluster.requireFreePorts(cluster.down());
     if (restore != null) restore(cluster, restore);
     if (known.isEmpty() || changed) cluster.writeConfigs();
@@ -144,7 +149,7 @@ public final class UpCommand extends Subcommand {
       var backups = BackupStore.at(place, keyFile, progress);
       var backup = BackupSelector.latest(backups, output());
       new RestoreJob(backups, backup)
-          .into(NodeConfig.ofVoters(cluster.file(), terminal().environment()));
+          .into(NodeConfigFile.ofVoters(cluster.file(), terminal().environment()));
       output()
           .note(
               "Restored backup %s: %s and %s at index %d."

@@ -1,6 +1,7 @@
 package io.quorate.cli.output;
 
 import io.quorate.cli.Terminal;
+import io.quorate.json.Json;
 import java.util.Locale;
 
 /**

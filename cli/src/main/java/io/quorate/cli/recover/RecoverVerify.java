@@ -2,10 +2,10 @@ package io.quorate.cli.recover;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;

@@ -1,9 +1,9 @@
 package io.quorate.cli.replication;
 
 import io.quorate.cli.data.UncommittedOutput;
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Output;
 import io.quorate.client.PromotionResult;
+import io.quorate.json.Json;
 
 /** Prints what became of the cluster's leadership, or would. */
 public final class PromotionOutput {

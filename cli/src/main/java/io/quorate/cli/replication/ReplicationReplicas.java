@@ -2,10 +2,10 @@ package io.quorate.cli.replication;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
-import io.quorate.cli.output.Table;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

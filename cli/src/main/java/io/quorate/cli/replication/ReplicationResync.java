@@ -3,10 +3,10 @@ package io.quorate.cli.replication;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ResyncStatus;
+import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 

@@ -2,9 +2,9 @@ package io.quorate.cli.replication;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Json;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 
 /** {@code quorate replication status}. */

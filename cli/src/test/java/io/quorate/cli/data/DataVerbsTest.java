@@ -9,7 +9,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.FakeCluster.Ran;
 import io.quorate.cli.JsonDocument;
-import io.quorate.cli.output.Json;
+import io.quorate.json.Json;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;

@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
-import io.quorate.cli.drill.fault.Fault;
+import io.quorate.harness.HarnessException;
+import io.quorate.harness.drill.Drill;
+import io.quorate.harness.drill.DrillLock;
+import io.quorate.harness.drill.DrillReport;
+import io.quorate.harness.drill.DrillRun;
+import io.quorate.harness.fault.Fault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,8 +161,8 @@ class DrillRunTest {
   @Test
   void twoAtATimeAreRefused() throws Exception {
     assertEquals(0, cluster.run("kv", "put", DrillLock.KEY, "process 1").code());
-    var failure = assertThrows(CommandFailure.class, () -> run(failingAt("nowhere")));
-    assertEquals(ExitCode.REFUSED, failure.exitCode());
+    var failure = assertThrows(HarnessException.class, () -> run(failingAt("nowhere")));
+    assertEquals(HarnessException.Kind.REFUSED, failure.kind());
     assertTrue(failure.getMessage().contains("another drill is running, process 1"));
     assertTrue(happened.isEmpty());
     assertEquals(0, cluster.run("kv", "delete", DrillLock.KEY).code());
@@ -185,8 +188,8 @@ class DrillRunTest {
   @Test
   void whatCannotBeDoneHereIsRefusedBeforeAnythingIsDone() {
     var refused = new Recorded(SAFE, "nowhere", Optional.of("it needs root"));
-    var failure = assertThrows(CommandFailure.class, () -> run(failingAt("nowhere"), refused));
-    assertEquals(ExitCode.REFUSED, failure.exitCode());
+    var failure = assertThrows(HarnessException.class, () -> run(failingAt("nowhere"), refused));
+    assertEquals(HarnessException.Kind.REFUSED, failure.kind());
     assertTrue(failure.getMessage().contains("it needs root"), failure::getMessage);
     assertTrue(happened.isEmpty());
     assertFalse(folder.resolve("history.jsonl").toFile().exists());

@@ -4,12 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.checker.history.History;
+import io.quorate.checker.history.Operation;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.FakeCluster.Ran;
 import io.quorate.cli.JsonDocument;
-import io.quorate.cli.history.read.History;
-import io.quorate.cli.history.read.Operation;
+import io.quorate.harness.drill.Drill;
 import io.quorate.history.OperationKind;
 import java.nio.file.Files;
 import java.nio.file.Path;

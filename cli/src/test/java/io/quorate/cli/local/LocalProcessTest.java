@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster.Ran;
-import io.quorate.cli.Terminal;
+import io.quorate.harness.local.ClusterFile;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -92,7 +94,7 @@ class LocalProcessTest {
   /** As {@code up} knows those that it has started when one of them ends. */
   @Test
   void aNodeThatWasLookedUpBeforeItsStartIsStopped() throws Exception {
-    var cluster = LocalCluster.open(folder, Terminal.ofProgram(Map.of()));
+    var cluster = LocalCluster.open(folder, Map.of());
     var before = cluster.nodes().getFirst().stopped();
     assertEquals(Map.of("n1", "stopped"), cluster.stop(List.of(before), Duration.ofSeconds(10)));
     assertEquals(0, process.waitFor());

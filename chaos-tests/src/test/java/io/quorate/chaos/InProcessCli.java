@@ -1,0 +1,34 @@
+package io.quorate.chaos;
+
+import io.quorate.chaos.cluster.CommandLine.Ended;
+import io.quorate.cli.Main;
+import io.quorate.cli.Terminal;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+
+/** Launches the command line inside the test JVM, which avoids a JVM start for each command. */
+final class InProcessCli {
+  private InProcessCli() {}
+
+  static Ended run(String... args) {
+    var out = new ByteArrayOutputStream();
+    var err = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            InputStream.nullInputStream(),
+            new PrintStream(out, true, StandardCharsets.UTF_8),
+            new PrintStream(err, true, StandardCharsets.UTF_8),
+            Map.of(),
+            false);
+    var code = Main.run(terminal, args);
+    return new Ended(
+        List.of(args),
+        code,
+        out.toString(StandardCharsets.UTF_8),
+        err.toString(StandardCharsets.UTF_8));
+  }
+}

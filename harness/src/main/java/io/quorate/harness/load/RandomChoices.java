@@ -1,0 +1,35 @@
+package io.quorate.harness.load;
+
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/** The random choices of one sender. Not for several threads at a time. */
+final class RandomChoices {
+  private final LoadPlan plan;
+  private final Values values;
+  private final SplittableRandom random;
+
+  RandomChoices(LoadPlan plan, Values values, SplittableRandom random) {
+    this.plan = plan;
+    this.values = values;
+    this.random = random;
+  }
+
+  /** Of the next operation. */
+  OperationKind kind() {
+    return random.nextDouble() < plan.readShare() ? OperationKind.GET : OperationKind.PUT;
+  }
+
+  /** Sends an operation on some key; whatever goes wrong is in the future. */
+  CompletableFuture<?> send(OperationKind kind, Target target) {
+    var key = plan.keys().key(random.nextInt(plan.keys().count()));
+    try {
+      return switch (kind) {
+        case PUT -> target.put(key, values.next(random));
+        case GET -> target.get(key);
+      };
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e); // or the sender would be lost without a word
+    }
+  }
+}

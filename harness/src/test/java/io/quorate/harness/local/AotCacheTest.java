@@ -1,0 +1,34 @@
+package io.quorate.harness.local;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AotCacheTest {
+  @ParameterizedTest
+  @CsvSource({
+    "nothing, true",
+    "quorate.jar, false",
+    "lib/quorate-server.jar, false",
+    "quorate.aot.sha256, false",
+    "lib/other-1.0.jar, true", // another version has another name, which quorate.jar lists
+  })
+  void aCacheIsUsedWithTheJarsThatItWasMadeOf(String replaced, boolean used, @TempDir Path folder)
+      throws IOException {
+    Files.createDirectory(folder.resolve("lib"));
+    for (var file :
+        List.of("quorate.jar", "lib/quorate-server.jar", "lib/other-1.0.jar", "quorate.aot")) {
+      Files.writeString(folder.resolve(file), file);
+    }
+    var jar = folder.resolve("quorate.jar");
+    AotCache.seal(jar, "quorate.aot");
+    if (!replaced.equals("nothing")) Files.writeString(folder.resolve(replaced), "another build");
+    assertEquals(used, !NodeJvm.aotCache(jar).isEmpty());
+  }
+}
