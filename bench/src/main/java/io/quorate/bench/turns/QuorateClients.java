@@ -1,47 +1,65 @@
 package io.quorate.bench.turns;
 
-import io.quorate.client.AsyncKv;
-import io.quorate.client.Consistency;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.ReadPreference;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.harness.load.QuorateTarget;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 
-/** Clients of Quorate as {@code quorate bench} has them. */
+/**
+ * Opens Quorate clients that are configured like those of {@code quorate bench}.
+ *
+ * <p>{@code bench/compare} runs this class against the client library of another commit, whose
+ * methods may have different names. It therefore sets options through the connection string, and
+ * uses as little of the Java API as possible.
+ */
 public final class QuorateClients {
   private QuorateClients() {}
 
   /** Those for a row; {@code endpoints} are the gRPC addresses of all nodes. */
   public static Clients open(List<String> endpoints, Row row) {
     var clients = new ArrayList<QuorateClient>();
-    for (var i = 0; i < row.connections(1); i++) clients.add(client(endpoints));
-    var targets = clients.stream().map(client -> target(client.kv().async(), row.work())).toList();
+    for (var i = 0; i < row.connections(1); i++) clients.add(client(endpoints, row.work()));
+    var targets =
+        clients.stream()
+            .map(client -> client.kv().async())
+            .map(kv -> new QuorateTarget(kv, kv))
+            .toList();
     return new Clients(targets, () -> close(clients));
   }
 
-  // What the replies of one frame set off leaves in one frame again.
-  private static QuorateClient client(List<String> endpoints) {
-    return QuorateClient.builder()
-        .endpoints(endpoints)
-        .clientName("bench")
-        .callbacks(Runnable::run)
-        .build();
+  private static QuorateClient client(List<String> endpoints, Work work) {
+    var options =
+        switch (work) {
+          case PUT, GET -> "";
+          case GET_LEASE -> "&consistency=lease";
+          case GET_FOLLOWER -> "&preference=secondary";
+          case GET_EVENTUAL -> "&consistency=eventual&preference=secondary";
+        };
+    var url = "quorate://%s/?client-name=bench%s".formatted(String.join(",", endpoints), options);
+    var builder = QuorateClient.builder().connectionString(url);
+    runCallbacksInline(builder);
+    return builder.build();
   }
 
-  private static QuorateTarget target(AsyncKv kv, Work work) {
-    return new QuorateTarget(kv, reading(kv, work));
-  }
-
-  private static AsyncKv reading(AsyncKv kv, Work work) {
-    return switch (work) {
-      case PUT, GET -> kv;
-      case GET_LEASE -> kv.withConsistency(Consistency.LEASE);
-      case GET_FOLLOWER -> kv.withPreference(ReadPreference.SECONDARY);
-      case GET_EVENTUAL ->
-          kv.withConsistency(Consistency.EVENTUAL).withPreference(ReadPreference.SECONDARY);
-    };
+  /**
+   * Runs callbacks on the I/O thread, so that the requests triggered by one response frame are sent
+   * in one frame. The connection string has no such option, so the setter is found by its type.
+   */
+  private static void runCallbacksInline(QuorateClientBuilder builder) {
+    var setter =
+        Arrays.stream(QuorateClientBuilder.class.getMethods())
+            .filter(method -> List.of(method.getParameterTypes()).equals(List.of(Executor.class)))
+            .findFirst()
+            .orElseThrow();
+    try {
+      setter.invoke(builder, (Executor) Runnable::run);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("cannot call " + setter, e);
+    }
   }
 
   /** All at once: each waits a moment for its farewell. */
