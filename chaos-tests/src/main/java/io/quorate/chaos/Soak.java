@@ -12,7 +12,6 @@ import io.quorate.chaos.workload.Workloads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,19 +56,11 @@ public final class Soak {
 
   /** Status 1 when a round failed, 2 for wrong arguments. */
   public static void main(String[] arguments) throws Exception {
-    var options = new LinkedHashMap<String, String>();
-    for (var i = 0; i + 1 < arguments.length; i += 2) {
-      options.put(arguments[i], arguments[i + 1]);
-    }
     if (List.of(arguments).equals(List.of("--help"))) {
       System.out.println("soak takes " + String.join(", ", KNOWN) + ", each with a value");
       return;
     }
-    if (arguments.length % 2 != 0 || !KNOWN.containsAll(options.keySet())) {
-      System.err.println("wrong arguments: " + Arrays.toString(arguments) + "; known: " + KNOWN);
-      System.exit(2);
-    }
-    System.exit(new Soak(options).run() ? 0 : 1);
+    System.exit(new Soak(Arguments.read(arguments, KNOWN)).run() ? 0 : 1);
   }
 
   private boolean run() throws Exception {

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.cluster.Shell;
 import io.quorate.chaos.fault.Privileges;
+import io.quorate.harness.os.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,7 +58,7 @@ class DiskStallDrillIT {
     var mounts =
         refused.err().lines().map(String::strip).filter(line -> line.startsWith("mkdir")).toList();
     assertEquals(3, mounts.size(), refused::err);
-    mounts.forEach(line -> Shell.run("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; " + line));
+    mounts.forEach(Shell::script);
 
     quorate(UP).expect(0);
     var json = quorate(with(DRILL, "-o", "json")).expect(0).json();

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.Shell;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.load.FirstWrite;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

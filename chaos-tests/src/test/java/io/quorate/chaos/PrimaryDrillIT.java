@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.cluster.Shell;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
 import io.quorate.client.ScanOptions;
+import io.quorate.harness.os.Shell;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -109,7 +109,7 @@ class PrimaryDrillIT {
   }
 
   private static void nft(String command) {
-    Shell.run("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin exec nft '" + command + "'");
+    Shell.run("nft", command);
   }
 
   private static boolean listens(int port) {

@@ -1,8 +1,8 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.Ports;
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.cluster.Ports;
 import io.quorate.chaos.cluster.ServerProcess;
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

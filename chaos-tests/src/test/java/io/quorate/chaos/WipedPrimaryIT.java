@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.cluster.Ports;
 import io.quorate.chaos.cluster.ServerProcess;
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,11 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** The primary of a cluster from {@code quorate up} loses its disk while its replica is down. */
 class WipedPrimaryIT {
   @TempDir private Path root;
-  private final int port = Ports.block();
+  private final int port = Ports.blocks(2);
 
   @BeforeEach
   void wipeThePrimary() {
-    var _ = Ports.block(); // for n2
     quorate("up", "--mode", "primary-replica", "--nodes", "2", "--base-port", "" + port);
     quorate("kill", "n1");
     quorate("kill", "n2");

@@ -2,8 +2,8 @@ package io.quorate.harness;
 
 import java.io.Serial;
 
-/** Reports that an operation on a local cluster, or a drill, could not be completed. */
-public final class HarnessException extends RuntimeException {
+/** Reports that an operation on a local cluster, a drill or an external command failed. */
+public final class HarnessException extends IllegalStateException {
   @Serial private static final long serialVersionUID = 1;
 
   /** The kind of failure, from which the command line derives its exit code. */

@@ -4,6 +4,7 @@ import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.fault.DiskStall;
+import io.quorate.harness.fault.Fault;
 import io.quorate.harness.fault.Partition;
 import io.quorate.harness.fault.Stop;
 import io.quorate.harness.fault.Wipe;
@@ -52,7 +53,7 @@ public final class ClusterControl {
 
   /** {@code host:port} of every node, for a client of the test's own. */
   public List<String> endpoints() {
-    return processes.nodes().stream().map(LocalNode::grpc).toList();
+    return processes.endpoints();
   }
 
   /** As the cluster sees itself now. */
@@ -189,7 +190,7 @@ public final class ClusterControl {
   }
 
   private void signal(String name, String node) {
-    Faults.run(() -> NodeProcess.signal(name, processes.process(processes.node(node))));
+    NodeProcess.signal(name, processes.process(processes.node(node)));
   }
 
   /**
@@ -249,7 +250,8 @@ public final class ClusterControl {
       throw new IllegalStateException("the disk of " + node + " is stalled already");
     }
     var made = new StalledDisk(stall(node));
-    made.strike();
+    inject(made.stall);
+    stalledDisks.put(node, made);
     return made;
   }
 
@@ -272,22 +274,6 @@ public final class ClusterControl {
 
     private StalledDisk(DiskStall stall) {
       this.stall = stall;
-    }
-
-    private void strike() {
-      Faults.run(
-          () -> {
-            var refusal = stall.refusal();
-            if (refusal.isPresent()) throw new IllegalStateException(refusal.get());
-            stalledDisks.put(stall.node(), this);
-            try {
-              stall.prepare();
-              stall.strike();
-            } catch (IOException | RuntimeException e) {
-              close();
-              throw e;
-            }
-          });
     }
 
     @Override
@@ -344,12 +330,13 @@ public final class ClusterControl {
       all.add(node);
       for (var each : all) {
         // Its connections are found by its process.
-        if (Faults.process(processes.node(each)).isEmpty()) {
+        if (NodeProcess.find(processes.node(each)).isEmpty()) {
           throw new IllegalStateException(each + " does not run, so that it cannot be cut off");
         }
       }
       var made = new Cut(new Partition(node, others, LONGEST_CUT, processes), all);
-      made.strike();
+      inject(made.partition);
+      cut = made;
       return made;
     }
   }
@@ -368,28 +355,28 @@ public final class ClusterControl {
       return nodes.contains(node);
     }
 
-    private void strike() {
-      Faults.run(
-          () -> {
-            var refusal = partition.refusal();
-            if (refusal.isPresent()) throw new IllegalStateException(refusal.get());
-            cut = this;
-            try {
-              partition.prepare();
-              partition.strike();
-            } catch (IOException | RuntimeException e) {
-              close();
-              throw e;
-            }
-          });
-    }
-
     @Override
     public void close() {
       if (cut != this) return;
       cut = null;
       Faults.run(partition::undo);
     }
+  }
+
+  /** Injects a fault, and undoes it if the injection fails partway. */
+  private static void inject(Fault fault) {
+    Faults.run(
+        () -> {
+          var refusal = fault.refusal();
+          if (refusal.isPresent()) throw new IllegalStateException(refusal.get());
+          try {
+            fault.prepare();
+            fault.strike();
+          } catch (IOException | RuntimeException e) {
+            fault.undo();
+            throw e;
+          }
+        });
   }
 
   /** What would outlive the nodes, or keep them from ending. */
@@ -409,7 +396,7 @@ public final class ClusterControl {
     healMachine();
     var ended = new ArrayList<String>();
     for (var node : processes.nodes()) {
-      if (Faults.process(node).isPresent()) {
+      if (NodeProcess.find(node).isPresent()) {
         resume(node.name());
       } else {
         ended.add(node.name());

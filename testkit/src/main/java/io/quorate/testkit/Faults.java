@@ -1,8 +1,5 @@
 package io.quorate.testkit;
 
-import io.quorate.harness.local.LocalNode;
-import io.quorate.harness.local.NodeProcess;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /** Turns what faults may throw into what tests need not declare. */
@@ -33,9 +30,5 @@ final class Faults {
     } catch (Exception e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
-  }
-
-  static Optional<ProcessHandle> process(LocalNode node) {
-    return NodeProcess.find(node);
   }
 }

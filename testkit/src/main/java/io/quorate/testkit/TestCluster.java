@@ -2,26 +2,19 @@ package io.quorate.testkit;
 
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.local.LocalCluster;
-import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.local.NodeProcess;
+import io.quorate.harness.os.LogFile;
+import io.quorate.harness.os.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.IntStream;
 
 /** The cluster of one test class, and what belongs to it. */
 final class TestCluster implements AutoCloseable {
   private static final Duration GRACE = Duration.ofSeconds(5);
-  private static final int PORTS_OF_A_NODE = 10;
-  private static final int FIRST_PORT = 20_000;
-  private static final int LAST_PORT = 32_000;
-  private static final int TRIES = 100;
   private static final int LINES = 30;
 
   private final Path folder;
@@ -35,7 +28,7 @@ final class TestCluster implements AutoCloseable {
     this.processes = processes;
     this.client =
         QuorateClient.builder()
-            .endpoints(processes.nodes().stream().map(LocalNode::grpc).toList())
+            .endpoints(processes.endpoints())
             .clientName("quorate-testkit")
             .build();
     this.control = new ClusterControl(processes, client.admin(), timeout);
@@ -48,7 +41,7 @@ final class TestCluster implements AutoCloseable {
             folder,
             wanted.nodes(),
             wanted.learners(),
-            freePorts(PORTS_OF_A_NODE * (wanted.nodes() + wanted.learners())),
+            Ports.blocks(wanted.nodes() + wanted.learners()),
             settings(wanted),
             System.getenv());
     var timeout = Duration.ofSeconds(wanted.timeoutSeconds());
@@ -66,7 +59,7 @@ final class TestCluster implements AutoCloseable {
 
   private static void killAll(LocalCluster processes) {
     for (var node : processes.nodes())
-      Faults.process(node).ifPresent(ProcessHandle::destroyForcibly);
+      NodeProcess.find(node).ifPresent(ProcessHandle::destroyForcibly);
   }
 
   private static Map<String, String> settings(QuorateCluster wanted) {
@@ -84,25 +77,6 @@ final class TestCluster implements AutoCloseable {
     return settings;
   }
 
-  /** The first of {@code count} ports in a row that nobody listens on. */
-  private static int freePorts(int count) {
-    for (var attempt = 0; attempt < TRIES; attempt++) {
-      var first = ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT - count);
-      if (IntStream.range(first, first + count).allMatch(TestCluster::isFree)) return first;
-    }
-    throw new IllegalStateException(
-        "no %d free ports in a row between %d and %d".formatted(count, FIRST_PORT, LAST_PORT));
-  }
-
-  private static boolean isFree(int port) {
-    try (var socket = new ServerSocket()) {
-      socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
   QuorateClient client() {
     return client;
   }
@@ -117,7 +91,7 @@ final class TestCluster implements AutoCloseable {
     var text = new StringBuilder("The cluster of the failed test; it stays in " + folder + "\n");
     for (var node : processes.nodes()) {
       text.append("--- ").append(node.name()).append('\n');
-      for (var line : LocalCluster.lastLines(node, LINES)) text.append(line).append('\n');
+      text.append(new LogFile(node.log()).tail(LINES)).append('\n');
     }
     return text.toString();
   }

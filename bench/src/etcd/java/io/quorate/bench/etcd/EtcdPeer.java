@@ -24,13 +24,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** etcd. Ports of a node: 0 for clients, 1 for its peers. */
-public final class EtcdPeer implements Peer {
+public final class EtcdPeer extends Servers implements Peer {
   /** As etcd's own benchmark has them; one connection would be one thread of this process. */
   private static final int CONNECTIONS = 16;
 
   private static final long ANSWER_SECONDS = 2;
 
-  private final Servers servers = new Servers();
   private List<Place> places = List.of();
   private String leader = "";
   private String version = "";
@@ -61,8 +60,8 @@ public final class EtcdPeer implements Peer {
   @Override
   public void start(Path folder) throws IOException {
     places = Place.three(folder);
-    for (var place : places) servers.start(command(place), place.folder());
-    servers.await("etcd takes writes", this::takesWrites);
+    for (var place : places) launch(command(place), place.folder());
+    await("etcd takes writes", this::takesWrites);
   }
 
   // The quota: the default of 2 GiB is for clusters that nobody writes to all the time.
@@ -160,20 +159,5 @@ public final class EtcdPeer implements Peer {
               .filter(address -> !address.equals(leader))
               .toList();
     };
-  }
-
-  @Override
-  public List<ProcessHandle> processes() {
-    return servers.processes();
-  }
-
-  @Override
-  public void requireAlive() {
-    servers.requireAlive();
-  }
-
-  @Override
-  public void close() {
-    servers.close();
   }
 }

@@ -3,8 +3,8 @@ package io.quorate.bench.compare;
 import io.quorate.bench.turns.Callers;
 import io.quorate.bench.turns.Row;
 import io.quorate.bench.turns.Store;
-import io.quorate.chaos.cluster.LogFile;
-import io.quorate.chaos.cluster.Site;
+import io.quorate.harness.os.LogFile;
+import io.quorate.harness.os.Ports;
 import io.quorate.json.Json;
 import java.io.File;
 import java.io.IOException;
@@ -24,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Side implements Store {
   private static final int NODES = 3;
-
-  /** Between the ports of two nodes, as {@code up} has it. */
-  private static final int STRIDE = 10;
 
   private static final int TAIL = 20;
 
@@ -85,7 +82,7 @@ final class Side implements Store {
   @Override
   public void start(Path where) throws IOException, InterruptedException {
     folder = where;
-    var port = Integer.toString(basePort());
+    var port = Integer.toString(Ports.blocks(NODES));
     var up = quorate("up", "--data", where + "", "--nodes", NODES + "", "--base-port", port);
     if (Json.parse(up) instanceof Map<?, ?> told && told.get("nodes") instanceof List<?> all) {
       nodes = all.stream().map(node -> Node.of((Map<?, ?>) node)).toList();
@@ -123,21 +120,6 @@ final class Side implements Store {
     return Json.parse(quorate("version")) instanceof Map<?, ?> told
         ? String.valueOf(told.get("version"))
         : "";
-  }
-
-  /** The first of free ports for all nodes: a block of ten for each, one after the other. */
-  private static int basePort() {
-    var first = freeBlock();
-    for (var last = first; last < first + STRIDE * (NODES - 1); ) {
-      var next = freeBlock();
-      if (next != last + STRIDE) first = next;
-      last = next;
-    }
-    return first;
-  }
-
-  private static int freeBlock() {
-    return Site.LOOPBACK.place(1).basePort();
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.quorate.bench.peers;
 
-import io.quorate.chaos.cluster.Site;
+import io.quorate.harness.os.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ public record Place(String name, Path folder, int port) {
     var places = new ArrayList<Place>();
     for (var number = 1; number <= NODES; number++) {
       var name = "n" + number;
-      var port = Site.LOOPBACK.place(number).basePort();
+      var port = Ports.block();
       places.add(new Place(name, Files.createDirectories(folder.resolve(name)), port));
     }
     return List.copyOf(places);

@@ -1,7 +1,7 @@
 package io.quorate.bench.peers;
 
 import io.quorate.chaos.Await;
-import io.quorate.chaos.cluster.LogFile;
+import io.quorate.harness.os.LogFile;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,8 +11,11 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 
-/** The processes of a store, ended at the latest when this is closed. For one thread. */
-public final class Servers implements AutoCloseable {
+/**
+ * The server processes of another store, which are killed when this object is closed. A {@link
+ * Peer} extends this class to inherit its process handling. Not thread-safe.
+ */
+public class Servers implements AutoCloseable {
   private static final Duration START = Duration.ofSeconds(60);
   private static final int TAIL = 20;
 
@@ -25,7 +28,7 @@ public final class Servers implements AutoCloseable {
   private final List<Started> all = new ArrayList<>();
 
   /** Starts one in {@code folder}, where all that it prints goes to {@code server.log}. */
-  public void start(List<String> command, Path folder) throws IOException {
+  public void launch(List<String> command, Path folder) throws IOException {
     var log = folder.resolve("server.log");
     var process =
         new ProcessBuilder(command)

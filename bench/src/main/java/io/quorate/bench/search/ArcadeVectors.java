@@ -44,7 +44,7 @@ final class ArcadeVectors implements Vectors {
     this.dimension = dimension;
     Files.createDirectories(folder);
     var quiet = Files.writeString(folder.resolve("logging.properties"), ".level=WARNING\n");
-    servers.start(
+    servers.launch(
         List.of(
             ProcessHandle.current().info().command().orElseThrow(),
             "-Xmx4g",

@@ -16,14 +16,13 @@ import java.util.Optional;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** PostgreSQL; the first node is the primary. */
-public final class PostgresqlPeer implements Peer {
+public final class PostgresqlPeer extends Servers implements Peer {
   private static final String USER = "bench";
   private static final int ANSWER_SECONDS = 10;
 
   /** More than the callers of any row. */
   private static final int MOST_CONNECTIONS = 300;
 
-  private final Servers servers = new Servers();
   private List<Place> places = List.of();
   private String commit = "on";
   private String version = "";
@@ -70,7 +69,7 @@ public final class PostgresqlPeer implements Peer {
         primary,
         "initdb --pgdata data --username %s --auth trust --encoding UTF8 --no-locale"
             .formatted(USER));
-    servers.await("postgresql takes connections", this::connects);
+    await("postgresql takes connections", this::connects);
     for (var standby : places.subList(1, places.size())) {
       start(
           standby,
@@ -78,7 +77,7 @@ public final class PostgresqlPeer implements Peer {
                   .formatted(Place.HOST, primary.port(), USER)
               + " --write-recovery-conf");
     }
-    servers.await("both standbys of postgresql follow", this::takesWrites);
+    await("both standbys of postgresql follow", this::takesWrites);
   }
 
   /** Makes the data of a node by that command, then runs the server on it. */
@@ -102,7 +101,7 @@ public final class PostgresqlPeer implements Peer {
             // So that a standby which is slow for a moment still finds what it lacks.
             "wal_keep_size=2GB");
     for (var setting : settings) command.addAll(List.of("-c", setting));
-    servers.start(command, place.folder());
+    launch(command, place.folder());
   }
 
   private boolean connects() throws SQLException {
@@ -168,20 +167,5 @@ public final class PostgresqlPeer implements Peer {
 
   private static void close(List<PostgresqlTarget> targets) {
     targets.forEach(PostgresqlTarget::close);
-  }
-
-  @Override
-  public List<ProcessHandle> processes() {
-    return servers.processes();
-  }
-
-  @Override
-  public void requireAlive() {
-    servers.requireAlive();
-  }
-
-  @Override
-  public void close() {
-    servers.close();
   }
 }

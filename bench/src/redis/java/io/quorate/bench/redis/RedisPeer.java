@@ -18,11 +18,10 @@ import java.util.List;
 import java.util.Optional;
 
 /** Redis; the first node is the primary. */
-public final class RedisPeer implements Peer {
+public final class RedisPeer extends Servers implements Peer {
   private static final long ANSWER_MS = 2_000;
   private static final String VERSION = "redis_version:";
 
-  private final Servers servers = new Servers();
   private final RedisClient client = RedisClient.create();
   private List<Place> places = List.of();
 
@@ -65,8 +64,8 @@ public final class RedisPeer implements Peer {
   @Override
   public void start(Path folder) throws IOException {
     places = Place.three(folder);
-    for (var place : places) servers.start(command(place), place.folder());
-    servers.await("redis takes writes and both replicas follow", this::takesWrites);
+    for (var place : places) launch(command(place), place.folder());
+    await("redis takes writes and both replicas follow", this::takesWrites);
   }
 
   private List<String> command(Place place) {
@@ -150,18 +149,8 @@ public final class RedisPeer implements Peer {
   }
 
   @Override
-  public List<ProcessHandle> processes() {
-    return servers.processes();
-  }
-
-  @Override
-  public void requireAlive() {
-    servers.requireAlive();
-  }
-
-  @Override
   public void close() {
-    servers.close();
+    super.close();
     client.shutdown();
   }
 }

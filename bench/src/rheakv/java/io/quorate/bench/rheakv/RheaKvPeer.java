@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** RheaKV. */
-public final class RheaKvPeer implements Peer {
+public final class RheaKvPeer extends Servers implements Peer {
   /** Of all keys, when nothing is said of regions. */
   private static final long REGION = -1;
 
@@ -41,7 +41,6 @@ public final class RheaKvPeer implements Peer {
           "--enable-native-access=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow");
 
-  private final Servers servers = new Servers();
   private String addresses = "";
 
   @Override
@@ -65,11 +64,11 @@ public final class RheaKvPeer implements Peer {
   public void start(Path folder) throws IOException {
     var places = Place.three(folder);
     addresses = places.stream().map(each -> each.address(0)).collect(Collectors.joining(","));
-    for (var place : places) servers.start(command(place), place.folder());
+    for (var place : places) launch(command(place), place.folder());
     var store = open(Row.PUT_1);
     try {
       var ready = "ready".getBytes(StandardCharsets.UTF_8);
-      servers.await("RheaKV takes writes", () -> store.bPut("ready", ready));
+      await("RheaKV takes writes", () -> store.bPut("ready", ready));
     } finally {
       store.shutdown();
     }
@@ -130,20 +129,5 @@ public final class RheaKvPeer implements Peer {
     return new Clients(
         stores.stream().map(store -> new RheaKvTarget(store, safe)).toList(),
         () -> stores.forEach(RheaKVStore::shutdown));
-  }
-
-  @Override
-  public List<ProcessHandle> processes() {
-    return servers.processes();
-  }
-
-  @Override
-  public void requireAlive() {
-    servers.requireAlive();
-  }
-
-  @Override
-  public void close() {
-    servers.close();
   }
 }

@@ -20,7 +20,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 
 /** ZooKeeper. Ports of a node: 0 for clients, 1 for its peers, 2 for elections. */
-public final class ZooKeeperPeer implements Peer {
+public final class ZooKeeperPeer extends Servers implements Peer {
   private static final int SESSIONS = 16;
   private static final int ANSWER_MS = 2_000;
 
@@ -36,8 +36,6 @@ public final class ZooKeeperPeer implements Peer {
           "--sun-misc-unsafe-memory-access=allow");
 
   private static final String MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
-
-  private final Servers servers = new Servers();
 
   /** The leader first, once there is one. */
   private List<Place> places = List.of();
@@ -64,9 +62,9 @@ public final class ZooKeeperPeer implements Peer {
   public void start(Path folder) throws IOException {
     places = Place.three(folder);
     for (var number = 1; number <= places.size(); number++) start(number);
-    servers.await("ZooKeeper has a leader", this::hasLeader);
+    await("ZooKeeper has a leader", this::hasLeader);
     try (var sessions = new Sessions()) {
-      servers.await("ZooKeeper takes writes", () -> createParent(sessions));
+      await("ZooKeeper takes writes", () -> createParent(sessions));
     }
   }
 
@@ -78,7 +76,7 @@ public final class ZooKeeperPeer implements Peer {
     Files.writeString(settings, settings(place, data));
     var command = new ArrayList<>(Jvm.command(this, FLAGS));
     command.addAll(List.of(MAIN, settings.toString()));
-    servers.start(command, place.folder());
+    launch(command, place.folder());
   }
 
   /**
@@ -152,20 +150,5 @@ public final class ZooKeeperPeer implements Peer {
       targets.add(new ZooKeeperTarget(session, work != Work.GET_EVENTUAL));
     }
     return new Clients(targets, sessions::close);
-  }
-
-  @Override
-  public List<ProcessHandle> processes() {
-    return servers.processes();
-  }
-
-  @Override
-  public void requireAlive() {
-    servers.requireAlive();
-  }
-
-  @Override
-  public void close() {
-    servers.close();
   }
 }

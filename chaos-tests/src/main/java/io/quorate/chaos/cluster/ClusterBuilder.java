@@ -1,13 +1,12 @@
 package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Report;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -223,7 +222,11 @@ public final class ClusterBuilder {
   /** Stops the cluster and deletes its folder. */
   public static void discard(Cluster cluster) {
     cluster.close();
-    delete(cluster.folder());
+    try {
+      DurableFiles.deleteTree(cluster.folder());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Tells what can be told of a failure, and stops the cluster. */
@@ -237,15 +240,5 @@ public final class ClusterBuilder {
     // Into their logs, which are kept: a node that hangs shows where.
     cluster.nodes().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
     cluster.close();
-  }
-
-  private static void delete(Path folder) {
-    try (var paths = Files.walk(folder)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -2,13 +2,15 @@ package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Await;
 import io.quorate.chaos.Report;
+import io.quorate.harness.os.Directories;
+import io.quorate.harness.os.LogFile;
+import io.quorate.harness.os.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -179,13 +181,8 @@ public final class ClusterNode {
 
   private void empty(Path folder) {
     requireStopped();
-    try (var paths = Files.walk(folder)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        // The folder itself may be a mount.
-        if (!path.equals(folder)) {
-          Files.delete(path);
-        }
-      }
+    try {
+      Directories.empty(folder);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,5 +1,6 @@
 package io.quorate.chaos.cluster;
 
+import io.quorate.harness.os.LogFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

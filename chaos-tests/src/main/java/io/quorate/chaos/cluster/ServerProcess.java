@@ -1,6 +1,6 @@
 package io.quorate.chaos.cluster;
 
-import io.quorate.harness.local.NodeJvm;
+import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -19,17 +19,8 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Starts {@code command}; all that it prints is appended to {@code log}. */
   static ServerProcess start(List<String> command, Map<String, String> environment, Path log) {
-    var builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
-    NodeJvm.ENVIRONMENT.forEach(builder.environment()::putIfAbsent);
-    builder.environment().putAll(environment);
     try {
-      var process = builder.start();
-      process.getOutputStream().close();
-      return new ServerProcess(process);
+      return new ServerProcess(NodeProcess.builder(command, environment, log).start());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -45,7 +36,7 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Sends STOP, CONT, TERM and the like. */
   void signal(String name) {
-    Shell.run("kill", "-" + name, Long.toString(process.pid()));
+    NodeProcess.signal(name, process.toHandle());
   }
 
   /** SIGKILL, at once; what was sent to the disk before is still written. */

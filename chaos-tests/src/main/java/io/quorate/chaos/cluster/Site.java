@@ -1,5 +1,6 @@
 package io.quorate.chaos.cluster;
 
+import io.quorate.harness.os.Ports;
 import java.util.List;
 
 /** Where the nodes of a cluster run. */

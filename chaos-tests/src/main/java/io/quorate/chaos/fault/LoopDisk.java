@@ -1,6 +1,6 @@
 package io.quorate.chaos.fault;
 
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -11,7 +11,6 @@ import java.util.Optional;
  * and it can lose power, which discards everything that was not fsynced.
  */
 public final class LoopDisk implements AutoCloseable {
-  private static final String PATH = "PATH=$PATH:/usr/sbin:/sbin exec ";
 
   private static final String BOUND = "blkio.throttle.write_bps_device";
 
@@ -19,7 +18,7 @@ public final class LoopDisk implements AutoCloseable {
   private final Path folder;
   private final DiskFiller filler;
   private boolean frozen;
-  private Optional<ControlGroup> throttle = Optional.empty();
+  private Optional<ResourceLimit> throttle = Optional.empty();
 
   private LoopDisk(Path image, Path folder) {
     this.image = image;
@@ -49,22 +48,22 @@ public final class LoopDisk implements AutoCloseable {
 
   /** Creates a file system in the file {@code image} and mounts it. XFS needs at least 300 MiB. */
   public static LoopDisk mount(Path image, Path directory, int megabytes, FileSystem type) {
-    sh("truncate -s " + megabytes + "M '" + image + "'");
-    sh(type.program + " " + type.options + " '" + image + "'");
+    Shell.script("truncate -s " + megabytes + "M '" + image + "'");
+    Shell.script(type.program + " " + type.options + " '" + image + "'");
     var disk = new LoopDisk(image, directory);
     disk.mount();
     // The server requires an empty data directory.
-    sh("rm -df '" + directory.resolve("lost+found") + "'");
+    Shell.script("rm -df '" + directory.resolve("lost+found") + "'");
     return disk;
   }
 
   /** Commits everything to the disk, as the file system does periodically. */
   public void sync() {
-    sh("sync -f '" + folder + "'");
+    Shell.script("sync -f '" + folder + "'");
   }
 
   private void mount() {
-    sh("mount -o loop '" + image + "' '" + folder + "'");
+    Shell.script("mount -o loop '" + image + "' '" + folder + "'");
   }
 
   /** Writes until nothing more fits; {@link #free} gives it back. */
@@ -78,13 +77,13 @@ public final class LoopDisk implements AutoCloseable {
 
   /** From now on every write waits; so does whoever asks for the end of the writer. */
   public void freeze() {
-    sh("fsfreeze -f '" + folder + "'");
+    Shell.script("fsfreeze -f '" + folder + "'");
     frozen = true;
   }
 
   public void thaw() {
     if (frozen) {
-      sh("fsfreeze -u '" + folder + "'");
+      Shell.script("fsfreeze -u '" + folder + "'");
       frozen = false;
     }
   }
@@ -94,7 +93,7 @@ public final class LoopDisk implements AutoCloseable {
    * fsync waits for it, and so does whoever asks for the end of the process.
    */
   public void slowDown(long pid, long bytesPerSecond) {
-    var group = new ControlGroup("blkio");
+    var group = new ResourceLimit("blkio");
     group.bound(pid, BOUND, device() + " " + bytesPerSecond);
     throttle = Optional.of(group);
   }
@@ -105,7 +104,7 @@ public final class LoopDisk implements AutoCloseable {
     throttle = Optional.empty();
   }
 
-  private void release(ControlGroup slow) {
+  private void release(ResourceLimit slow) {
     try (slow) {
       slow.set(BOUND, device() + " 0"); // lets go what waits
     } catch (IOException e) {
@@ -120,23 +119,19 @@ public final class LoopDisk implements AutoCloseable {
 
   /** What was not fsynced is gone, and every later write fails. */
   public void cutPower() {
-    sh("xfs_io -x -c shutdown '" + folder + "'");
+    Shell.script("xfs_io -x -c shutdown '" + folder + "'");
   }
 
   /** After {@link #cutPower}: the disk as it is found; nobody may have a file of it open. */
   public void restorePower() {
-    sh("umount '" + folder + "'");
+    Shell.script("umount '" + folder + "'");
     mount();
-  }
-
-  private static void sh(String command) {
-    Shell.run("sh", "-c", PATH + command);
   }
 
   @Override
   public void close() {
     speedUp();
     thaw();
-    sh("umount '" + folder + "'");
+    Shell.script("umount '" + folder + "'");
   }
 }

@@ -1,8 +1,8 @@
 package io.quorate.chaos.fault;
 
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.Shell;
 import io.quorate.chaos.cluster.Site;
+import io.quorate.harness.os.Shell;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,7 +19,6 @@ public final class Network implements Site, AutoCloseable {
   private static final String SUBNET = "10.77.0.";
   private static final String CLIENTS = SUBNET + "100";
   private static final int PORT = 7400;
-  private static final String PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 
   // `cut` drops what comes from its addresses; the other chains are filled while there is
   // something.
@@ -36,24 +35,24 @@ public final class Network implements Site, AutoCloseable {
   private Network() {}
 
   public static Network create() {
-    sh("ip link add br0 type bridge");
-    sh("ip link set br0 up");
-    sh("ip addr add " + CLIENTS + "/24 dev br0");
+    Shell.script("ip link add br0 type bridge");
+    Shell.script("ip link set br0 up");
+    Shell.script("ip addr add " + CLIENTS + "/24 dev br0");
     return new Network();
   }
 
   @Override
   public Place place(int number) {
     var namespace = "q" + number;
-    sh("ip netns add " + namespace);
+    Shell.script("ip netns add " + namespace);
     namespaces.add(namespace);
-    sh("ip link add v" + number + " type veth peer name eth0 netns " + namespace);
-    sh("ip link set v" + number + " master br0 up");
-    sh("ip -n " + namespace + " link set lo up");
-    sh("ip -n " + namespace + " addr add " + SUBNET + number + "/24 dev eth0");
-    sh("ip -n " + namespace + " link set eth0 up");
+    Shell.script("ip link add v" + number + " type veth peer name eth0 netns " + namespace);
+    Shell.script("ip link set v" + number + " master br0 up");
+    Shell.script("ip -n " + namespace + " link set lo up");
+    Shell.script("ip -n " + namespace + " addr add " + SUBNET + number + "/24 dev eth0");
+    Shell.script("ip -n " + namespace + " link set eth0 up");
     nft(namespace, RULES);
-    var ip = Shell.run("sh", "-c", "PATH=$PATH:" + PATH + " command -v ip");
+    var ip = Shell.tool("ip").orElseThrow();
     return new Place(SUBNET + number, PORT, List.of(ip, "netns", "exec", namespace));
   }
 
@@ -79,26 +78,26 @@ public final class Network implements Site, AutoCloseable {
 
   /** {@code node} sends at most so many kilobits in a second, to whomever. */
   public void slow(ClusterNode node, int kilobits) {
-    sh(
+    Shell.script(
         "ip netns exec %s tc qdisc add dev eth0 root tbf rate %dkbit burst 4kb latency 400ms"
             .formatted(namespace(node), kilobits));
   }
 
   /** Ends {@link #slow}. */
   public void unslow(ClusterNode node) {
-    sh("ip netns exec " + namespace(node) + " tc qdisc del dev eth0 root");
+    Shell.script("ip netns exec " + namespace(node) + " tc qdisc del dev eth0 root");
   }
 
   /** At most so many kilobits in a second arrive at {@code node}, from whomever. */
   public void slowTo(ClusterNode node, int kilobits) {
-    sh(
+    Shell.script(
         "tc qdisc add dev %s root tbf rate %dkbit burst 16kb latency 400ms"
             .formatted(device(node), kilobits));
   }
 
   /** Ends {@link #slowTo}. */
   public void unslowTo(ClusterNode node) {
-    sh("tc qdisc del dev " + device(node) + " root");
+    Shell.script("tc qdisc del dev " + device(node) + " root");
   }
 
   /** The end in this JVM's namespace of the node's link. */
@@ -113,11 +112,11 @@ public final class Network implements Site, AutoCloseable {
   public void delay(ClusterNode node, Duration delay, Duration jitter, SplittableRandom random) {
     var number = namespace(node).substring(1);
     delays.put(node, new DelayLine("near" + number, "far" + number, delay, jitter, random));
-    sh("ip link add d" + number + " type bridge");
-    sh("ip link set near" + number + " master br0 up");
-    sh("ip link set far" + number + " master d" + number + " up");
-    sh("ip link set d" + number + " up");
-    sh("ip link set v" + number + " master d" + number);
+    Shell.script("ip link add d" + number + " type bridge");
+    Shell.script("ip link set near" + number + " master br0 up");
+    Shell.script("ip link set far" + number + " master d" + number + " up");
+    Shell.script("ip link set d" + number + " up");
+    Shell.script("ip link set v" + number + " master d" + number);
   }
 
   /** Ends {@link #delay}; what was on its way is lost. */
@@ -127,8 +126,8 @@ public final class Network implements Site, AutoCloseable {
       return;
     }
     var number = namespace(node).substring(1);
-    sh("ip link set v" + number + " master br0");
-    sh("ip link del d" + number);
+    Shell.script("ip link set v" + number + " master br0");
+    Shell.script("ip link del d" + number);
     line.close();
   }
 
@@ -160,7 +159,8 @@ public final class Network implements Site, AutoCloseable {
 
   /** The connections that {@code from} has to a port of {@code to} break. */
   public void reset(ClusterNode from, ClusterNode to, int port) {
-    sh("ip netns exec %s ss -H -K -t dst %s dport = %d".formatted(namespace(from), ip(to), port));
+    Shell.script(
+        "ip netns exec %s ss -H -K -t dst %s dport = %d".formatted(namespace(from), ip(to), port));
   }
 
   /** What a port of {@code node} sends to this JVM's clients does not arrive; they are heard. */
@@ -172,9 +172,10 @@ public final class Network implements Site, AutoCloseable {
 
   /** Ends {@link #mute} with the connections it struck, so that no reply of that time arrives. */
   public void unmute(ClusterNode node, int port) {
-    sh("ip netns exec %s ss -H -K -t dst %s sport = %d".formatted(namespace(node), CLIENTS, port));
+    Shell.script(
+        "ip netns exec %s ss -H -K -t dst %s sport = %d".formatted(namespace(node), CLIENTS, port));
     nft(namespace(node), "flush chain inet chaos replies");
-    sh("ss -H -K -t dst %s dport = %d".formatted(ip(node), port));
+    Shell.script("ss -H -K -t dst %s dport = %d".formatted(ip(node), port));
   }
 
   /** All links are whole again; slow and delayed ones stay so. */
@@ -195,16 +196,7 @@ public final class Network implements Site, AutoCloseable {
   }
 
   private static void nft(String namespace, String rules) {
-    Shell.run(
-        "sh",
-        "-c",
-        "PATH=$PATH:" + PATH + " exec ip netns exec \"$0\" nft \"$1\"",
-        namespace,
-        rules);
-  }
-
-  private static void sh(String command) {
-    Shell.run("sh", "-c", "PATH=$PATH:" + PATH + " exec " + command);
+    Shell.run("ip", "netns", "exec", namespace, "nft", rules);
   }
 
   /** Removes it all; the processes in it must have ended. */
@@ -212,8 +204,8 @@ public final class Network implements Site, AutoCloseable {
   public void close() {
     List.copyOf(delays.keySet()).forEach(this::undelay);
     // The links first: those of a namespace go at some time after it, and their names are needed.
-    namespaces.forEach(namespace -> sh("ip link del v" + namespace.substring(1)));
-    namespaces.forEach(namespace -> sh("ip netns del " + namespace));
-    sh("ip link del br0");
+    namespaces.forEach(namespace -> Shell.script("ip link del v" + namespace.substring(1)));
+    namespaces.forEach(namespace -> Shell.script("ip netns del " + namespace));
+    Shell.script("ip link del br0");
   }
 }

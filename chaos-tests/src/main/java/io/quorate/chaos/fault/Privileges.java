@@ -1,6 +1,6 @@
 package io.quorate.chaos.fault;
 
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Shell;
 import java.util.Optional;
 
 /** What this machine lets the tests do. */
@@ -20,7 +20,7 @@ public final class Privileges {
     if (!inLab()) {
       return Optional.of("the JVM is not in a namespace of its own (lab/bin/java)");
     }
-    return Shell.run("id", "-u").equals("0") ? Optional.empty() : Optional.of("not root");
+    return Shell.isRoot() ? Optional.empty() : Optional.of("not root");
   }
 
   /** Why no disks of their own can be made, frozen and shut down. */
@@ -55,7 +55,7 @@ public final class Privileges {
   }
 
   private static Optional<String> missingController(String name, String file) {
-    return ControlGroup.isPossible(name, file)
+    return ResourceLimit.isPossible(name, file)
         ? Optional.empty()
         : Optional.of("no control group (version 1) with " + file + " can be made");
   }
@@ -70,8 +70,6 @@ public final class Privileges {
   }
 
   private static Optional<String> missingTool(String tool) {
-    return Shell.works("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin command -v " + tool)
-        ? Optional.empty()
-        : Optional.of("no " + tool);
+    return Shell.tool(tool).isPresent() ? Optional.empty() : Optional.of("no " + tool);
   }
 }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
  * A control group of the kernel (version 1), which bounds what the processes in it may use of one
  * thing. Closing it sets them free.
  */
-public final class ControlGroup implements AutoCloseable {
+public final class ResourceLimit implements AutoCloseable {
   private static final Path ALL = Path.of("/sys/fs/cgroup");
 
   private final Path group;
@@ -20,7 +20,7 @@ public final class ControlGroup implements AutoCloseable {
    *
    * @param controller {@code blkio} or {@code cpu}
    */
-  public ControlGroup(String controller) {
+  public ResourceLimit(String controller) {
     this.parent = ALL.resolve(controller);
     try {
       this.group = Files.createTempDirectory(parent, "quorate-chaos-");
@@ -34,7 +34,7 @@ public final class ControlGroup implements AutoCloseable {
     if (!Files.isWritable(ALL.resolve(controller).resolve("cgroup.procs"))) {
       return false;
     }
-    try (var group = new ControlGroup(controller)) {
+    try (var group = new ResourceLimit(controller)) {
       return Files.exists(group.group.resolve(file));
     } catch (UncheckedIOException e) {
       return false;

@@ -1,7 +1,7 @@
 package io.quorate.chaos.fault;
 
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Shell;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +13,6 @@ import java.util.regex.Pattern;
  * connections work. For nodes on the loopback of a network namespace of the tests' own.
  */
 public final class SilentConnections implements AutoCloseable {
-  private static final String PATH = "PATH=$PATH:/usr/sbin:/sbin; ";
 
   /** Ports of this end and the other, and the process that has this end. */
   private static final Pattern SOCKET =
@@ -24,7 +23,7 @@ public final class SilentConnections implements AutoCloseable {
   private SilentConnections() {}
 
   public static SilentConnections create() {
-    sh(
+    Shell.script(
         "nft 'table inet silent {"
             + " set lost { type inet_service . inet_service; };"
             + " chain in { type filter hook input priority -10;"
@@ -39,7 +38,7 @@ public final class SilentConnections implements AutoCloseable {
   public int swallow(ClusterNode from, ClusterNode to) {
     Map<Ends, Long> owners = new HashMap<>();
     SOCKET
-        .matcher(sh("ss -Htnp state established"))
+        .matcher(Shell.script("ss -Htnp state established"))
         .results()
         .forEach(
             socket ->
@@ -55,17 +54,13 @@ public final class SilentConnections implements AutoCloseable {
           }
         });
     if (!lost.isEmpty()) {
-      sh("nft add element inet silent lost '{ " + String.join(", ", lost) + " }'");
+      Shell.script("nft add element inet silent lost '{ " + String.join(", ", lost) + " }'");
     }
     return lost.size();
   }
 
-  private static String sh(String command) {
-    return Shell.run("sh", "-c", PATH + command);
-  }
-
   @Override
   public void close() {
-    sh("nft delete table inet silent");
+    Shell.script("nft delete table inet silent");
   }
 }

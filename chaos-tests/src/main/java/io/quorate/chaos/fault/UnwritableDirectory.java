@@ -1,6 +1,6 @@
 package io.quorate.chaos.fault;
 
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Shell;
 import java.nio.file.Path;
 
 /**

@@ -1,7 +1,7 @@
 package io.quorate.chaos.fault;
 
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.Shell;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -3,8 +3,8 @@ package io.quorate.chaos.nemesis;
 import static io.quorate.chaos.nemesis.FaultMechanism.PROCESS;
 
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.ControlGroup;
 import io.quorate.chaos.fault.Damage;
+import io.quorate.chaos.fault.ResourceLimit;
 import io.quorate.chaos.nemesis.Nemesis.Mending;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,7 +94,7 @@ final class Processes {
   /** A twentieth of a processor: alive, late with everything, and nobody gives it up for that. */
   private static Mending starveLeader(NemesisContext arena) throws Exception {
     var victim = arena.takeLeader();
-    try (var group = new ControlGroup("cpu")) {
+    try (var group = new ResourceLimit("cpu")) {
       group.bound(victim.pid(), "cpu.cfs_quota_us", "5000"); // of 100,000
       Thread.sleep(STARVED);
     }

@@ -8,13 +8,13 @@ import io.quorate.chaos.nemesis.FaultMechanism;
 import io.quorate.chaos.nemesis.Nemesis;
 import io.quorate.chaos.nemesis.NemesisContext;
 import io.quorate.chaos.workload.Workload;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +80,7 @@ public record Scenario(
 
   /** Runs it and answers what the checkers say; fails only when it could not be run. */
   public List<WorkloadResult> judge() throws Exception {
-    delete(folder());
+    DurableFiles.deleteTree(folder());
     Files.createDirectories(folder());
     var journal = new Journal(name, folder().resolve("report.txt"));
     journal.line("seed %d, %d nodes, workloads %s, nemeses %s", seed, nodes, names(), acts);
@@ -209,18 +209,7 @@ public record Scenario(
   /** What is kept of a run in which all was well: everything but the data. */
   private void discardData() throws IOException {
     for (var number = 1; number <= nodes; number++) {
-      delete(folder().resolve("n" + number).resolve("data"));
-    }
-  }
-
-  private static void delete(Path folder) throws IOException {
-    if (!Files.exists(folder)) {
-      return;
-    }
-    try (var paths = Files.walk(folder)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
+      DurableFiles.deleteTree(folder().resolve("n" + number).resolve("data"));
     }
   }
 }

@@ -3,9 +3,9 @@ package io.quorate.cli.local;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Main;
 import io.quorate.harness.local.AotCache;
-import io.quorate.harness.local.Directories;
 import io.quorate.harness.local.LocalCluster;
-import io.quorate.harness.local.TrainingRun;
+import io.quorate.harness.os.Ports;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ public final class CommandTraining {
     var folder = Files.createTempDirectory("quorate-commands");
     var code = ExitCode.FAILED;
     try {
-      var port = TrainingRun.freePorts(1).getFirst();
+      var port = Ports.block();
       var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
       var cluster = LocalCluster.create(folder.resolve("c"), 1, 0, port, settings, Map.of());
       try {
@@ -40,7 +40,7 @@ public final class CommandTraining {
         var _ = cluster.stop(cluster.nodes(), Duration.ofSeconds(10));
       }
     } finally {
-      Directories.delete(folder);
+      DurableFiles.deleteTree(folder);
     }
     System.exit(code);
   }

@@ -1,7 +1,9 @@
 package io.quorate.harness.fault;
 
+import io.quorate.harness.HarnessException;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,16 +147,16 @@ public final class DiskStall implements Fault {
   @Override
   public void strike() throws IOException {
     if (frozen == null) throw new IllegalStateException("not prepared");
-    Shell.run("", fsfreeze(), "-f", frozen.toString());
+    Shell.run("fsfreeze", "-f", frozen.toString());
   }
 
   @Override
   public void undo() throws IOException {
     try {
-      if (frozen != null) Shell.run("", fsfreeze(), "-u", frozen.toString());
-    } catch (IOException e) {
+      if (frozen != null) Shell.run("fsfreeze", "-u", frozen.toString());
+    } catch (HarnessException e) {
       // One that is not frozen is "invalid argument".
-      if (!String.valueOf(e.getMessage()).contains("Invalid argument")) throw e;
+      if (!e.getMessage().contains("Invalid argument")) throw e;
     }
     if (guard != null) guard.release();
   }

@@ -1,8 +1,11 @@
 package io.quorate.harness.fault;
 
+import io.quorate.harness.HarnessException;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.NodeProcess;
+import io.quorate.harness.os.Connections;
+import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,9 +100,9 @@ public final class Partition implements Fault {
     ControlGroup probe = null;
     try {
       probe = ControlGroup.create(root, groupName("probe"));
-      nft("--check", rules(probe.name(), probe.name(), Set.of()));
+      Shell.runWithInput(rules(probe.name(), probe.name(), Set.of()), "nft", "--check", "-f", "-");
       return Optional.empty();
-    } catch (IOException e) {
+    } catch (IOException | HarnessException e) {
       return Optional.of("the packet filter or the control groups refuse it: " + e.getMessage());
     } finally {
       if (probe != null) probe.dissolve();
@@ -127,12 +130,12 @@ public final class Partition implements Fault {
   @Override
   public void strike() throws IOException {
     if (cutOff == null || others == null) throw new IllegalStateException("not prepared");
-    nft("-f", rules(cutOff.name(), others.name(), cut));
+    apply(rules(cutOff.name(), others.name(), cut));
     for (var look = 0; look < MOST_LOOKS; look++) {
       var now = connections();
       now.removeAll(cut);
       if (now.isEmpty()) return;
-      nft("-f", "add element inet " + table + " pairs " + braces(now));
+      apply("add element inet " + table + " pairs " + braces(now));
       cut.addAll(now);
     }
   }
@@ -187,7 +190,7 @@ public final class Partition implements Fault {
 
   private void deleteTable() throws IOException {
     // Added first, so that there is something to delete in any case.
-    nft("-f", "add table inet %s\ndelete table inet %s\n".formatted(table, table));
+    apply("add table inet %s\ndelete table inet %s\n".formatted(table, table));
   }
 
   private List<LocalNode> otherNodes() {
@@ -206,11 +209,7 @@ public final class Partition implements Fault {
     return Shell.tool("nft").orElse("nft");
   }
 
-  private static void nft(String mode, String input) throws IOException {
-    if (mode.equals("--check")) {
-      Shell.run(input, nft(), "--check", "-f", "-");
-    } else {
-      Shell.run(input, nft(), mode, "-");
-    }
+  private static void apply(String rules) {
+    Shell.runWithInput(rules, "nft", "-f", "-");
   }
 }

@@ -1,8 +1,8 @@
 package io.quorate.harness.local;
 
 import io.quorate.harness.HarnessException;
+import io.quorate.harness.os.LogFile;
 import io.quorate.harness.text.ToolName;
-import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -11,14 +11,13 @@ record DeadNode(LocalNode node) {
   private static final int LINES = 15;
 
   /** {@code settings}: those that {@code up --set} has changed for all nodes. */
-  HarnessException failure(Map<String, String> settings) throws IOException {
-    var lines = LocalCluster.lastLines(node, LINES);
+  HarnessException failure(Map<String, String> settings) {
     return HarnessException.failed(
         node.name()
             + " ended right after its start. The end of "
             + node.log()
             + ":\n    "
-            + String.join("\n    ", lines)
+            + new LogFile(node.log()).tail(LINES).replace("\n", "\n    ")
             + (settings.isEmpty()
                 ? ""
                 : "\nIf a setting is the cause, `"

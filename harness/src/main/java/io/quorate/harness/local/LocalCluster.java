@@ -1,12 +1,14 @@
 package io.quorate.harness.local;
 
 import io.quorate.harness.HarnessException;
+import io.quorate.harness.os.Connections;
+import io.quorate.harness.os.Ports;
 import io.quorate.harness.text.ToolName;
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -238,12 +240,18 @@ public final class LocalCluster {
 
   private static void requireFreePorts(LocalNode node) {
     for (int port : node.ports()) {
-      if (PortOwner.taken(port)) {
+      if (!Ports.isFree(port)) {
+        var owner = Connections.listener(port).map(LocalCluster::describeOwner).orElse("");
         throw HarnessException.failed(
             "port %d, which %s needs, is in use%s; --base-port chooses other ports"
-                .formatted(port, node.name(), PortOwner.describe(port)));
+                .formatted(port, node.name(), owner));
       }
     }
+  }
+
+  private static String describeOwner(ProcessHandle process) {
+    var program = process.info().command().map(path -> " (" + path + ")").orElse("");
+    return ", held by process " + process.pid() + program;
   }
 
   /**
@@ -311,26 +319,12 @@ public final class LocalCluster {
 
   /** Deletes what {@code up} has made, and the folder itself if nothing else is in it. */
   public void wipe() throws IOException {
-    for (var node : file.nodes()) Directories.delete(node.folder());
+    for (var node : file.nodes()) DurableFiles.deleteTree(node.folder());
     Files.deleteIfExists(ClusterFile.path(file.folder()));
     try (var rest = Files.list(file.folder())) {
       if (rest.findAny().isPresent()) return;
     }
     Files.delete(file.folder());
-  }
-
-  /** What a node last wrote to its log, for people to see why it ended. */
-  public static List<String> lastLines(LocalNode node, int count) throws IOException {
-    if (!Files.exists(node.log())) return List.of();
-    var last = new ArrayList<String>();
-    try (var lines = Files.lines(node.log(), java.nio.charset.StandardCharsets.ISO_8859_1)) {
-      lines.forEach(
-          line -> {
-            last.add(line);
-            if (last.size() > count) last.removeFirst();
-          });
-    }
-    return last;
   }
 
   private void replace(LocalNode node) throws IOException {

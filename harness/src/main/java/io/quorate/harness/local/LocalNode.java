@@ -2,10 +2,6 @@ package io.quorate.harness.local;
 
 import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -62,18 +58,8 @@ public record LocalNode(
     return groups != null && groups.length > 0;
   }
 
-  Path log() {
+  public Path log() {
     return folder.resolve("node.log");
-  }
-
-  /** Whether something accepts connections where it serves clients. */
-  boolean accepts() {
-    try (var socket = new Socket()) {
-      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), basePort), 1_000);
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
   }
 
   public LocalNode running(long newPid, long newStartedMs) {

@@ -1,12 +1,13 @@
 package io.quorate.harness.local;
 
-import io.quorate.harness.HarnessException;
+import io.quorate.harness.os.Shell;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,25 +33,32 @@ public final class NodeProcess {
     var command = new ArrayList<>(detached());
     command.addAll(NodeJvm.command(environment));
     command.addAll(List.of("--config", node.config().toString()));
-    var builder =
-        new ProcessBuilder(command)
-            .directory(node.folder().toFile())
-            .redirectInput(new File("/dev/null"))
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(node.log().toFile()));
-    builder.environment().keySet().removeIf(name -> isNotMeant(name, environment));
-    NodeJvm.ENVIRONMENT.forEach(builder.environment()::putIfAbsent);
-    var process = builder.start();
+    var settings = new HashMap<>(environment);
+    settings
+        .keySet()
+        .removeIf(name -> !name.startsWith("QUORATE_") || OWN_VARIABLES.contains(name));
+    var process = builder(command, settings, node.log()).directory(node.folder().toFile()).start();
     var startedMs = startMs(process.toHandle());
     return node.running(process.pid(), startedMs);
   }
 
   /**
-   * A node takes settings from the environment, too: only from the one that the command was given.
+   * Returns a builder for a node's process that appends all output to {@code log}. Inherited {@code
+   * QUORATE_*} variables are removed, because the node would read them as settings.
+   *
+   * @param variables environment variables to add
    */
-  private static boolean isNotMeant(String variable, Map<String, String> environment) {
-    return OWN_VARIABLES.contains(variable)
-        || (variable.startsWith("QUORATE_") && !environment.containsKey(variable));
+  public static ProcessBuilder builder(
+      List<String> command, Map<String, String> variables, Path log) {
+    var builder =
+        new ProcessBuilder(command)
+            .redirectInput(new File("/dev/null"))
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+    builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
+    NodeJvm.ENVIRONMENT.forEach(builder.environment()::putIfAbsent);
+    builder.environment().putAll(variables);
+    return builder;
   }
 
   /** What a command is prefixed with so that Ctrl-C on our terminal does not reach it. */
@@ -128,15 +136,7 @@ public final class NodeProcess {
   }
 
   /** Sends SIGSTOP, SIGCONT and the like; Java itself knows only how to end a process. */
-  public static void signal(String name, ProcessHandle process)
-      throws IOException, InterruptedException {
-    var kill =
-        new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
-            .redirectErrorStream(true)
-            .start();
-    var said = new String(kill.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-    if (kill.waitFor() != 0) {
-      throw HarnessException.failed("kill -" + name + " " + process.pid() + " failed: " + said);
-    }
+  public static void signal(String name, ProcessHandle process) {
+    Shell.run("kill", "-" + name, Long.toString(process.pid()));
   }
 }

@@ -1,8 +1,9 @@
 package io.quorate.harness.local;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.server.config.IntendedRole;
+import io.quorate.harness.os.Ports;
 import io.quorate.server.node.Node;
+import io.quorate.store.DurableFiles;
 import io.quorate.store.RocksLibrary;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,10 +12,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +45,7 @@ public final class TrainingRun {
       e.printStackTrace();
     }
     try {
-      Directories.delete(folder);
+      DurableFiles.deleteTree(folder);
     } catch (IOException nodesStillWriteThere) {
       nodesStillWriteThere.printStackTrace();
     }
@@ -54,13 +53,8 @@ public final class TrainingRun {
   }
 
   private static void run(Path folder) throws Exception {
-    var local = new ArrayList<LocalNode>();
-    for (var port : freePorts(NODES)) {
-      var name = "n" + (local.size() + 1);
-      local.add(new LocalNode(name, IntendedRole.VOTER, port, folder.resolve(name), 0, 0));
-    }
     var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
-    var cluster = new ClusterFile(folder, local.getFirst().basePort(), settings, local);
+    var cluster = ClusterFile.of(folder, NODES, 0, Ports.blocks(NODES), settings);
     run(cluster, OPERATIONS, true);
     run(cluster, 1, false); // on what it left: nodes are more often started again than made
   }
@@ -93,21 +87,6 @@ public final class TrainingRun {
           }
         },
         task -> Thread.ofPlatform().daemon().start(task));
-  }
-
-  /**
-   * First ports of free ranges of ten, below those that systems give to outgoing connections, which
-   * might take one before a node opens it.
-   */
-  public static List<Integer> freePorts(int ranges) {
-    return new Random()
-        .ints(5_000, 1_000, 3_200)
-        .distinct()
-        .map(tens -> 10 * tens)
-        .filter(base -> IntStream.range(base, base + 10).noneMatch(PortOwner::taken))
-        .limit(ranges)
-        .boxed()
-        .toList();
   }
 
   /** As {@code quorate up} asks. */

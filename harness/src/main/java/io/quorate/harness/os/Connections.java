@@ -1,4 +1,4 @@
-package io.quorate.harness.fault;
+package io.quorate.harness.os;
 
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -15,12 +16,10 @@ import java.util.Set;
  * names each socket's two ports and its inode, and a link in {@code /proc/PID/fd} names the inode
  * again.
  */
-final class Connections {
-  private static final String LISTENING = "0A";
-
+public final class Connections {
   /** One end of a connection over loopback. */
-  record End(int local, int remote) {
-    End other() {
+  public record End(int local, int remote) {
+    public End other() {
       return new End(/* local= */ remote, /* remote= */ local);
     }
   }
@@ -31,7 +30,7 @@ final class Connections {
    * The ends, at {@code one}, of what connects it with any of {@code others}. Both ends must be
    * theirs: equal ports elsewhere do not deceive it.
    */
-  static Set<End> between(long one, List<Long> others) throws IOException {
+  public static Set<End> between(long one, List<Long> others) throws IOException {
     var table = table();
     var theirs = new HashSet<End>();
     for (var other : others) theirs.addAll(of(other, table));
@@ -40,6 +39,26 @@ final class Connections {
       if (theirs.contains(end.other())) found.add(end);
     }
     return found;
+  }
+
+  /** Returns the process that listens on a port, or empty if it cannot be determined. */
+  public static Optional<ProcessHandle> listener(int port) {
+    try {
+      var table = table();
+      table.values().retainAll(Set.of(new End(port, 0)));
+      if (table.isEmpty()) return Optional.empty();
+      return ProcessHandle.allProcesses().filter(process -> ownsAny(process, table)).findFirst();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean ownsAny(ProcessHandle process, Map<String, End> table) {
+    try {
+      return !of(process.pid(), table).isEmpty();
+    } catch (IOException e) {
+      return false; // It has exited or belongs to another user.
+    }
   }
 
   private static Set<End> of(long pid, Map<String, End> table) throws IOException {
@@ -71,11 +90,11 @@ final class Connections {
     return table;
   }
 
-  /** Adds, by {@code socket:[INODE]}, all but those that listen. */
-  static void parse(List<String> lines, Map<String, End> table) {
+  /** Adds each socket under the key {@code socket:[INODE]}. A listener has remote port 0. */
+  public static void parse(List<String> lines, Map<String, End> table) {
     for (var line : lines) {
       var fields = line.strip().split("\\s+", -1);
-      if (fields.length > 9 && fields[1].contains(":") && !fields[3].equals(LISTENING)) {
+      if (fields.length > 9 && fields[1].contains(":")) {
         table.put("socket:[" + fields[9] + "]", new End(port(fields[1]), port(fields[2])));
       }
     }

@@ -1,36 +1,18 @@
-package io.quorate.harness.local;
+package io.quorate.harness.os;
 
+import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import org.jspecify.annotations.Nullable;
 
-/** Deletes folders with all that is in them; links are deleted, not followed. */
+/** Operations on the data directories of stopped nodes. */
 public final class Directories {
   private Directories() {}
 
-  public static void delete(Path folder) throws IOException {
-    if (!Files.exists(folder)) return;
-    Files.walkFileTree(
-        folder,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.delete(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path each, @Nullable IOException failure)
-              throws IOException {
-            if (failure != null) throw failure;
-            Files.delete(each);
-            return FileVisitResult.CONTINUE;
-          }
-        });
+  /** Deletes the contents of a directory but not the directory, which may be a mount point. */
+  public static void empty(Path directory) throws IOException {
+    try (var entries = Files.list(directory)) {
+      for (var entry : entries.toList()) DurableFiles.deleteTree(entry);
+    }
   }
 }

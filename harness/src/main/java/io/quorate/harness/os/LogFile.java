@@ -1,10 +1,13 @@
-package io.quorate.chaos.cluster;
+package io.quorate.harness.os;
 
+import java.io.BufferedReader;
+import java.io.FileReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -26,9 +29,20 @@ public record LogFile(Path path) {
     }
   }
 
+  /** Returns the last {@code count} lines, without loading the whole file into memory. */
   public String tail(int count) {
-    var lines = lines();
-    return String.join("\n", lines.subList(Math.max(0, lines.size() - count), lines.size()));
+    if (!Files.exists(path)) return "";
+    var last = new ArrayDeque<String>();
+    // Unlike Files.lines, this reader replaces malformed input instead of failing.
+    try (var reader = new BufferedReader(new FileReader(path.toFile(), StandardCharsets.UTF_8))) {
+      for (var line = reader.readLine(); line != null; line = reader.readLine()) {
+        last.addLast(line);
+        if (last.size() > count) last.removeFirst();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return String.join("\n", last);
   }
 
   public boolean contains(String text) {
@@ -46,7 +60,7 @@ public record LogFile(Path path) {
    *
    * @throws AssertionError quoting all such lines
    */
-  void requireNoErrors(String node, List<Pattern> allowed) {
+  public void requireNoErrors(String node, List<Pattern> allowed) {
     var errors =
         lines().stream()
             .filter(line -> ERROR.matcher(line).find())

@@ -1,50 +1,90 @@
-package io.quorate.harness.fault;
+package io.quorate.harness.os;
 
+import io.quorate.harness.HarnessException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/** The operating system's own tools. */
-final class Shell {
-  /** Where they are, also for those whose PATH lacks the administrator's folders. */
-  private static final List<String> FOLDERS = List.of("/usr/sbin", "/sbin", "/usr/bin", "/bin");
+/**
+ * Runs short external commands. Programs are looked up in {@code PATH} and then in the system
+ * directories, because {@code PATH} often lacks {@code /usr/sbin}.
+ */
+public final class Shell {
+  private static final List<String> SEARCH_PATH =
+      Stream.of(
+              (System.getenv().getOrDefault("PATH", "") + ":/usr/sbin:/sbin:/usr/bin:/bin")
+                  .split(":"))
+          .filter(directory -> directory.startsWith("/"))
+          .toList();
 
   private Shell() {}
 
-  static Optional<String> tool(String name) {
-    return FOLDERS.stream()
-        .map(folder -> Path.of(folder, name))
-        .filter(Files::isExecutable)
+  /** Returns the absolute path of a program, or empty if it is not installed. */
+  public static Optional<String> tool(String name) {
+    return SEARCH_PATH.stream()
+        .map(directory -> Path.of(directory).resolve(name))
+        .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
         .map(Path::toString)
         .findFirst();
   }
 
-  static boolean isRoot() throws IOException {
-    return "0".equals(run("", "/bin/sh", "-c", "id -u"));
+  public static boolean isRoot() {
+    return run("id", "-u").equals("0");
   }
 
   /**
-   * Runs a command with {@code input} on its stdin and answers what it printed.
+   * Runs a command and returns its standard output and standard error, stripped.
    *
-   * @throws IOException with its words when it fails
+   * @throws HarnessException if the command fails; the message includes its output
    */
-  static String run(String input, String... command) throws IOException {
-    var process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    try (var in = process.getOutputStream()) {
-      in.write(input.getBytes(StandardCharsets.UTF_8));
-    }
-    var said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+  public static String run(String... command) {
+    return runWithInput("", command);
+  }
+
+  /** Runs a line of POSIX shell script, like {@link #run}. */
+  public static String script(String line) {
+    return run("sh", "-c", line);
+  }
+
+  /** Returns whether a command can be run and succeeds. */
+  public static boolean works(String... command) {
     try {
-      if (process.waitFor() != 0) {
-        throw new IOException(String.join(" ", command) + " failed: " + said);
+      run(command);
+      return true;
+    } catch (HarnessException e) {
+      return false;
+    }
+  }
+
+  /** Runs a command like {@link #run}, with {@code input} on its standard input. */
+  public static String runWithInput(String input, String... command) {
+    var resolved = new ArrayList<>(List.of(command));
+    tool(command[0]).ifPresent(program -> resolved.set(0, program));
+    var builder = new ProcessBuilder(resolved).redirectErrorStream(true);
+    builder.environment().put("PATH", String.join(":", SEARCH_PATH));
+    try {
+      var process = builder.start();
+      try (var in = process.getOutputStream()) {
+        in.write(input.getBytes(StandardCharsets.UTF_8));
       }
+      var output =
+          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+      if (process.waitFor() != 0) throw failure(command, output);
+      return output;
+    } catch (IOException e) {
+      throw failure(command, e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted in " + String.join(" ", command), e);
+      throw failure(command, "interrupted");
     }
-    return said;
+  }
+
+  private static HarnessException failure(String[] command, String reason) {
+    return HarnessException.failed(String.join(" ", command) + " failed: " + reason);
   }
 }

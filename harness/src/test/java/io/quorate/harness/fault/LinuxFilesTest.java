@@ -3,6 +3,7 @@ package io.quorate.harness.fault;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.harness.os.Connections;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -35,6 +36,7 @@ class LinuxFilesTest {
     assertEquals(
         Map.of(
             "socket:[4711]", new Connections.End(7400, 54_321),
+            "socket:[4712]", new Connections.End(7400, 0),
             "socket:[4713]", new Connections.End(7401, 54_322)),
         table);
   }
@@ -49,6 +51,8 @@ class LinuxFilesTest {
       var end = new Connections.End(client.getLocalPort(), accepted.getLocalPort());
       var found = Connections.between(self, List.of(self));
       assertTrue(found.contains(end) && found.contains(end.other()), found::toString);
+      assertEquals(
+          Optional.of(ProcessHandle.current()), Connections.listener(server.getLocalPort()));
     }
   }
 

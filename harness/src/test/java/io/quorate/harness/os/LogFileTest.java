@@ -1,4 +1,4 @@
-package io.quorate.chaos.cluster;
+package io.quorate.harness.os;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
