@@ -63,20 +63,20 @@ class Needle {
             new ReadPreference[] {
               ReadPreference.PRIMARY, ReadPreference.NEAREST, ReadPreference.SECONDARY
             }) {
-          results = documents.withPreference(preference).search(query, 10);
-          System.out.println(results.evidence().node());
+          results = documents.withReadPreference(preference).search(query, 10);
+          System.out.println(results.header().node());
         }
 
         // LoadBalancer: round-robin reads of the replicas
-        var balanced = documents.withPreference(ReadPreference.SECONDARY);
+        var balanced = documents.withReadPreference(ReadPreference.SECONDARY);
         for (var i = 0; i < 2; i++) {
-          System.out.println(balanced.search(query, 10).evidence().node());
+          System.out.println(balanced.search(query, 10).header().node());
         }
 
         // Write Concerns
-        documents.withConcern(WriteConcern.LOCAL).upsert("doc1", vector, metadata);
-        documents.withConcern(WriteConcern.MAJORITY).upsert("doc1", vector, metadata);
-        documents.withConcern(WriteConcern.ALL).upsert("doc1", vector, metadata);
+        documents.withWriteConcern(WriteConcern.LOCAL).upsert("doc1", vector, metadata);
+        documents.withWriteConcern(WriteConcern.MAJORITY).upsert("doc1", vector, metadata);
+        documents.withWriteConcern(WriteConcern.ALL).upsert("doc1", vector, metadata);
 
         // Read Consistency
         documents.withConsistency(Consistency.LINEARIZABLE).search(query, 10);

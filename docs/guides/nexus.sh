@@ -28,7 +28,7 @@ QUORATE_REPLICATION_BIND_ADDR=127.0.0.1:15475 \
 ./quorate-server >>master.log &
 export QUORATE_ENDPOINTS=127.0.0.1:15475
 eventually './quorate status | grep "primary-replica sync"'
-eventually './quorate kv put user:1 John | grep "held by .*15475.*15485"'
+eventually './quorate kv put user:1 John | grep "replicated to .*15475.*15485"'
 
 # Manual Failover, asked of the replica
 curl -s -X POST http://127.0.0.1:15487/replication/promote | grep '"done":true'

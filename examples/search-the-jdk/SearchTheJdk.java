@@ -33,7 +33,7 @@ class SearchTheJdk {
 
   private static void export(Path to) throws Exception {
     var json = new ObjectMapper();
-    var embedder = Embedder.spelling(DIMENSION);
+    var embedder = Embedder.hashing(DIMENSION);
     int count = 0;
     try (var sources = new ZipFile(System.getProperty("java.home") + "/lib/src.zip");
         var lines = Files.newBufferedWriter(to)) {
@@ -98,7 +98,8 @@ class SearchTheJdk {
         SearchResult near = types.search(each.vector(), 10);
         exact &= near.exact();
         var nearest =
-            new HashSet<>(ids(types.search(each.vector(), SearchOptions.nearest(10).exactly())));
+            new HashSet<>(
+                ids(types.search(each.vector(), SearchOptions.nearest(10).withExactSearch())));
         wanted += nearest.size();
         nearest.retainAll(ids(near));
         found += nearest.size();

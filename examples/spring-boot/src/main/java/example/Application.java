@@ -26,7 +26,11 @@ public class Application {
             "Spring Boot "
                 + SpringBootVersion.getVersion()
                 + ": version "
-                + quorate.kv().withConcern(WriteConcern.COMMITTED).put("spring", "boot").version());
+                + quorate
+                    .kv()
+                    .withWriteConcern(WriteConcern.COMMITTED)
+                    .put("spring", "boot")
+                    .version());
   }
 
   public static void main(String[] arguments) {

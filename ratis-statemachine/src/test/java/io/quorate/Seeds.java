@@ -3,11 +3,14 @@ package io.quorate;
 import java.util.Random;
 import java.util.SplittableRandom;
 
-/** Runs a property with consecutive seeds, starting at {@code -Dquorate.seed} or at random. */
+/**
+ * Runs a randomized test with consecutive seeds, starting at {@code -Dquorate.seed} or at a random
+ * seed.
+ */
 public final class Seeds {
   private Seeds() {}
 
-  /** A test that draws what it does. */
+  /** A randomized test that takes all of its random choices from the given generator. */
   public interface Property {
     void check(Random random) throws Exception;
   }

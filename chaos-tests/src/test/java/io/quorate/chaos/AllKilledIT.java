@@ -5,7 +5,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.Load;
 import org.junit.jupiter.api.Test;
 
-/** All nodes die at the same instant under load. */
+/** Kills all nodes simultaneously under load and checks that no acknowledged write is lost. */
 class AllKilledIT {
   private static final int ROUNDS = Scale.of(2, 10);
   private static final int WRITERS = 8;
@@ -24,7 +24,7 @@ class AllKilledIT {
                   load.awaitAcknowledged(50);
                 }
                 load.stop();
-                Report.line("all killed %d times: %s", ROUNDS, load.ledger());
+                Report.line("killed all nodes %d times: %s", ROUNDS, load.ledger());
                 load.verify(cluster);
               }
             });

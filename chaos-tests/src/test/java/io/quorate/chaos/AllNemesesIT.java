@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 class AllNemesesIT {
   private static final int NODES = 3;
 
-  /** All but what takes long where nodes are away. */
+  /** All workloads except "outcomes", which is slow while nodes are down. */
   private static final List<Workload> WORKLOADS =
       Workloads.all().stream().filter(workload -> !workload.name().equals("outcomes")).toList();
 
   @Test
-  void everyUseUnderWhatTakesNobodysDataAway() throws Exception {
+  void workloadsPassUnderFaultsThatPreserveData() throws Exception {
     run(
         "all-nemeses",
         WORKLOADS,
@@ -49,7 +49,7 @@ class AllNemesesIT {
   }
 
   @Test
-  void someUsesUnderWhatHappensToDisksAndAllNodes() throws Exception {
+  void coreWorkloadsPassUnderDiskAndClusterWideFaults() throws Exception {
     run(
         "all-nemeses-disks",
         Stream.of("registers", "counter", "bank", "sessions").map(Workloads::named).toList(),
@@ -71,7 +71,7 @@ class AllNemesesIT {
     var faults = Stream.of(nemeses).map(Nemeses::named).toList();
     faults.forEach(fault -> Privileged.require(fault.toString(), fault.means().missing()));
     var random = Seed.random(name);
-    var acts = FaultPhase.composed(FaultPhase.shuffled(faults, random), NODES, random);
-    new Scenario(name, NODES, Seed.value(), workloads, acts).run();
+    var phases = FaultPhase.composed(FaultPhase.shuffled(faults, random), NODES, random);
+    new Scenario(name, NODES, Seed.value(), workloads, phases).run();
   }
 }

@@ -21,116 +21,126 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The worst day, as docs/runbooks.md has it: all machines are gone, and backups are left, which
- * were made under load while their sources were killed.
+ * Tests the disaster recovery procedure in docs/runbooks.md. All machines are lost, and the cluster
+ * is restored from backups that were created under load while their source nodes were being killed.
  */
 class BackupIT {
   private static final int ROUNDS = Scale.of(1, 34);
   private static final int WRITERS = 4;
 
-  /** Nodes start slowly beside writers that take all processors. */
-  private static final Duration START = Duration.ofMinutes(3);
+  /**
+   * The startup timeout. It is long because nodes start slowly while the writers saturate the CPUs.
+   */
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   @Test
   @Timeout(value = 60, unit = TimeUnit.MINUTES) // 100 backups on a busy machine
-  void aClusterOfWhichOnlyABackupIsLeftHasAllAgain() throws Exception {
+  void restoresAllDataAfterLosingEveryNode() throws Exception {
     Cluster.named("backup")
-        // Slow enough that a source can be killed while it is copied; many rounds make more data.
+        // Throttled so that a source can be killed mid-copy. The full-scale run has more data and
+        // needs a higher rate.
         .set("transfer.rate_bytes_per_second", Scale.of(4, 128) + "MiB")
-        // It is trimmed meanwhile, and does not double each backup.
+        // A small limit makes the node trim the change log, which would otherwise double the size
+        // of each backup.
         .set("change_log.bytes", "16MiB")
-        .run(this::loseAll);
+        .run(this::loseAllNodesAndRestore);
   }
 
-  private void loseAll(Cluster cluster) throws Exception {
-    var place = cluster.folder().resolve("backups");
+  private void loseAllNodesAndRestore(Cluster cluster) throws Exception {
+    var repository = cluster.folder().resolve("backups");
     var quorate = new CommandLine(cluster.folder());
-    try (var former = cluster.clientBuilder().build();
-        var load = Load.start(former, WRITERS, 256)) {
+    try (var oldClient = cluster.clientBuilder().build();
+        var load = Load.start(oldClient, WRITERS, 256)) {
       for (var round = 0; round < ROUNDS; round++) {
         for (var node : cluster.nodes()) {
           load.awaitAcknowledged(50);
           if (node == cluster.node(1 + round % 3)) {
-            killWhileCopied(quorate, cluster, place, node);
+            killDuringBackup(quorate, cluster, repository, node);
           }
-          InProcessCli.run(create(cluster, place, node)).expect(0);
+          InProcessCli.run(create(cluster, repository, node)).expect(0);
         }
       }
       load.stop();
-      var last = quorate.run(create(cluster, place, cluster.leader())).expect(0).json();
-      var all = quorate.run("backup", "list", place.toString(), "-o", "json").expect(0).json();
+      var last = quorate.run(create(cluster, repository, cluster.leader())).expect(0).json();
+      var all = quorate.run("backup", "list", repository.toString(), "-o", "json").expect(0).json();
       for (var backup : all) {
-        requireRestores(cluster, place, backup);
+        assertRestorable(cluster, repository, backup);
       }
       cluster.nodes().forEach(ClusterNode::kill);
       cluster.nodes().forEach(ClusterNode::wipe);
       var first = cluster.node(1);
-      var restored = quorate.run(restore(place, first)).expect(0).json();
+      var restored = quorate.run(restore(repository, first)).expect(0).json();
       assertEquals(last.get("digest"), restored.get("digest"));
       cluster.nodes().forEach(ClusterNode::start);
-      cluster.metAnew().awaitAllServing(START);
+      cluster.metAnew().awaitAllServing(START_TIMEOUT);
       load.verify(cluster);
-      assertThrows(WrongClusterException.class, () -> former.kv().get("k"));
-      Report.line("%d backups restored, at last %s: %s", all.size(), restored, load.ledger());
+      assertThrows(WrongClusterException.class, () -> oldClient.kv().get("k"));
+      Report.line("restored %d backups; final restore %s: %s", all.size(), restored, load.ledger());
     }
   }
 
-  /** Whatever comes of that backup: what is in the place afterwards restores. */
-  private static void killWhileCopied(
-      CommandLine quorate, Cluster cluster, Path place, ClusterNode source) throws Exception {
+  /**
+   * Kills and restarts the source node while a backup is copying from it. That backup may succeed
+   * or fail, but every backup in the repository afterward must be restorable.
+   */
+  private static void killDuringBackup(
+      CommandLine quorate, Cluster cluster, Path repository, ClusterNode source) throws Exception {
     var out = cluster.folder().resolve("interrupted").toFile();
-    var backup = quorate.start(out, out, create(cluster, place, source));
+    var backup = quorate.start(out, out, create(cluster, repository, source));
     Await.until(
-        source + " is copied",
+        source + " is being backed up",
         Cluster.SOON,
-        () -> isCopied(source) || !backup.isAlive(),
+        () -> isBeingBackedUp(source) || !backup.isAlive(),
         cluster::describe);
     source.kill();
     source.start();
-    Report.line("%s was killed, and the backup ended with %d", source, backup.waitFor());
-    cluster.awaitAllServing(START);
+    Report.line("killed %s; the backup command exited with status %d", source, backup.waitFor());
+    cluster.awaitAllServing(START_TIMEOUT);
   }
 
-  private static boolean isCopied(ClusterNode source) throws IOException {
+  private static boolean isBeingBackedUp(ClusterNode source) throws IOException {
     try (var checkpoints = Files.list(source.data().resolve("checkpoints"))) {
       return checkpoints.findAny().isPresent();
     }
   }
 
-  /** Into a folder of its own, with the digest that the node had at that index. */
-  private static void requireRestores(Cluster cluster, Path place, JsonNode backup)
+  /**
+   * Restores the backup into a scratch directory and checks that its digest equals the source
+   * node's digest at the backup's index.
+   */
+  private static void assertRestorable(Cluster cluster, Path repository, JsonNode backup)
       throws IOException {
-    var folder = cluster.folder().resolve("restored");
+    var directory = cluster.folder().resolve("restored");
     var restored =
         InProcessCli.run(
                 restore(
-                    place,
+                    repository,
                     cluster.node(1),
                     "--detached",
                     "--id",
                     backup.get("id").asText(),
                     "--set",
-                    "node.data_dir=" + folder))
+                    "node.data_dir=" + directory))
             .expect(0)
             .json();
     assertEquals(backup.get("digest"), restored.get("digest"));
-    DurableFiles.deleteTree(folder);
+    DurableFiles.deleteTree(directory);
   }
 
-  private static String[] restore(Path place, ClusterNode node, String... options) {
+  private static String[] restore(Path repository, ClusterNode node, String... options) {
     var config = node.data().resolveSibling("node.yaml").toString();
     var command =
-        Stream.of("backup", "restore", place.toString(), "--config", config, "-o", "json");
+        Stream.of("backup", "restore", repository.toString(), "--config", config, "-o", "json");
     return Stream.concat(command, Stream.of(options)).toArray(String[]::new);
   }
 
-  private static String[] create(Cluster cluster, Path place, ClusterNode from) {
+  private static String[] create(Cluster cluster, Path repository, ClusterNode from) {
     var endpoints =
         cluster.nodes().stream().map(ClusterNode::address).collect(Collectors.joining(","));
     return new String[] {
       "backup",
       "create",
-      place.toString(),
+      repository.toString(),
       "--from",
       from.name(),
       "--endpoints",

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests timelines and keys through the command line, against a real node. */
+/** Tests backup timelines and encryption keys through the command line, against a real node. */
 class BackupTimelineIT {
   private static final String RESTORED_PORT = "16700";
   private static Cluster cluster;
@@ -38,7 +38,7 @@ class BackupTimelineIT {
   }
 
   @Test
-  void aBackupAbandonedByAnInPlaceRestoreIsNotTheLatest() {
+  void backupAbandonedByAnInPlaceRestoreIsNotTheLatest() {
     var good = putAndBackUp("good");
     var bad = putAndBackUp("damaged");
     backup("restore", "--in-place", "--accept-loss", "--id", good).expect(0);
@@ -77,7 +77,9 @@ class BackupTimelineIT {
 
     backup("restore", "--id", good, config, "--set=node.data_dir=" + temp.resolve("a")).expect(0);
     assertEquals(good, latest());
-    assertTrue(backup("verify").expect(0).err().contains(bad), "the skipped backup is named");
+    assertTrue(
+        backup("verify").expect(0).err().contains(bad),
+        "the output should name the skipped backup");
 
     var next = putAndBackUp("the original cluster is still in use");
     assertEquals(next, latest());
@@ -93,7 +95,7 @@ class BackupTimelineIT {
   }
 
   @Test
-  void atAcceptsOffsetsAndMatchesTheSecondThatListShows() {
+  void atOptionAcceptsOffsetsAndMatchesTheListedTimestamp() {
     var id = putAndBackUp("value");
     var time = Instant.parse(list().get(0).get("created").asText()).truncatedTo(ChronoUnit.SECONDS);
     for (var at :
@@ -106,7 +108,7 @@ class BackupTimelineIT {
   }
 
   @Test
-  void theKeyChangesOnlyOnRequest() throws IOException {
+  void encryptionKeyChangesOnlyOnRequest() throws IOException {
     var key = "--key-file=" + Files.writeString(temp.resolve("key"), "a".repeat(64));
     var other = "--key-file=" + Files.writeString(temp.resolve("other"), "b".repeat(64));
     backup("create", key).expect(0);
@@ -134,8 +136,8 @@ class BackupTimelineIT {
     return command.expect(0).json().get("id").asText();
   }
 
-  private CommandLine.Ended backup(String verb, String... options) {
-    var command = Stream.of("backup", verb, repository(), endpoints(), "--timeout=60s");
+  private CommandLine.Ended backup(String subcommand, String... options) {
+    var command = Stream.of("backup", subcommand, repository(), endpoints(), "--timeout=60s");
     return InProcessCli.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
   }
 

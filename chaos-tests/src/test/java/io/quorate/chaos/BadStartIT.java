@@ -12,54 +12,60 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A node that can never work says why, and ends at once. */
+/**
+ * Tests that a node with an unrecoverable startup problem exits promptly with a clear error
+ * message.
+ */
 class BadStartIT {
-  private static final Duration AT_ONCE = Duration.ofSeconds(15);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(15);
 
   @Test
-  void anUnknownKeyIsNamedWithTheNearestOne() {
-    refuses(one().set("raft.log_keep_byte", "32MiB"), "raft.log_keep_byte", "raft.log_keep_bytes");
+  void reportsAnUnknownSettingAndSuggestsTheClosest() {
+    assertStartupFails(
+        singleNode().set("raft.log_keep_byte", "32MiB"),
+        "raft.log_keep_byte",
+        "raft.log_keep_bytes");
   }
 
   @Test
-  void aPortInUseIsNamed() throws Exception {
-    var cluster = one().build();
+  void reportsAPortInUse() throws Exception {
+    var cluster = singleNode().build();
     var address = cluster.node(1).address();
     var port = Integer.parseInt(address.substring(address.indexOf(':') + 1));
-    try (var taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      refuses(cluster, Integer.toString(taken.getLocalPort()));
+    try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      assertStartupFails(cluster, Integer.toString(socket.getLocalPort()));
     }
   }
 
   @Test
-  void afterAFailureThatNobodyForesawNothingIsLeftRunning() throws Exception {
-    var cluster = one().program(InjectedBugs.server(Bug.FAILED_START)).build();
+  void exitsAfterAnUnexpectedStartupFailure() throws Exception {
+    var cluster = singleNode().program(InjectedBugs.server(Bug.FAILED_START)).build();
     var node = cluster.node(1);
     node.start();
-    assertEquals(1, node.awaitExit(AT_ONCE), () -> node.log().tail(20));
+    assertEquals(1, node.awaitExit(EXIT_TIMEOUT), () -> node.log().tail(20));
     assertTrue(String.join("\n", node.log().lines()).contains("IllegalStateException: planted"));
     ClusterBuilder.discard(cluster);
   }
 
   @Test
-  void aDataDirectoryInUseIsNamed() throws Exception {
-    one()
+  void reportsADataDirectoryInUse() throws Exception {
+    singleNode()
         .run(
             running -> {
               var data = running.node(1).data().toString();
-              refuses(one().set("node.data_dir", data), data, "use");
+              assertStartupFails(singleNode().set("node.data_dir", data), data, "use");
             });
   }
 
   @Test
-  void theDataDirectoryOfAnotherClusterIsRefused() throws Exception {
-    one()
+  void rejectsTheDataDirectoryOfAnotherCluster() throws Exception {
+    singleNode()
         .run(
             cluster -> {
               var data = cluster.node(1).data().toString();
               cluster.node(1).terminate();
-              refuses(
-                  one().set("node.data_dir", data).set("cluster", "elsewhere"),
+              assertStartupFails(
+                  singleNode().set("node.data_dir", data).set("cluster", "elsewhere"),
                   data,
                   "\"quorate\"",
                   "\"elsewhere\"");
@@ -68,8 +74,8 @@ class BadStartIT {
   }
 
   @Test
-  void aLoneNodeThatLostItsStateIsToldWhatToDo() throws Exception {
-    one()
+  void singleNodeThatLostItsStateAdvisesARestore() throws Exception {
+    singleNode()
         .set("raft.log_segment_size", "4MiB")
         .set("raft.log_keep_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
@@ -87,8 +93,8 @@ class BadStartIT {
               node.terminate();
               node.wipeState();
               node.start();
-              assertEquals(1, node.awaitExit(AT_ONCE), () -> node.log().tail(20));
-              assertTrue(node.log().tail(5).contains("Put back the folder"));
+              assertEquals(1, node.awaitExit(EXIT_TIMEOUT), () -> node.log().tail(20));
+              assertTrue(node.log().tail(5).contains("Restore the directory"));
 
               node.wipe();
               node.start();
@@ -96,24 +102,24 @@ class BadStartIT {
             });
   }
 
-  private static ClusterBuilder one() {
+  private static ClusterBuilder singleNode() {
     return Cluster.named("bad-start").nodes(1);
   }
 
-  private static void refuses(ClusterBuilder builder, String... said) {
-    refuses(builder.build(), said);
+  private static void assertStartupFails(ClusterBuilder builder, String... expectedFragments) {
+    assertStartupFails(builder.build(), expectedFragments);
   }
 
-  private static void refuses(Cluster cluster, String... said) {
+  private static void assertStartupFails(Cluster cluster, String... expectedFragments) {
     var node = cluster.node(1);
     node.start();
-    var code = node.awaitExit(AT_ONCE);
+    var code = node.awaitExit(EXIT_TIMEOUT);
     var log = String.join("\n", node.log().lines());
     assertTrue(code == 1 || code == 2, () -> "exit code " + code + ": " + log);
-    for (var each : said) {
-      assertTrue(log.contains(each), () -> "says nothing of " + each + ": " + log);
+    for (var fragment : expectedFragments) {
+      assertTrue(log.contains(fragment), () -> "the log does not mention " + fragment + ": " + log);
     }
-    assertTrue(!log.contains("\tat "), () -> "a stack trace helps no operator: " + log);
+    assertTrue(!log.contains("\tat "), () -> "the log should not contain a stack trace: " + log);
     ClusterBuilder.discard(cluster);
   }
 }

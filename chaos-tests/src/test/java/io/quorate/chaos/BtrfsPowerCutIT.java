@@ -4,7 +4,10 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.fault.LoopDisk.FileSystem;
 import org.junit.jupiter.api.Test;
 
-/** One case of {@link PowerCutIT}, on the file system that loses renames most readily. */
+/**
+ * Runs one {@link PowerCutIT} scenario on Btrfs, the file system most likely to lose a rename in a
+ * power cut.
+ */
 class BtrfsPowerCutIT {
   @Test
   void allNodesRestartAfterAPowerCutThatFollowsAnElection() throws Exception {

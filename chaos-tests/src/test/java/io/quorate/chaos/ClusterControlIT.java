@@ -11,7 +11,7 @@ import io.quorate.testkit.QuorateCluster;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The test kit, as a user's test would be written with it. */
+/** Exercises the test kit the way a user's test would. */
 @QuorateCluster(nodes = 3, settings = "preset=ci")
 class ClusterControlIT {
   private final QuorateClient client;
@@ -26,25 +26,25 @@ class ClusterControlIT {
     assertTrue(client.kv().put(key, value).version() > 0);
   }
 
-  private void assertHeld(String key, String value) {
+  private void assertValue(String key, String value) {
     assertEquals(value, client.kv().get(key).valueString().orElseThrow());
   }
 
   @Test
-  void aKilledLeaderIsReplacedAndComesBack() {
+  void killedLeaderIsReplacedAndRejoins() {
     put("killed", "before");
     var killed = cluster.killLeader();
     assertNotEquals(killed, cluster.awaitLeaderOtherThan(killed));
-    assertHeld("killed", "before");
+    assertValue("killed", "before");
     put("killed", "after");
     cluster.start(killed);
     cluster.awaitWhole();
-    assertHeld("killed", "after");
+    assertValue("killed", "after");
   }
 
-  /** Left as it is: the next test finds a whole cluster all the same. */
+  /** Deliberately leaves the node paused. The next test must still start with a healthy cluster. */
   @Test
-  void aFrozenLeaderIsReplaced() {
+  void pausedLeaderIsReplaced() {
     var frozen = cluster.leader();
     cluster.pause(frozen);
     cluster.awaitLeaderOtherThan(frozen);
@@ -52,22 +52,24 @@ class ClusterControlIT {
   }
 
   @Test
-  void aLeaderThatIsCutOffIsReplaced() {
-    Privileged.require("cutting connections", cluster.missingForPartitions());
+  void partitionedLeaderIsReplaced() {
+    Privileged.require("network partitions", cluster.missingForPartitions());
     var cutOff = cluster.leader();
     try (var _ = cluster.partition(cutOff).fromAll()) {
       cluster.awaitLeaderOtherThan(cutOff);
       put("cut off", "after");
       assertThrows(
-          IllegalStateException.class, () -> cluster.partition(cutOff).fromAll(), "one at a time");
+          IllegalStateException.class,
+          () -> cluster.partition(cutOff).fromAll(),
+          "only one partition may be active at a time");
     }
     cluster.awaitWhole();
-    assertHeld("cut off", "after");
+    assertValue("cut off", "after");
   }
 
   @Test
-  void twoFollowersThatDoNotSeeEachOtherHarmNobody() {
-    Privileged.require("cutting connections", cluster.missingForPartitions());
+  void partitionBetweenFollowersDoesNotAffectTheLeader() {
+    Privileged.require("network partitions", cluster.missingForPartitions());
     var leader = cluster.leader();
     var followers = cluster.followers();
     try (var _ = cluster.partition(followers.getFirst()).from(followers.getLast())) {
@@ -77,7 +79,7 @@ class ClusterControlIT {
   }
 
   @Test
-  void leadershipGoesWhereItIsSent() {
+  void transfersLeadershipToTheGivenNode() {
     var from = cluster.leader();
     assertNotEquals(from, cluster.stepDown());
     cluster.transferTo(from);
@@ -85,37 +87,37 @@ class ClusterControlIT {
   }
 
   @Test
-  void aWipedNodeComesBackWithEverything() {
+  void wipedNodeRejoinsWithAllData() {
     put("wiped", "1");
     var wiped = cluster.followers().getFirst();
     cluster.wipe(wiped);
     cluster.awaitWhole();
-    assertHeld("wiped", "1");
+    assertValue("wiped", "1");
   }
 
   @Test
-  void onlyANodeThatRunsIsRestarted() {
+  void restartRequiresARunningNode() {
     put("restarted", "1");
     var restarted = cluster.followers().getFirst();
     cluster.restart(restarted);
     cluster.awaitWhole();
-    assertHeld("restarted", "1");
+    assertValue("restarted", "1");
     cluster.kill(restarted);
     var failure = assertThrows(RuntimeException.class, () -> cluster.restart(restarted));
     assertTrue(String.valueOf(failure.getMessage()).contains("not running"), failure::toString);
   }
 
   @Test
-  void aRollingRestartEndsWithTheLeader() {
+  void rollingRestartRestartsTheLeaderLast() {
     put("rolling", "1");
-    var led = cluster.leader();
+    var formerLeader = cluster.leader();
     cluster.rollingRestart();
-    assertNotEquals(led, cluster.leader());
-    assertHeld("rolling", "1");
+    assertNotEquals(formerLeader, cluster.leader());
+    assertValue("rolling", "1");
   }
 
   @Test
-  void aDrainedLeaderHandsOverAndMayLeadAgain() {
+  void drainedLeaderTransfersLeadershipAndCanRegainIt() {
     var drained = cluster.leader();
     cluster.drain(drained);
     cluster.awaitLeaderOtherThan(drained);
@@ -125,16 +127,17 @@ class ClusterControlIT {
     cluster.transferTo(drained);
     cluster.awaitWhole();
     cluster.drain(drained);
-    // It hands over soon after, and would do so to what it leads by then.
+    // The drain transfers leadership asynchronously. Wait for that, or it would undo the transfer
+    // below.
     cluster.awaitLeaderOtherThan(drained);
     cluster.heal();
     cluster.transferTo(drained);
     assertEquals(drained, cluster.leader());
   }
 
-  /** It is the disk of the other nodes, too, and of the test. */
+  /** The node shares its disk with the other nodes and with the test. */
   @Test
-  void aDiskThatOthersNeedIsNotStalled() {
+  void rejectsStallingASharedDisk() {
     var node = cluster.leader();
     var missing = cluster.missingForStalledDisk(node).orElseThrow();
     var failure = assertThrows(IllegalStateException.class, () -> cluster.stallDisk(node));
@@ -145,7 +148,7 @@ class ClusterControlIT {
   }
 
   @Test
-  void whatIsWrongIsNamed() {
+  void rejectsInvalidArgumentsWithAReason() {
     var failure = assertThrows(RuntimeException.class, () -> cluster.kill("n9"));
     assertTrue(String.valueOf(failure.getMessage()).contains("n1, n2, n3"), failure::toString);
     assertThrows(IllegalArgumentException.class, () -> cluster.partition("n1").from("n1"));

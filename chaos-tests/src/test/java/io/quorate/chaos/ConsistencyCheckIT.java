@@ -20,15 +20,16 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Nodes whose data was changed behind their back: a key on a replica, a byte of a replica's file, a
- * key on the leader. Each is found while writes go on, halts, and is healed by a resync.
+ * Tampers with the data of stopped nodes: a key on a replica, a byte in a replica's file, and a key
+ * on the leader. Each inconsistency must be detected under write load, halt the affected node, and
+ * be repaired by a resync.
  */
 class ConsistencyCheckIT {
   private static final String KEY = "tampered";
   private static final Pattern TABLE = Pattern.compile(".*\\.sst");
 
   @Test
-  void whatDiffersIsNamedHaltedAndHealed() throws Exception {
+  void inconsistentNodeIsReportedHaltedAndRepaired() throws Exception {
     Cluster.named("equal-copies")
         .set("replication.compare_interval", "1s")
         .set("state.flush_interval", "100ms")
@@ -39,85 +40,89 @@ class ConsistencyCheckIT {
   private static void run(Cluster cluster) throws Exception {
     try (var load = Load.start(cluster.client(), 2, 4096)) {
       load.awaitAcknowledged(200);
-      keyOnAReplica(cluster);
-      byteOnAReplica(cluster);
-      keyOnTheLeader(cluster);
-      digestOfAReplica(cluster);
+      tamperWithReplicaKey(cluster);
+      corruptReplicaFile(cluster);
+      tamperWithLeaderKey(cluster);
+      divergeReplicaDigest(cluster);
       load.stop();
       load.verify(cluster);
     }
   }
 
-  private static void keyOnAReplica(Cluster cluster) throws IOException {
+  private static void tamperWithReplicaKey(Cluster cluster) throws IOException {
     assertEquals(ScrubReport.Result.MATCH, completeScrub(cluster).result());
-    var wrong = cluster.followers().getFirst();
-    stopOnceStored(cluster, wrong);
-    Tampering.changeValue(wrong.group(), KEY);
-    wrong.start();
+    var victim = cluster.followers().getFirst();
+    stopAfterPersistingKey(cluster, victim);
+    Tampering.changeValue(victim.group(), KEY);
+    victim.start();
     cluster.awaitAllServing();
     var found = completeScrub(cluster);
     assertEquals(1, found.differences().size(), found::toString);
     assertEquals(Bytes.utf8(KEY), found.differences().getFirst().key());
-    assertEquals(List.of(wrong.name()), found.differences().getFirst().wrong());
-    assertEquals(List.of(wrong.name()), found.differences().getFirst().unsound());
-    heal(cluster, wrong, "key " + KEY);
+    assertEquals(List.of(victim.name()), found.differences().getFirst().divergent());
+    assertEquals(List.of(victim.name()), found.differences().getFirst().corrupt());
+    repair(cluster, victim, "key " + KEY);
   }
 
-  private static void byteOnAReplica(Cluster cluster) throws IOException {
-    var wrong = cluster.followers().getLast();
-    stopOnceStored(cluster, wrong);
-    var file = Damage.flipBytes(wrong.data(), TABLE).getFileName().toString();
-    wrong.start();
-    // What the node reads by itself may find it first.
+  private static void corruptReplicaFile(Cluster cluster) throws IOException {
+    var victim = cluster.followers().getLast();
+    stopAfterPersistingKey(cluster, victim);
+    var file = Damage.flipBytes(victim.data(), TABLE).getFileName().toString();
+    victim.start();
+    // The node's own reads may detect the corruption before the scrub does.
     Await.until(
-        "the damage is found",
+        "the corruption is detected",
         Cluster.SOON,
-        () -> scrub(cluster).nodes().toString().contains(file) || isHalted(cluster, wrong),
+        () -> scrub(cluster).nodes().toString().contains(file) || isHalted(cluster, victim),
         cluster::describe);
-    heal(cluster, wrong, file);
+    repair(cluster, victim, file);
   }
 
-  private static void keyOnTheLeader(Cluster cluster) throws IOException {
-    var wrong = cluster.followers().getFirst();
-    stopOnceStored(cluster, wrong);
-    Tampering.changeValue(wrong.group(), KEY);
-    wrong.start();
+  private static void tamperWithLeaderKey(Cluster cluster) throws IOException {
+    var victim = cluster.followers().getFirst();
+    stopAfterPersistingKey(cluster, victim);
+    Tampering.changeValue(victim.group(), KEY);
+    victim.start();
     cluster.awaitAllServing();
     Await.until(
-        wrong + " leads, once it has caught up",
+        victim + " catches up and becomes the leader",
         Cluster.SOON,
         () ->
             cluster
                 .client()
                 .admin()
-                .transferLeadership(wrong.name(), Duration.ofSeconds(20))
+                .transferLeadership(victim.name(), Duration.ofSeconds(20))
                 .leader()
-                .equals(wrong.name()),
+                .equals(victim.name()),
         cluster::describe);
-    assertEquals(List.of(wrong.name()), completeScrub(cluster).differences().getFirst().wrong());
-    awaitHalted(cluster, wrong, "key " + KEY);
-    assertNotEquals(wrong, cluster.leader());
-    heal(cluster, wrong, "key " + KEY);
+    assertEquals(
+        List.of(victim.name()), completeScrub(cluster).differences().getFirst().divergent());
+    awaitHalted(cluster, victim, "key " + KEY);
+    assertNotEquals(victim, cluster.leader());
+    repair(cluster, victim, "key " + KEY);
   }
 
-  /** No scrub is needed where the difference has an effect on what is written next. */
-  private static void digestOfAReplica(Cluster cluster) throws IOException {
-    var wrong = cluster.followers().getFirst();
-    stopOnceStored(cluster, wrong);
-    Tampering.raiseVersion(wrong.group(), KEY);
-    wrong.start();
+  /**
+   * Checks that an inconsistency is detected without a scrub if it affects the result of a later
+   * write.
+   */
+  private static void divergeReplicaDigest(Cluster cluster) throws IOException {
+    var victim = cluster.followers().getFirst();
+    stopAfterPersistingKey(cluster, victim);
+    Tampering.raiseVersion(victim.group(), KEY);
+    victim.start();
     cluster.awaitAllServing();
     cluster.client().kv().put(KEY, "from now on its version differs");
-    awaitHalted(cluster, wrong, "since log index");
-    wrong.terminate();
-    wrong.start();
-    heal(cluster, wrong, "since log index"); // it remembers
+    awaitHalted(cluster, victim, "since log index");
+    victim.terminate();
+    victim.start();
+    repair(cluster, victim, "since log index"); // the halt survives a restart
   }
 
-  private static void stopOnceStored(Cluster cluster, ClusterNode node) {
+  private static void stopAfterPersistingKey(Cluster cluster, ClusterNode node) {
     var written = cluster.client().kv().put(KEY, "equal").write().token().index();
     Await.until(
-        node + " has it on its disk",
+        node + " has persisted the write",
         Cluster.SOON,
         () -> cluster.status(node).durableIndex() >= written,
         cluster::describe);
@@ -140,14 +145,14 @@ class ConsistencyCheckIT {
 
   private static ScrubReport scrub(Cluster cluster) {
     var admin = cluster.client().admin();
-    var begun = admin.beginScrub("");
+    var begun = admin.startScrub("");
     return begun.result() != ScrubReport.Result.RUNNING
         ? begun
         : Await.value(
-            "the scrub ends",
+            "the scrub finishes",
             Cluster.SOON,
             () ->
-                Optional.of(admin.scrub())
+                Optional.of(admin.scrubReport())
                     .filter(scrub -> scrub.result() != ScrubReport.Result.RUNNING),
             cluster::describe);
   }
@@ -156,22 +161,22 @@ class ConsistencyCheckIT {
     return cluster.status(node).state().equals("halted");
   }
 
-  private static void awaitHalted(Cluster cluster, ClusterNode node, String why) {
+  private static void awaitHalted(Cluster cluster, ClusterNode node, String expectedReason) {
     Await.until(node + " halts", Cluster.SOON, () -> isHalted(cluster, node), cluster::describe);
     var reason = cluster.status(node).reason();
     Report.line("%s", reason);
-    assertTrue(reason.contains(why), reason);
+    assertTrue(reason.contains(expectedReason), reason);
   }
 
-  private static void heal(Cluster cluster, ClusterNode node, String why) {
-    awaitHalted(cluster, node, why);
+  private static void repair(Cluster cluster, ClusterNode node, String expectedReason) {
+    awaitHalted(cluster, node, expectedReason);
     var admin = cluster.client().admin();
-    var _ = admin.beginResync(node.name());
+    var _ = admin.startResync(node.name());
     Await.until(
-        node + " has the leader's data",
+        node + " finishes its resync",
         Cluster.SOON,
-        () -> admin.resync(node.name()).state() == ResyncStatus.State.DONE,
-        () -> admin.resync(node.name()) + "\n" + cluster.describe());
+        () -> admin.resyncStatus(node.name()).state() == ResyncStatus.State.DONE,
+        () -> admin.resyncStatus(node.name()) + "\n" + cluster.describe());
     cluster.awaitAllServing();
   }
 }

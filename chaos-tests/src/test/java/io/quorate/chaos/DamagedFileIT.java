@@ -21,18 +21,18 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * A node whose files were damaged serves none of them, says which and what to do, and the others go
- * on.
+ * Tests that a node with a corrupted file never serves its contents and reports the file and the
+ * remedy, while the rest of the cluster stays available.
  */
 class DamagedFileIT {
   private static final int VALUE_BYTES = 16 << 10;
   private static final int WRITES = 600;
   private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_\\d+-\\d+");
   private static final Pattern TABLE = Pattern.compile(".*\\.sst");
-  private static final Duration CALL = Duration.ofSeconds(2);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
 
   @Test
-  void inTheLogTheNodeKeepsTheFileAndCatchesUp() throws Exception {
+  void nodeWithACorruptedLogKeepsTheSegmentAndCatchesUp() throws Exception {
     Cluster.named("damaged-log").set("raft.log_segment_size", "4MiB").run(this::damageLog);
   }
 
@@ -56,7 +56,7 @@ class DamagedFileIT {
   }
 
   @Test
-  void inTheStateTheNodeHaltsAndFetchesItAnew() throws Exception {
+  void nodeWithCorruptedStateHaltsAndRecoversAfterAStateWipe() throws Exception {
     Cluster.named("damaged-state")
         .set("state.flush_bytes", "1MiB")
         .allowErrors("could not be applied", "StateMachineUpdater", "(?i)corrupt|damaged|halt")
@@ -72,8 +72,8 @@ class DamagedFileIT {
       var file = Damage.flipBytes(node.data(), TABLE);
       node.start();
       awaitHalted(cluster, node);
-      assertSays(cluster.status(node).reason(), file, "resync");
-      assertSays(readyz(node), file, "resync");
+      assertNamesFileAndRemedy(cluster.status(node).reason(), file, "resync");
+      assertNamesFileAndRemedy(readyz(node), file, "resync");
       assertThrows(StatusRuntimeException.class, () -> scan(node));
       load.awaitAcknowledged(100);
 
@@ -81,14 +81,18 @@ class DamagedFileIT {
       node.wipeState();
       node.start();
       cluster.awaitAllServing();
-      assertEquals(oldId, cluster.status(node).nodeId(), "it had its votes and log");
+      assertEquals(
+          oldId,
+          cluster.status(node).nodeId(),
+          "the node should keep its ID because its votes and log are intact");
       load.stop();
       load.verify(cluster);
     }
   }
 
   /**
-   * Reads from the node bring damage to light that its own work has not; they must fail by then.
+   * Scans the node until it halts. The scans expose corruption that the node's own work has not
+   * reached, and must fail once it has halted.
    */
   private static void awaitHalted(Cluster cluster, ClusterNode node) {
     Await.until(
@@ -97,8 +101,8 @@ class DamagedFileIT {
         () -> {
           try {
             scan(node);
-          } catch (StatusRuntimeException refused) {
-            // It is starting, or knows.
+          } catch (StatusRuntimeException e) {
+            // The node is still starting or has already detected the corruption.
           }
           return cluster.status(node).state().equals("halted");
         },
@@ -106,7 +110,7 @@ class DamagedFileIT {
   }
 
   private static void scan(ClusterNode node) {
-    node.direct().scan("load/", CALL, (key, value) -> {});
+    node.direct().scan("load/", CALL_TIMEOUT, (key, value) -> {});
   }
 
   private static String readyz(ClusterNode node) throws IOException, InterruptedException {
@@ -118,9 +122,11 @@ class DamagedFileIT {
     }
   }
 
-  private static void assertSays(String text, Path file, String advice) {
+  private static void assertNamesFileAndRemedy(String text, Path file, String advice) {
     Report.line("%s", text);
-    assertTrue(text.contains(file.getFileName().toString()), () -> "does not name it: " + text);
-    assertTrue(text.contains(advice), () -> "does not say how to go on: " + text);
+    assertTrue(
+        text.contains(file.getFileName().toString()),
+        () -> "the message does not name the file: " + text);
+    assertTrue(text.contains(advice), () -> "the message does not suggest a remedy: " + text);
   }
 }

@@ -15,24 +15,27 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The drill that needs file systems of their own, prepared as its refusal says. */
+/**
+ * Tests the disk-stall drill, which needs a separate file system for each node. The test sets these
+ * up by running the commands in the drill's error message.
+ */
 @Tag(Tier.STORAGE)
 class DiskStallDrillIT {
   private static final List<String> UP = List.of("up", "--base-port", "16500", "--timeout", "90s");
   private static final List<String> DRILL =
       List.of("drill", "run", "disk-stall", "--max-gap", "20s", "--seed", "5", "--timeout", "10s");
 
-  private Path folder;
+  private Path directory;
   private Path data;
   private CommandLine quorate;
 
   @BeforeEach
   void prepare() throws Exception {
-    Privileged.require("a frozen disk of a local cluster", Privileges.missingForDisks());
-    folder =
+    Privileged.require("freezing a disk in a local cluster", Privileges.missingForDisks());
+    directory =
         Files.createDirectories(Path.of("target", "chaos", "disk-stall-drill")).toAbsolutePath();
-    data = folder.resolve("cluster");
-    quorate = new CommandLine(folder);
+    data = directory.resolve("cluster");
+    quorate = new CommandLine(directory);
   }
 
   private CommandLine.Ended quorate(List<String> arguments) {
@@ -47,17 +50,17 @@ class DiskStallDrillIT {
   void remove() {
     quorate(List.of("down", "--grace", "1s"));
     Shell.run("sh", "-c", "for n in n1 n2 n3; do umount '" + data + "'/$n/data || true; done");
-    Shell.run("rm", "-rf", folder.toString());
+    Shell.run("rm", "-rf", directory.toString());
   }
 
   @Test
-  void aStalledDiskIsSurvivedOnceItIsPreparedAsTheRefusalSays() {
+  void drillPassesAfterTheSuggestedDiskSetup() {
     quorate(UP).expect(0);
-    var refused = quorate(DRILL).expect(5);
+    var rejected = quorate(DRILL).expect(5);
     quorate(List.of("down", "--wipe", "--grace", "1s")).expect(0);
     var mounts =
-        refused.err().lines().map(String::strip).filter(line -> line.startsWith("mkdir")).toList();
-    assertEquals(3, mounts.size(), refused::err);
+        rejected.err().lines().map(String::strip).filter(line -> line.startsWith("mkdir")).toList();
+    assertEquals(3, mounts.size(), rejected::err);
     mounts.forEach(Shell::script);
 
     quorate(UP).expect(0);

@@ -18,44 +18,47 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two replicas are promoted by force without knowing of each other, and meet. */
+/** Force-promotes two replicas that are unaware of each other and then reconnects them. */
 @Tag(Tier.PRIMARY)
 class DivergedHistoryIT {
-  private static final String MET = "two histories";
+  private static final String DIVERGENCE_MESSAGE = "two diverged histories";
 
   @Test
-  void inEpochsOfTheSameNumberBothStopAndTheOperatorKeepsOne() throws Exception {
-    meet(false);
+  void bothSidesHaltInEqualEpochsAndTheOperatorKeepsOne() throws Exception {
+    divergeAndReconnect(false);
   }
 
   @Test
-  void whenOneIsAnEpochAheadBothStopAndTheOperatorKeepsTheOther() throws Exception {
-    meet(true);
+  void bothSidesHaltInDifferentEpochsAndTheOperatorKeepsTheOlder() throws Exception {
+    divergeAndReconnect(true);
   }
 
-  private static void meet(boolean ahead) throws Exception {
+  private static void divergeAndReconnect(boolean ahead) throws Exception {
     Cluster.named("two-histories")
         .primary("async")
-        .allowErrors(MET)
+        .allowErrors(DIVERGENCE_MESSAGE)
         .run(
             cluster -> {
               var kept = cluster.node(2);
-              var givenUp = List.of(cluster.node(1), cluster.node(3));
-              part(cluster);
+              var discarded = List.of(cluster.node(1), cluster.node(3));
+              diverge(cluster);
               if (ahead) {
                 promote(cluster.node(1), false);
               }
               kept.resume();
-              for (var node : givenUp) {
-                assertStopsAndNames(cluster, node, "n2");
+              for (var node : discarded) {
+                assertHaltsAndNames(cluster, node, "n2");
               }
-              assertStopsAndNames(cluster, kept, "n[13]");
-              choose(cluster, kept, givenUp);
+              assertHaltsAndNames(cluster, kept, "n[13]");
+              keepOneHistory(cluster, kept, discarded);
             });
   }
 
-  /** Leaves n2 frozen as the primary of one history, and n3 as that of another, with n1. */
-  private static void part(Cluster cluster) {
+  /**
+   * Creates two diverged histories. Afterward n2 is the paused primary of one, and n3 is the
+   * primary of the other, with n1 as its replica.
+   */
+  private static void diverge(Cluster cluster) {
     var former = cluster.node(1);
     cluster.node(2).kill();
     cluster.node(3).kill();
@@ -67,7 +70,7 @@ class DivergedHistoryIT {
     cluster.node(2).pause();
     cluster.node(3).start();
     promote(cluster.node(3), true);
-    former.start(); // a tail of an earlier epoch is no second history
+    former.start(); // a tail from an earlier epoch is not a divergence
     Await.until(
         "n1 follows n3",
         Cluster.SOON,
@@ -76,12 +79,12 @@ class DivergedHistoryIT {
     put(cluster.node(3), "n3");
   }
 
-  private static void assertStopsAndNames(Cluster cluster, ClusterNode node, String other) {
+  private static void assertHaltsAndNames(Cluster cluster, ClusterNode node, String other) {
     var reason =
         Await.value(
             node + " halts",
             Cluster.SOON,
-            () -> refusal(node).filter(why -> why.contains(MET)),
+            () -> statusError(node).filter(message -> message.contains(DIVERGENCE_MESSAGE)),
             cluster::describe);
     Report.line("%s: %s", node, reason);
     assertTrue(reason.matches("(?s).*\\b" + other + "\\b.*"), reason);
@@ -89,40 +92,40 @@ class DivergedHistoryIT {
         StatusRuntimeException.class, () -> node.direct().put("k", "v", Duration.ofSeconds(1)));
   }
 
-  private static Optional<String> refusal(ClusterNode node) {
+  private static Optional<String> statusError(ClusterNode node) {
     try {
       status(node);
       return Optional.empty();
-    } catch (QuorateException refused) {
-      return Optional.ofNullable(refused.getMessage());
+    } catch (QuorateException e) {
+      return Optional.ofNullable(e.getMessage());
     }
   }
 
-  /** As docs/runbooks.md has it. */
-  private static void choose(Cluster cluster, ClusterNode kept, List<ClusterNode> givenUp)
+  /** Keeps one history and discards the other, following the procedure in docs/runbooks.md. */
+  private static void keepOneHistory(Cluster cluster, ClusterNode kept, List<ClusterNode> discarded)
       throws IOException {
     for (var node : cluster.nodes()) {
       node.kill();
       Files.delete(node.data().resolve("HALTED"));
     }
-    givenUp.forEach(ClusterNode::start);
+    discarded.forEach(ClusterNode::start);
     var saved =
         Await.value(
-            "the history that is given up is exported",
+            "the history to be discarded is exported",
             Cluster.SOON,
             () ->
                 Optional.of(
                         InProcessCli.run(
-                            "kv", "export", "--endpoints", givenUp.getLast().address()))
-                    .filter(ended -> ended.code() == 0),
+                            "kv", "export", "--endpoints", discarded.getLast().address()))
+                    .filter(result -> result.code() == 0),
             cluster::describe);
     assertTrue(saved.out().contains("by/n3") && !saved.out().contains("by/n2"), saved::toString);
-    givenUp.forEach(ClusterNode::kill);
-    givenUp.forEach(ClusterNode::wipe);
+    discarded.forEach(ClusterNode::kill);
+    discarded.forEach(ClusterNode::wipe);
     kept.start();
     promote(kept, true); // no replica is left to confirm its epoch
     cluster.metAnew().awaitWritable(Cluster.SOON);
-    givenUp.forEach(node -> node.start("membership.allow_bootstrap=false"));
+    discarded.forEach(node -> node.start("membership.allow_bootstrap=false"));
     cluster.awaitAllServing();
     assertEquals(kept, cluster.leader());
     assertEquals(Optional.of("n2"), cluster.client().kv().get("by/n2").valueString());
@@ -147,7 +150,10 @@ class DivergedHistoryIT {
     }
   }
 
-  /** By a client of its own: one that has met the other side would not believe it. */
+  /**
+   * Returns the node's status. Uses a new client, because a client that has seen the other history
+   * would reject the response.
+   */
   private static NodeStatus status(ClusterNode node) {
     try (var client = clientOf(node)) {
       return client.admin().localStatus(node.address());

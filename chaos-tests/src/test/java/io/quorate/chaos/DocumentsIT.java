@@ -50,33 +50,34 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * A document is found on every node as soon as its write is acknowledged, and never after its
- * delete is, whatever dies meanwhile; and all nodes find the same, by vectors and by words. There
- * are so many that each node has an index of both.
+ * Tests that every node finds a document as soon as its write is acknowledged, and never after its
+ * delete is acknowledged, even while leaders are being killed. All nodes must also return the same
+ * results for vector and full-text searches. The collection is large enough for each node to build
+ * both kinds of index.
  */
 class DocumentsIT {
   private static final int THREADS = 4;
   private static final int KILLS = Scale.of(2, 30);
   private static final int DIMENSION = 8;
-  private static final int OTHERS = 3_000;
+  private static final int FILLER_DOCUMENTS = 3_000;
 
-  /** Of words, and of words and vectors, on each node in the end. */
-  private static final int QUESTIONS = Scale.of(50, 1_000);
+  /** The number of full-text and hybrid queries that are compared across all nodes at the end. */
+  private static final int QUERIES = Scale.of(50, 1_000);
 
-  /** Of each kind of look, at least. */
-  private static final int LOOKS = Scale.of(50, 10_000);
+  /** The minimum number of searches required after writes, and likewise after deletes. */
+  private static final int MIN_SEARCHES = Scale.of(50, 10_000);
 
-  /** How often a linearizable search on another node has found what was just written. */
+  /** The number of linearizable searches on another node that found a just-written document. */
   private final AtomicInteger found = new AtomicInteger();
 
-  /** How often a search there has not found what was just deleted. */
-  private final AtomicInteger gone = new AtomicInteger();
+  /** The number of searches on another node that correctly omitted a just-deleted document. */
+  private final AtomicInteger omitted = new AtomicInteger();
 
   private volatile boolean stopped;
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.HOURS) // for the full count
-  void everyNodeFindsWhatIsThereAndNothingElse() throws Exception {
+  @Timeout(value = 1, unit = TimeUnit.HOURS) // needed at full scale
+  void everyNodeFindsExactlyTheExistingDocuments() throws Exception {
     Cluster.named("documents")
         .run(
             cluster -> {
@@ -84,49 +85,53 @@ class DocumentsIT {
               documents.create(
                   CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
                       .withIndexes("by")
-                      .withTexts("text"));
+                      .withTextFields("text"));
               var random = Seed.random("documents");
               var writers = new Writer[THREADS];
               try (var kills =
                   RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
                 while (kills.strikes() == 0) { // so the first leader dies during an import
-                  upsertOthers(documents.withTimeout(Cluster.SOON), random);
+                  upsertFiller(documents.withTimeout(Cluster.SOON), random);
                 }
                 fill(documents.withTimeout(Cluster.SOON), random);
-                var enough = kills.strikes() + KILLS;
+                var targetKills = kills.strikes() + KILLS;
                 for (var i = 0; i < THREADS; i++) {
                   writers[i] = new Writer(documents, i, random.split());
                   writers[i].start();
                 }
                 Await.until(
-                    "leaders died, and enough was looked for",
+                    "enough leader kills and searches have happened",
                     Duration.ofSeconds(60L * KILLS),
                     () ->
                         Stream.of(writers).anyMatch(writer -> writer.failure != null)
-                            || (kills.strikes() >= enough
-                                && found.get() >= LOOKS
-                                && gone.get() >= LOOKS),
-                    () -> found + " found, " + gone + " gone; " + cluster.describe());
+                            || (kills.strikes() >= targetKills
+                                && found.get() >= MIN_SEARCHES
+                                && omitted.get() >= MIN_SEARCHES),
+                    () ->
+                        found + " found, " + omitted + " correctly omitted; " + cluster.describe());
                 stopped = true;
                 for (var writer : writers) {
                   writer.join();
                 }
                 Report.line(
-                    "%d written ones found, %d deleted ones gone, %d kills",
-                    found.get(), gone.get(), kills.strikes());
+                    "%d written documents found, %d deleted documents omitted, %d leader kills",
+                    found.get(), omitted.get(), kills.strikes());
               }
               for (var writer : writers) {
                 writer.rethrow();
               }
               cluster.awaitAllServing();
               cluster.awaitEqualDigests();
-              assertEqualAnswers(cluster, writers);
+              assertEqualResults(cluster, writers);
               assertEqualRanks(cluster, random);
-              assertEqualRefusals(cluster);
+              assertEqualRejections(cluster);
             });
   }
 
-  /** After the second kill, and each tenth from then on, a follower takes the leader's state. */
+  /**
+   * Returns a fault that kills the leader. After the second kill and every tenth one after that, it
+   * also resyncs a follower from the leader.
+   */
   private static Fault killsAndFullSyncs() {
     var kills = new AtomicInteger();
     return cluster -> {
@@ -134,20 +139,20 @@ class DocumentsIT {
       if (kills.incrementAndGet() % 10 == 2) {
         var admin = cluster.client().admin();
         var node = cluster.followers().getFirst().name();
-        var _ = admin.beginResync(node);
+        var _ = admin.startResync(node);
         Await.until(
-            node + " has the leader's data",
+            node + " finishes its resync",
             Cluster.SOON,
-            () -> admin.resync(node).state() == ResyncStatus.State.DONE,
-            () -> admin.resync(node) + "; " + cluster.describe());
+            () -> admin.resyncStatus(node).state() == ResyncStatus.State.DONE,
+            () -> admin.resyncStatus(node) + "; " + cluster.describe());
         cluster.awaitAllServing();
       }
     };
   }
 
-  /** To make them anew takes minutes where there are many vectors. */
+  /** Rebuilding the indexes instead would take minutes for a large collection. */
   @Test
-  void aNodeThatHasLostItsDiskSearchesByTheIndexesOfAnother() throws Exception {
+  void wipedNodeReceivesIndexesInsteadOfRebuildingThem() throws Exception {
     Cluster.named("documents-wiped")
         .set("raft.log_segment_size", "4MiB")
         .set("raft.log_keep_bytes", "8MiB")
@@ -156,12 +161,13 @@ class DocumentsIT {
             cluster -> {
               var documents = cluster.client().collection("documents");
               documents.create(
-                  CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN).withTexts("text"));
+                  CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
+                      .withTextFields("text"));
               fill(documents, Seed.random("documents"));
               for (var node : cluster.nodes()) {
                 for (var kind : List.of("vectors", "words")) {
                   Await.until(
-                      node + " has written its index of " + kind,
+                      node + " has committed its index in directory " + kind,
                       Cluster.SOON,
                       () -> hasCommit(node.group().resolve(kind)),
                       cluster::describe);
@@ -169,7 +175,7 @@ class DocumentsIT {
               }
               try (var load = Load.start(cluster.client(), 4, 64 << 10)) {
                 Await.until(
-                    "the log no longer reaches back to the beginning",
+                    "the start of the log is purged",
                     Cluster.SOON,
                     () -> cluster.status(cluster.leader()).logStartIndex() > 1,
                     () -> load.ledger() + "; " + cluster.describe());
@@ -181,22 +187,22 @@ class DocumentsIT {
               cluster.awaitAllServing();
               for (var kind : List.of("vectors", "words")) {
                 Await.until(
-                    wiped + " has received an index of " + kind,
+                    wiped + " has received the index for " + kind,
                     Cluster.SOON,
-                    () -> wiped.log().contains("received the index of " + kind),
+                    () -> wiped.log().contains("received the " + kind + " index"),
                     () -> wiped.log().tail(20));
               }
-              try (var alone =
+              try (var directClient =
                   QuorateClient.builder().endpoints(wiped.address()).discover(false).build()) {
-                var there = alone.collection("documents");
+                var onWipedNode = directClient.collection("documents");
                 Await.until(
-                    wiped + " searches by its index",
+                    wiped + " uses its index for searches",
                     Cluster.SOON,
-                    () -> !there.search(new float[DIMENSION], 10).exact(),
-                    () -> "all vectors are compared");
-                assertFalse(wiped.log().contains("is made anew"));
+                    () -> !onWipedNode.search(new float[DIMENSION], 10).exact(),
+                    () -> "searches still scan all vectors");
+                assertFalse(wiped.log().contains("rebuilding the "));
                 assertEquals(
-                    documents.search("word1", 10).hits(), there.search("word1", 10).hits());
+                    documents.search("word1", 10).hits(), onWipedNode.search("word1", 10).hits());
               }
             });
   }
@@ -204,35 +210,35 @@ class DocumentsIT {
   private static boolean hasCommit(Path indexes) throws IOException {
     try (var files = Files.walk(indexes)) {
       return files.anyMatch(each -> each.getFileName().toString().startsWith("segments_"));
-    } catch (NoSuchFileException e) { // or it is just being replaced
+    } catch (NoSuchFileException e) { // or the index is being replaced
       return false;
     }
   }
 
-  private static void upsertOthers(DocumentCollection documents, SplittableRandom random) {
-    for (var from = 0; from < OTHERS; from += 500) {
-      var some = new ArrayList<Document>();
+  private static void upsertFiller(DocumentCollection documents, SplittableRandom random) {
+    for (var from = 0; from < FILLER_DOCUMENTS; from += 500) {
+      var batch = new ArrayList<Document>();
       for (var i = from; i < from + 500; i++) {
         var vector = new float[DIMENSION];
         for (var j = 0; j < DIMENSION; j++) {
           vector[j] = -1_000 * random.nextFloat();
         }
-        some.add(Document.of("other" + i, vector, Map.of("text", words(random))));
+        batch.add(Document.of("other" + i, vector, Map.of("text", words(random))));
       }
-      documents.upsert(some);
+      documents.upsert(batch);
     }
   }
 
   private static void fill(DocumentCollection documents, SplittableRandom random) {
-    upsertOthers(documents, random);
+    upsertFiller(documents, random);
     Await.until(
-        "there is an index",
+        "the vector index is built",
         Cluster.SOON,
         () -> !documents.search(new float[DIMENSION], 1).exact(),
-        () -> "all vectors are compared");
+        () -> "searches still scan all vectors");
   }
 
-  /** A few of many, some of which are much rarer than others. */
+  /** Returns a few random words from a large vocabulary with a skewed frequency distribution. */
   private static String words(SplittableRandom random) {
     var words = new StringBuilder();
     for (var i = random.nextInt(3, 12); i > 0; i--) {
@@ -241,7 +247,10 @@ class DocumentsIT {
     return words.toString();
   }
 
-  /** Each writer has documents of its own, so it knows what is there but for unknown outcomes. */
+  /**
+   * Writes, deletes and searches a private set of documents. The writer therefore knows which of
+   * them exist, except after a write with an unknown outcome.
+   */
   private final class Writer extends Thread {
     private final DocumentCollection documents;
     private final int number;
@@ -274,7 +283,7 @@ class DocumentsIT {
     }
 
     private void step(String id, int step) {
-      // Nobody else has this vector.
+      // This vector is unique across all writers and steps.
       var vector = new float[DIMENSION];
       vector[0] = number;
       vector[1] = step;
@@ -295,7 +304,7 @@ class DocumentsIT {
                             "step",
                             step,
                             "text",
-                            onlyWordOf(vector) + " " + words(random)))
+                            uniqueWordFor(vector) + " " + words(random)))
                     .write()
                     .token();
       } catch (QuorateException e) {
@@ -305,19 +314,20 @@ class DocumentsIT {
       }
       unknown.remove(id);
       if (isDelete) {
-        look(token, id, true, Objects.requireNonNull(there.remove(id)));
+        verifyBySearch(token, id, true, Objects.requireNonNull(there.remove(id)));
       } else {
         there.put(id, vector);
-        look(token, id, false, vector);
+        verifyBySearch(token, id, false, vector);
       }
     }
 
-    private static String onlyWordOf(float[] vector) {
+    private static String uniqueWordFor(float[] vector) {
       return "only%.0fx%.0f".formatted(vector[0], vector[1]);
     }
 
-    private void look(ConsistencyToken token, String id, boolean isDelete, float[] vector) {
-      var elsewhere = documents.withPreference(ReadPreference.SECONDARY_PREFERRED);
+    private void verifyBySearch(
+        ConsistencyToken token, String id, boolean isDelete, float[] vector) {
+      var elsewhere = documents.withReadPreference(ReadPreference.SECONDARY_PREFERRED);
       var isLinearizable = random.nextInt(4) > 0;
       var view =
           isLinearizable
@@ -325,67 +335,73 @@ class DocumentsIT {
               : elsewhere.withConsistency(Consistency.atLeast(token));
       try {
         var isByWords = random.nextBoolean();
-        var result = isByWords ? view.search(onlyWordOf(vector), 1) : view.search(vector, 1);
+        var result = isByWords ? view.search(uniqueWordFor(vector), 1) : view.search(vector, 1);
         var ids = result.hits().stream().map(hit -> hit.document().id()).toList();
         if (isDelete) {
-          assertFalse(ids.contains(id), () -> id + " is deleted: " + result.evidence());
-          gone.incrementAndGet();
+          assertFalse(
+              ids.contains(id), () -> id + " was found after its deletion: " + result.header());
+          omitted.incrementAndGet();
         } else {
-          assertEquals(List.of(id), ids, () -> "not found: " + result.evidence());
+          assertEquals(List.of(id), ids, () -> "written document not found: " + result.header());
           assertTrue(isByWords || result.hits().getFirst().distance() == 0);
           found.addAndGet(isLinearizable ? 1 : 0);
         }
-      } catch (QuorateException refused) {
-        // Always allowed; there must only be enough answers.
+      } catch (QuorateException e) {
+        // A failed search is acceptable as long as enough searches succeed.
       }
     }
   }
 
-  private static void assertEqualAnswers(Cluster cluster, Writer[] writers) {
+  private static void assertEqualResults(Cluster cluster, Writer[] writers) {
     var vector = new float[DIMENSION];
     vector[1] = 100;
-    var ofWriters = SearchOptions.nearest(1000).where(Filter.exists("by")).exactly();
-    var answers = new ArrayList<List<SearchResult.Hit>>();
+    var writerDocuments = SearchOptions.nearest(1000).where(Filter.exists("by")).withExactSearch();
+    var results = new ArrayList<List<SearchResult.Hit>>();
     for (ClusterNode node : cluster.nodes()) {
-      try (QuorateClient alone =
+      try (QuorateClient directClient =
           QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
-        answers.add(alone.collection("documents").search(vector, ofWriters).hits());
-        assertEquals(answers.getFirst(), answers.getLast(), node.name());
+        results.add(directClient.collection("documents").search(vector, writerDocuments).hits());
+        assertEquals(results.getFirst(), results.getLast(), node.name());
       }
     }
     var ids = new HashSet<String>();
-    answers.getFirst().forEach(hit -> ids.add(hit.document().id()));
+    results.getFirst().forEach(hit -> ids.add(hit.document().id()));
     for (var writer : writers) {
-      assertTrue(ids.containsAll(writer.there.keySet()), () -> "lost: " + writer.there.keySet());
+      assertTrue(
+          ids.containsAll(writer.there.keySet()),
+          () -> "some of these documents were lost: " + writer.there.keySet());
       ids.removeAll(writer.there.keySet());
       ids.removeAll(writer.unknown);
     }
-    assertEquals(Set.of(), ids, "deleted, or never written");
+    assertEquals(Set.of(), ids, "found documents that were deleted or never written");
   }
 
-  private static void assertEqualRefusals(Cluster cluster) {
+  private static void assertEqualRejections(Cluster cluster) {
     cluster
         .client()
         .collection("cosine")
-        .create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTexts("text"));
-    var answers = new HashSet<List<String>>();
+        .create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTextFields("text"));
+    var results = new HashSet<List<String>>();
     for (ClusterNode node : cluster.nodes()) {
-      try (var alone = QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
-        var refusals =
-            badInput(alone).map(call -> assertThrows(RuntimeException.class, call)).toList();
-        refusals.forEach(
+      try (var directClient =
+          QuorateClient.builder().endpoints(node.address()).discover(false).build()) {
+        var rejections =
+            badInput(directClient).map(call -> assertThrows(RuntimeException.class, call)).toList();
+        rejections.forEach(
             each ->
                 assertTrue(
-                    each instanceof IllegalArgumentException // by the client itself
+                    each instanceof IllegalArgumentException // client-side validation
                         || each instanceof InvalidArgumentException
                         || each instanceof TooLargeException
                         || each instanceof NotFoundException,
                     each::toString));
-        answers.add(refusals.stream().map(Throwable::getMessage).toList());
+        results.add(rejections.stream().map(Throwable::getMessage).toList());
       }
     }
-    assertEquals(1, answers.size(), answers::toString);
-    answers.iterator().next().stream().distinct().forEach(each -> Report.line("refused: %s", each));
+    assertEquals(1, results.size(), results::toString);
+    results.iterator().next().stream()
+        .distinct()
+        .forEach(each -> Report.line("rejected: %s", each));
     cluster.awaitAllServing();
   }
 
@@ -430,18 +446,21 @@ class DocumentsIT {
             () -> cosine.insert("a", good, Map.of("large", "x".repeat(1 << 20)))));
   }
 
-  /** Though each node has other segments, with other deleted documents in them. */
+  /**
+   * Checks that all nodes rank results identically, although their index segments and the deleted
+   * documents in those segments differ.
+   */
   private static void assertEqualRanks(Cluster cluster, SplittableRandom random) {
     var clients = new ArrayList<QuorateClient>();
     try {
       for (ClusterNode node : cluster.nodes()) {
         clients.add(QuorateClient.builder().endpoints(node.address()).discover(false).build());
       }
-      for (var i = 0; i < QUESTIONS; i++) {
+      for (var i = 0; i < QUERIES; i++) {
         var text = words(random);
         var vector = new float[DIMENSION];
         vector[1] = random.nextInt(1000);
-        var options = SearchOptions.nearest(10).exactly();
+        var options = SearchOptions.nearest(10).withExactSearch();
         var first = clients.getFirst().collection("documents");
         var byWords = first.search(text, options).hits();
         var byVector = first.search(vector, options).hits();
@@ -451,8 +470,8 @@ class DocumentsIT {
           assertEquals(byWords, documents.search(text, options).hits(), text);
           assertEquals(byVector, documents.search(vector, options).hits());
           assertEquals(byBoth, documents.search(vector, text, options).hits(), text);
-          var quickly = documents.search(vector, text, SearchOptions.nearest(10));
-          assertTrue(!quickly.exact() || quickly.hits().equals(byBoth), text);
+          var approximate = documents.search(vector, text, SearchOptions.nearest(10));
+          assertTrue(!approximate.exact() || approximate.hits().equals(byBoth), text);
         }
       }
     } finally {

@@ -34,45 +34,54 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Drills by the command line on a local cluster of real processes. In order, because the time-outs
- * of the nodes are changed in the middle: two clusters would take longer to start than the drills.
+ * Runs drills through the command line against a local cluster of real processes. The tests are
+ * ordered because they share one cluster and change its timeouts partway through. Starting a second
+ * cluster would take longer than the drills themselves.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag(Tier.CONSENSUS)
 class DrillIT {
-  /** Far beyond any promise: timing on a shared machine proves nothing else. */
-  private static final String ABSURD = "20s";
+  /**
+   * A limit on the write gap that is far above any documented bound, because tighter timing checks
+   * are unreliable on a shared machine.
+   */
+  private static final String GENEROUS_MAX_GAP = "20s";
 
-  /** The shortest silence after which a follower of the preset stands for election. */
+  /** The minimum election timeout of the {@code ci} preset. */
   private static final int CI_TIMEOUT_MS = 1000;
 
   private static final int LAN_TIMEOUT_MS = 150;
 
-  /** The last sign of a leader may be so much older than its end. */
+  /**
+   * The heartbeat interval of the {@code ci} preset. A leader's last heartbeat can precede its
+   * failure by this much.
+   */
   private static final int CI_HEARTBEAT_MS = 250;
 
   private static final int LAN_HEARTBEAT_MS = 50;
 
-  /** For which a drill keeps its fault up after the first writes under the new leader. */
-  private static final long HELD_NS = 1_000_000_000;
+  /**
+   * How long a drill keeps its fault active after the first writes succeed under the new leader.
+   */
+  private static final long FAULT_HOLD_NS = 1_000_000_000;
 
   private static final int BASE_PORT = 16_400;
-  private static Path folder;
+  private static Path directory;
   private static CommandLine quorate;
   private static QuorateClient client;
   private static int runs;
 
   @BeforeAll
   static void up() throws Exception {
-    folder =
+    directory =
         Files.createDirectories(
             Path.of("target", "chaos", "drill-" + ProcessHandle.current().pid()).toAbsolutePath());
-    quorate = new CommandLine(folder);
+    quorate = new CommandLine(directory);
     client =
         QuorateClient.builder()
             .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
             .build();
-    up("ci"); // whose leaders last on a busy machine
+    up("ci"); // keeps leaders stable on a busy machine
   }
 
   private static void up(String preset, String... settings) {
@@ -82,15 +91,15 @@ class DrillIT {
       command.addAll(List.of("--set", setting));
     }
     quorate.run(command.toArray(String[]::new)).expect(0);
-    awaitWhole();
+    awaitHealthy();
   }
 
-  private static void upAnew(String preset, String... settings) {
+  private static void restartCluster(String preset, String... settings) {
     quorate.run("down", "--grace", "5s").expect(0);
     up(preset, settings);
   }
 
-  private static void awaitWhole() {
+  private static void awaitHealthy() {
     Await.until(
         "all nodes serve",
         Cluster.SOON,
@@ -104,14 +113,14 @@ class DrillIT {
   static void down() throws Exception {
     client.close();
     quorate.run("down", "--wipe", "--grace", "1s");
-    try (var files = Files.list(folder)) {
+    try (var files = Files.list(directory)) {
       for (var file : files.toList()) Files.delete(file);
     }
-    Files.delete(folder);
+    Files.delete(directory);
   }
 
   private static Ended drill(String name) {
-    var history = folder.resolve("history-" + ++runs + ".jsonl").toString();
+    var history = directory.resolve("history-" + ++runs + ".jsonl").toString();
     return quorate.run(
         "drill",
         "run",
@@ -119,7 +128,7 @@ class DrillIT {
         "-o",
         "json",
         "--max-gap",
-        ABSURD,
+        GENEROUS_MAX_GAP,
         "--seed",
         "11",
         "--timeout",
@@ -128,73 +137,78 @@ class DrillIT {
         history);
   }
 
-  /** Runs one that has to pass, and checks what holds for all of them. */
-  private static JsonNode passed(String name) throws Exception {
-    var ended = drill(name);
-    var json = ended.expect(0).json();
-    Report.line("drill %s: %s", name, ended.out().strip());
+  /**
+   * Runs a drill that must pass, checks the properties common to all drills, and returns its JSON
+   * report.
+   */
+  private static JsonNode runPassingDrill(String name) throws Exception {
+    var result = drill(name);
+    var json = result.expect(0).json();
+    Report.line("drill %s: %s", name, result.out().strip());
     assertEquals(name, json.get("drill").asText());
     assertEquals(11, json.get("seed").asLong());
     assertTrue(
-        json.get("passed").asBoolean() && json.get("linearizable").asBoolean(), ended::toString);
+        json.get("passed").asBoolean() && json.get("linearizable").asBoolean(), result::toString);
     assertEquals(0, json.get("acknowledged_lost").asLong() + json.get("duplicated").asLong());
-    assertTrue(json.get("requests").get("ok").asLong() > 100, ended::toString);
-    assertAgreesWithItsHistory(json);
-    assertLeftAsItWas(name);
+    assertTrue(json.get("requests").get("ok").asLong() > 100, result::toString);
+    assertReportMatchesHistory(json);
+    assertCleanedUp(name);
     return json;
   }
 
-  private static void assertAgreesWithItsHistory(JsonNode json) throws Exception {
+  private static void assertReportMatchesHistory(JsonNode json) throws Exception {
     var history = History.read(Path.of(json.get("history").asText()));
-    var struck = json.get("strikes").get(0).get("time_ns").asLong();
+    var injectedAt = json.get("strikes").get(0).get("time_ns").asLong();
     var last = 0L;
     var longest = 0L;
     var all = new ArrayList<>(history.byKey().get(json.get("probe_key").asText()));
-    all.removeIf(each -> !each.ok() || !each.f().equals(OperationKind.WRITE));
+    all.removeIf(operation -> !operation.ok() || !operation.f().equals(OperationKind.WRITE));
     all.sort(Comparator.comparingLong(Operation::returnedAt));
     for (var write : all) {
-      if (write.returnedAt() > struck && last > 0) {
+      if (write.returnedAt() > injectedAt && last > 0) {
         longest = Math.max(longest, write.returnedAt() - last);
       }
       last = write.returnedAt();
     }
     assertEquals(longest / 1e6, json.get("client_gap_ms").get("max").asDouble(), 10);
-    for (var strike : json.get("strikes")) {
-      assertEquals(firstWriteMs(history, strike), strike.get("first_write_ms").asDouble(), 10);
+    for (var fault : json.get("strikes")) {
+      assertEquals(firstWriteMs(history, fault), fault.get("first_write_ms").asDouble(), 10);
     }
   }
 
-  /** From the strike to the first write acknowledged after it, by another node if it must be. */
-  private static double firstWriteMs(History history, JsonNode strike) {
-    var at = strike.get("time_ns").asLong();
-    var byAnother = strike.get("new_leader").asBoolean();
+  /**
+   * Returns the milliseconds from the fault injection to the first write acknowledged after it. If
+   * the fault caused a leader change, only writes acknowledged by another node count.
+   */
+  private static double firstWriteMs(History history, JsonNode fault) {
+    var at = fault.get("time_ns").asLong();
+    var byAnother = fault.get("new_leader").asBoolean();
     return history.operations().stream()
-            .filter(each -> each.ok() && each.mutates())
+            .filter(operation -> operation.ok() && operation.mutates())
             .filter(
-                each ->
+                operation ->
                     byAnother
-                        ? each.returnedAt() >= at
-                            && !strike.get("node").asText().equals(each.details().node())
-                        : each.invokedAt() >= at)
-            .mapToLong(each -> each.returnedAt() - at)
+                        ? operation.returnedAt() >= at
+                            && !fault.get("node").asText().equals(operation.details().node())
+                        : operation.invokedAt() >= at)
+            .mapToLong(operation -> operation.returnedAt() - at)
             .min()
             .orElseThrow()
         / 1e6;
   }
 
-  private static void assertLeftAsItWas(String name) {
+  private static void assertCleanedUp(String name) {
     var status = client.admin().status();
     assertEquals(1, status.failureTolerance(), name);
     assertTrue(status.nodes().stream().allMatch(NodeStatus::voter), status::toString);
-    var left = client.kv().scanPage(ScanOptions.prefix("quorate-drill/")).kvs();
-    assertTrue(left.isEmpty(), left::toString);
+    var leftovers = client.kv().scanPage(ScanOptions.prefix("quorate-drill/")).kvs();
+    assertTrue(leftovers.isEmpty(), leftovers::toString);
   }
 
-  /** What a drill that ends a leadership reports besides. */
+  /** Checks the additional fields reported by a drill that causes a leader change. */
   private static void assertElected(JsonNode json) {
-    var strike = json.get("strikes").get(json.get("strikes").size() - 1);
-    assertTrue(
-        strike.get("led").asBoolean() && strike.get("new_leader").asBoolean(), json::toString);
+    var fault = json.get("strikes").get(json.get("strikes").size() - 1);
+    assertTrue(fault.get("led").asBoolean() && fault.get("new_leader").asBoolean(), json::toString);
     assertTrue(json.get("elections").size() > 0, json::toString);
     assertTrue(
         json.get("detected_ms").isNumber() && json.get("elected_ms").isNumber(), json::toString);
@@ -204,19 +218,19 @@ class DrillIT {
   @Test
   @Order(1)
   void leaderKill() throws Exception {
-    assertElected(passed("leader-kill"));
+    assertElected(runPassingDrill("leader-kill"));
   }
 
   @Test
   @Order(2)
   void stepDown() throws Exception {
-    assertElected(passed("step-down"));
+    assertElected(runPassingDrill("step-down"));
   }
 
   @Test
   @Order(3)
   void followerKill() throws Exception {
-    var json = passed("follower-kill");
+    var json = runPassingDrill("follower-kill");
     assertFalse(json.get("strikes").get(0).get("new_leader").asBoolean());
   }
 
@@ -224,12 +238,14 @@ class DrillIT {
   @Order(4)
   void followerWipe() throws Exception {
     var before = identities();
-    var struck = passed("follower-wipe").get("strikes").get(0).get("node").asText();
+    var victim = runPassingDrill("follower-wipe").get("strikes").get(0).get("node").asText();
     var after = identities();
     assertTrue(before.size() == 3 && after.size() == 3);
     before.removeAll(after);
-    assertEquals(1, before.size(), "the one that was wiped has another identity: " + before);
-    assertTrue(before.getFirst().startsWith(struck + " "), before + " but struck " + struck);
+    assertEquals(1, before.size(), "exactly one node should have a new identity: " + before);
+    assertTrue(
+        before.getFirst().startsWith(victim + " "),
+        before + " changed identity, but the drill wiped " + victim);
   }
 
   private static List<String> identities() {
@@ -242,43 +258,44 @@ class DrillIT {
   @Test
   @Order(5)
   void partitionLeader() throws Exception {
-    Privileged.require("a leader of a local cluster cut off", missingForPartition());
+    Privileged.require("partitioning the leader of a local cluster", missingForPartition());
     JsonNode json;
-    List<Answer> answers;
-    try (var watch = new Watch()) {
-      json = passed("partition-leader");
-      answers = List.copyOf(watch.answers);
+    List<StatusResponse> responses;
+    try (var poller = new StatusPoller()) {
+      json = runPassingDrill("partition-leader");
+      responses = List.copyOf(poller.responses);
     }
     assertElected(json);
-    var strike = json.get("strikes").get(0);
-    var cut = strike.get("time_ns").asLong() + strike.get("first_write_ms").asLong() * 1_000_000;
+    var fault = json.get("strikes").get(0);
+    var cut = fault.get("time_ns").asLong() + fault.get("first_write_ms").asLong() * 1_000_000;
     assertTrue(
-        answers.stream()
-            .filter(each -> each.node().equals(strike.get("node").asText()))
-            .anyMatch(each -> each.askedAt() > cut && each.at() < cut + HELD_NS),
-        () -> "clients reach it while it is cut off: " + json);
+        responses.stream()
+            .filter(response -> response.node().equals(fault.get("node").asText()))
+            .anyMatch(
+                response -> response.requestedAt() > cut && response.at() < cut + FAULT_HOLD_NS),
+        () -> "the partitioned leader should remain reachable by clients: " + json);
     assertGap(json, CI_TIMEOUT_MS - CI_HEARTBEAT_MS);
   }
 
-  /** A node that answered for itself. */
-  private record Answer(String node, long askedAt, long at) {}
+  /** A successful local status call, with the times of its request and response. */
+  private record StatusResponse(String node, long requestedAt, long at) {}
 
-  /** Asks all nodes, one after the other, again and again. */
-  private static final class Watch implements AutoCloseable {
-    final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
+  /** Polls the local status of each node in turn on a background thread until closed. */
+  private static final class StatusPoller implements AutoCloseable {
+    final Queue<StatusResponse> responses = new ConcurrentLinkedQueue<>();
     private volatile boolean closed;
-    private final Thread thread = Thread.ofPlatform().start(this::ask);
+    private final Thread thread = Thread.ofPlatform().start(this::poll);
 
-    private void ask() {
+    private void poll() {
       var admin = client.admin().withTimeout(Duration.ofMillis(500));
       while (!closed) {
         for (var port = BASE_PORT; port <= BASE_PORT + 20; port += 10) {
-          var askedAt = System.nanoTime();
+          var requestedAt = System.nanoTime();
           try {
             var node = admin.localStatus("127.0.0.1:" + port).id();
-            answers.add(new Answer(node, askedAt, System.nanoTime()));
+            responses.add(new StatusResponse(node, requestedAt, System.nanoTime()));
           } catch (QuorateException e) {
-            // not this time
+            // The node is unreachable; try again in the next round.
           }
         }
       }
@@ -295,60 +312,63 @@ class DrillIT {
     }
   }
 
-  // Root of a user namespace may not make control groups.
+  // The root user of a user namespace cannot create cgroups.
   private static Optional<String> missingForPartition() {
     return Privileges.missingForNetworks().or(Privileges::missingForMounts);
   }
 
   @Test
   @Order(6)
-  void aDrillOnAClusterThatLacksANodeIsRefused() {
+  void rejectsADrillWhileANodeIsDown() {
     quorate.run("kill", "n2").expect(0);
-    var refused = drill("leader-kill").expect(5);
-    assertTrue(refused.err().contains("n2"), refused::toString);
+    var rejected = drill("leader-kill").expect(5);
+    assertTrue(rejected.err().contains("n2"), rejected::toString);
     up("ci");
   }
 
   @Test
   @Order(7)
-  void theNumbersFollowTheElectionTimeOut() throws Exception {
-    var patient = passed("leader-pause");
-    assertElected(patient);
+  void pausedLeaderGapTracksTheElectionTimeout() throws Exception {
+    var ciReport = runPassingDrill("leader-pause");
+    assertElected(ciReport);
     up("lan");
-    assertEquals(3, passed("rolling-restart").get("strikes").size());
-    var quick = passed("leader-pause");
-    assertElected(quick);
+    assertEquals(3, runPassingDrill("rolling-restart").get("strikes").size());
+    var lanReport = runPassingDrill("leader-pause");
+    assertElected(lanReport);
     Report.line(
         "leader-pause: gap %s ms with preset ci, %s ms with preset lan",
-        patient.get("client_gap_ms").get("max"), quick.get("client_gap_ms").get("max"));
-    assertTrue(patient.get("detected_ms").asLong() >= CI_TIMEOUT_MS, patient::toString);
-    assertGap(patient, CI_TIMEOUT_MS - CI_HEARTBEAT_MS);
-    assertTrue(quick.get("detected_ms").asLong() >= LAN_TIMEOUT_MS, quick::toString);
-    assertGap(quick, LAN_TIMEOUT_MS - LAN_HEARTBEAT_MS);
+        ciReport.get("client_gap_ms").get("max"), lanReport.get("client_gap_ms").get("max"));
+    assertTrue(ciReport.get("detected_ms").asLong() >= CI_TIMEOUT_MS, ciReport::toString);
+    assertGap(ciReport, CI_TIMEOUT_MS - CI_HEARTBEAT_MS);
+    assertTrue(lanReport.get("detected_ms").asLong() >= LAN_TIMEOUT_MS, lanReport::toString);
+    assertGap(lanReport, LAN_TIMEOUT_MS - LAN_HEARTBEAT_MS);
   }
 
-  /** Where nobody is told of a leader's death but by the time-out. */
+  /**
+   * With fast failover disabled, followers detect a dead leader only through the election timeout.
+   */
   @Test
   @Order(8)
-  void withoutFastFailOverThoseOfAKilledLeaderDoToo() throws Exception {
-    upAnew("ci", "election.fast_failover=false");
-    var patient = passed("leader-kill");
-    upAnew("lan", "election.fast_failover=false");
-    var quick = passed("leader-kill");
+  void killedLeaderGapTracksTheElectionTimeoutWithoutFastFailover() throws Exception {
+    restartCluster("ci", "election.fast_failover=false");
+    var ciReport = runPassingDrill("leader-kill");
+    restartCluster("lan", "election.fast_failover=false");
+    var lanReport = runPassingDrill("leader-kill");
     Report.line(
-        "leader-kill without fast fail-over: first write after %s ms with preset ci, %s ms with"
+        "leader-kill without fast failover: first write after %s ms with preset ci, %s ms with"
             + " lan",
-        patient.get("first_write_ms"), quick.get("first_write_ms"));
-    assertTrue(patient.get("detected_ms").asLong() >= CI_TIMEOUT_MS, patient::toString);
+        ciReport.get("first_write_ms"), lanReport.get("first_write_ms"));
+    assertTrue(ciReport.get("detected_ms").asLong() >= CI_TIMEOUT_MS, ciReport::toString);
     assertTrue(
-        patient.get("first_write_ms").asLong() >= CI_TIMEOUT_MS - CI_HEARTBEAT_MS,
-        patient::toString);
-    assertTrue(quick.get("detected_ms").asLong() >= LAN_TIMEOUT_MS, quick::toString);
+        ciReport.get("first_write_ms").asLong() >= CI_TIMEOUT_MS - CI_HEARTBEAT_MS,
+        ciReport::toString);
+    assertTrue(lanReport.get("detected_ms").asLong() >= LAN_TIMEOUT_MS, lanReport::toString);
     assertTrue(
-        quick.get("first_write_ms").asLong() >= LAN_TIMEOUT_MS - LAN_HEARTBEAT_MS, quick::toString);
+        lanReport.get("first_write_ms").asLong() >= LAN_TIMEOUT_MS - LAN_HEARTBEAT_MS,
+        lanReport::toString);
   }
 
-  private static void assertGap(JsonNode json, int leastMs) {
-    assertTrue(json.get("client_gap_ms").get("max").asLong() >= leastMs, json::toString);
+  private static void assertGap(JsonNode json, int minMs) {
+    assertTrue(json.get("client_gap_ms").get("max").asLong() >= minMs, json::toString);
   }
 }

@@ -10,13 +10,16 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Status names who leads next, and when the leader dies that node is elected. */
+/**
+ * Tests that the successor named in the cluster status is the node that is elected when the leader
+ * dies.
+ */
 @Tag(Tier.CONSENSUS)
 class ElectionPriorityIT {
   private static final int KILLS = 3;
 
   @Test
-  void theNodeThatStatusNamesTakesOver() throws Exception {
+  void electsTheSuccessorNamedInTheStatus() throws Exception {
     var cluster = Cluster.named("succession").build();
     try {
       for (var number = 1; number <= 3; number++) {
@@ -30,7 +33,7 @@ class ElectionPriorityIT {
         var next =
             cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
         Await.until(
-            next + " is named",
+            next + " is listed as the first successor",
             Cluster.SOON,
             () -> successors(cluster).getFirst().equals(next.name()),
             () -> successors(cluster).toString());
@@ -38,7 +41,10 @@ class ElectionPriorityIT {
         leader.kill();
         var election =
             Await.value(
-                "another leads", Cluster.SOON, () -> firstAfter(cluster, term), cluster::describe);
+                "a new leader is elected",
+                Cluster.SOON,
+                () -> firstAfter(cluster, term),
+                cluster::describe);
         assertEquals(next.name(), election.to(), election::toString);
         leader.start("election.succession=" + leader.name().substring(1));
       }

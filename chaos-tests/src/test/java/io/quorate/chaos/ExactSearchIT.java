@@ -32,23 +32,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What an exact search finds depends on the index of the log alone. Each is sent to all nodes while
- * documents change, and each answer is compared with what the writes up to its index have left.
- * Vectors are of whole numbers, so that distances have no rounding, and many are equal.
+ * Tests that the result of an exact search depends only on the applied log index. Each query is
+ * sent to all nodes while documents change, and each response is compared with a model of the
+ * writes up to its index. Vector components are integers, so distances have no rounding error and
+ * ties are common.
  */
 @Tag(Tier.STORAGE)
 class ExactSearchIT {
   private static final int DOCUMENTS = 10_000;
-  private static final int QUESTIONS = Scale.of(200, 100_000);
+  private static final int QUERIES = Scale.of(200, 100_000);
 
-  /** Questions go on at least for so many. */
+  /** The minimum number of changes to make while queries are running. */
   private static final int CHANGES = 40;
 
   private static final int THREADS = 4;
   private static final int DIMENSION = 8;
   private static final int K = 10;
 
-  /** A scan steps over each version that was overwritten, until RocksDB has compacted it away. */
+  /**
+   * The pause between writes. It limits scan cost, because a scan steps over every overwritten
+   * version until RocksDB compacts it away.
+   */
   private static final Duration BETWEEN_WRITES = Duration.ofMillis(Scale.of(50, 1_000));
 
   private record Hit(String id, double distance) {}
@@ -56,17 +60,17 @@ class ExactSearchIT {
   private static final Comparator<Hit> ORDER =
       Comparator.comparingDouble(Hit::distance).thenComparing(Hit::id);
 
-  /** Of the hits only a hash is kept. */
-  private record Answer(String node, long index, long question, int hits) {}
+  /** One node's response to a query. Only a hash of the hits is kept. */
+  private record Response(String node, long index, long querySeed, int hits) {}
 
-  /** By index; a document without a vector is deleted. */
+  /** The acknowledged writes by log index. A document without a vector represents a delete. */
   private final NavigableMap<Long, List<Document>> writes = new TreeMap<>();
 
   private final AtomicInteger changes = new AtomicInteger();
 
   @Test
-  @Timeout(value = 2, unit = TimeUnit.HOURS) // for the full count
-  void everyNodeFindsWhatTheLogHasUpToItsIndex() throws Exception {
+  @Timeout(value = 2, unit = TimeUnit.HOURS) // needed at full scale
+  void exactSearchMatchesTheLogAtTheAppliedIndex() throws Exception {
     Cluster.named("exact-search")
         .jvm(List.of("-XX:TieredStopAtLevel=" + Scale.of(1, 4)))
         .run(
@@ -78,37 +82,40 @@ class ExactSearchIT {
                 upsert(documents, IntStream.range(from, from + 500), random);
               }
               var nodes =
-                  cluster.nodes().stream().map(node -> alone(cluster, node.address())).toList();
+                  cluster.nodes().stream()
+                      .map(node -> collectionAt(cluster, node.address()))
+                      .toList();
               cluster.awaitEqualDigests();
-              var answers = new ArrayList<Answer>();
+              var responses = new ArrayList<Response>();
               try (var threads = Executors.newFixedThreadPool(THREADS)) {
-                var asking = new ArrayList<Future<List<Answer>>>();
+                var searchers = new ArrayList<Future<List<Response>>>();
                 for (var i = 0; i < THREADS; i++) {
-                  var own = random.split();
-                  asking.add(threads.submit(() -> ask(nodes, own)));
+                  var threadRandom = random.split();
+                  searchers.add(threads.submit(() -> runQueries(nodes, threadRandom)));
                 }
                 try {
-                  while (!asking.stream().allMatch(Future::isDone)) {
+                  while (!searchers.stream().allMatch(Future::isDone)) {
                     changes.incrementAndGet();
                     change(documents, random);
                     LockSupport.parkNanos(BETWEEN_WRITES.toNanos());
                   }
                 } finally {
-                  changes.set(CHANGES); // so that all end when a write has failed
+                  changes.set(CHANGES); // lets query threads exit if a write failed
                 }
-                for (var each : asking) {
-                  answers.addAll(each.get());
+                for (var searcher : searchers) {
+                  responses.addAll(searcher.get());
                 }
               }
-              var indexes = answers.stream().map(Answer::index).distinct().count();
-              assertTrue(indexes > 10, "nothing was written meanwhile");
-              compare(answers);
+              var indexes = responses.stream().map(Response::index).distinct().count();
+              assertTrue(indexes > 10, "too few writes happened during the searches");
+              compare(responses);
               Report.line(
-                  "%d answers at %d indexes of the log, no difference", answers.size(), indexes);
+                  "%d responses at %d log indexes all matched the model",
+                  responses.size(), indexes);
             });
   }
 
-  private static DocumentCollection alone(Cluster cluster, String address) {
+  private static DocumentCollection collectionAt(Cluster cluster, String address) {
     var client = QuorateClient.builder().endpoints(address).discover(false).build();
     cluster.onClose(client::close);
     return client
@@ -126,7 +133,10 @@ class ExactSearchIT {
     return vector;
   }
 
-  /** So many at once that a search of the wrong index would often find others. */
+  /**
+   * Changes up to 20 documents in one write, so that a search at the wrong log index would often
+   * return different hits.
+   */
   private void change(DocumentCollection documents, SplittableRandom random) {
     var numbers = random.ints(20, 0, DOCUMENTS).distinct();
     if (random.nextInt(20) > 0) {
@@ -139,48 +149,54 @@ class ExactSearchIT {
   }
 
   private void upsert(DocumentCollection documents, IntStream numbers, SplittableRandom random) {
-    var some =
+    var batch =
         numbers.mapToObj(i -> Document.of("d" + i, vector(random.nextLong()), Map.of())).toList();
-    writes.put(documents.upsert(some).write().token().index(), some);
+    writes.put(documents.upsert(batch).write().token().index(), batch);
   }
 
-  private List<Answer> ask(List<DocumentCollection> nodes, SplittableRandom random) {
-    var answers = new ArrayList<Answer>();
-    for (var i = 0; i < QUESTIONS / THREADS || changes.get() < CHANGES; i++) {
-      var question = random.nextLong();
+  private List<Response> runQueries(List<DocumentCollection> nodes, SplittableRandom random) {
+    var responses = new ArrayList<Response>();
+    for (var i = 0; i < QUERIES / THREADS || changes.get() < CHANGES; i++) {
+      var querySeed = random.nextLong();
       for (var node : nodes) {
-        var found = node.search(vector(question), SearchOptions.nearest(K).exactly());
+        var found = node.search(vector(querySeed), SearchOptions.nearest(K).withExactSearch());
         var hits =
             found.hits().stream().map(hit -> new Hit(hit.document().id(), hit.distance())).toList();
-        var evidence = found.evidence();
-        answers.add(
-            new Answer(evidence.node(), evidence.appliedIndex(), question, hits.hashCode()));
+        var header = found.header();
+        responses.add(
+            new Response(header.node(), header.appliedIndex(), querySeed, hits.hashCode()));
       }
     }
-    return answers;
+    return responses;
   }
 
-  private void compare(List<Answer> answers) {
-    assertEquals(3, answers.stream().map(Answer::node).distinct().count());
-    answers.sort(Comparator.comparingLong(Answer::index));
+  private void compare(List<Response> responses) {
+    assertEquals(3, responses.stream().map(Response::node).distinct().count());
+    responses.sort(Comparator.comparingLong(Response::index));
     var state = new HashMap<String, float[]>();
-    for (var answer : answers) {
-      while (!writes.isEmpty() && writes.firstKey() <= answer.index()) {
-        writes.pollFirstEntry().getValue().forEach(each -> state.put(each.id(), each.vector()));
+    for (var response : responses) {
+      while (!writes.isEmpty() && writes.firstKey() <= response.index()) {
+        writes
+            .pollFirstEntry()
+            .getValue()
+            .forEach(document -> state.put(document.id(), document.vector()));
       }
-      var expected = nearest(state, vector(answer.question()));
-      assertEquals(expected.hashCode(), answer.hits(), () -> answer + " is not " + expected);
+      var expected = nearest(state, vector(response.querySeed()));
+      assertEquals(
+          expected.hashCode(),
+          response.hits(),
+          () -> response + " does not match the expected hits " + expected);
     }
   }
 
-  private static List<Hit> nearest(Map<String, float[]> state, float[] wanted) {
+  private static List<Hit> nearest(Map<String, float[]> state, float[] query) {
     var nearest = new TreeSet<>(ORDER);
     var farthest = Double.MAX_VALUE;
     for (var document : state.entrySet()) {
       var vector = document.getValue();
       var squares = 0f;
       for (var i = 0; i < vector.length; i++) {
-        squares += (vector[i] - wanted[i]) * (vector[i] - wanted[i]);
+        squares += (vector[i] - query[i]) * (vector[i] - query[i]);
       }
       if (vector.length > 0 && Math.sqrt(squares) <= farthest) {
         nearest.add(new Hit(document.getKey(), Math.sqrt(squares)));

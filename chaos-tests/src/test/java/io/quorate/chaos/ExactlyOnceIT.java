@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Every increment counts once, whatever happens to the leader meanwhile. */
+/** Tests that every increment is applied exactly once while leaders are repeatedly killed. */
 class ExactlyOnceIT {
   private static final int COUNT = Scale.of(200, 10_000);
   private static final int THREADS = 8;
@@ -38,8 +38,8 @@ class ExactlyOnceIT {
     try (kills) {
       increments.run(THREADS);
     }
-    Report.line("%d increments under %d kills of the leader", COUNT, kills.strikes());
+    Report.line("%d increments during %d leader kills", COUNT, kills.strikes());
     assertEquals(COUNT, increments.value());
-    assertTrue(kills.strikes() > 0, "no leader was killed meanwhile: the test shows nothing");
+    assertTrue(kills.strikes() > 0, "inconclusive: no leader was killed during the increments");
   }
 }

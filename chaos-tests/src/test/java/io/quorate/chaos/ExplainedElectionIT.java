@@ -23,23 +23,26 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Leaders are replaced for five different reasons, of which the nodes are told nothing, and what
- * they record names the reason.
+ * Forces leader changes in five different ways, without informing the nodes, and checks that the
+ * election records identify each cause.
  */
 @Tag(Tier.CONSENSUS)
 class ExplainedElectionIT {
-  private static final int EACH = Scale.of(2, 20);
-  private static final double PROMISED = 0.95;
+  private static final int INJECTIONS_PER_CAUSE = Scale.of(2, 20);
+  private static final double REQUIRED_ACCURACY = 0.95;
   private static final int MEGABYTES = 256;
 
-  private static final Set<String> SETTLED = Set.of("process_gone", "asked");
+  private static final Set<String> FINAL_CAUSES = Set.of("process_gone", "asked");
 
-  /** For the old leader to come back and say what it measured. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /** How long to wait for the former leader to rejoin and report its own measurements. */
+  private static final Duration AMENDMENT_TIMEOUT = Duration.ofSeconds(30);
 
   private final Map<ClusterNode, LoopDisk> disks = new HashMap<>();
 
-  /** What is done to the leader, and what the record must say of it. */
+  /**
+   * A way to force a leader change, together with the cause that the election record must report
+   * for it.
+   */
   private enum Injected {
     KILL,
     PAUSE,
@@ -47,7 +50,7 @@ class ExplainedElectionIT {
     DISK_STALL,
     TRANSFER;
 
-    boolean isNamedBy(Election election) {
+    boolean isIdentifiedBy(Election election) {
       var kind = election.kind();
       return switch (this) {
         case KILL -> kind.equals("process_gone");
@@ -60,8 +63,8 @@ class ExplainedElectionIT {
   }
 
   @Test
-  void theRecordNamesWhatWasDoneToTheLeader() throws Exception {
-    Privileged.require("links between nodes that are cut", Privileges.missingForNetworks());
+  void electionRecordIdentifiesTheInjectedFault() throws Exception {
+    Privileged.require("network partitions", Privileges.missingForNetworks());
     Privileged.require("a hanging disk", Privileges.missingForDisks());
     try (var network = Network.create()) {
       Cluster.named("explained-election")
@@ -69,7 +72,7 @@ class ExplainedElectionIT {
           .set("disk.min_free_bytes", "16MiB")
           .set("disk.stall_timeout", "2s")
           .beforeStart(this::mount)
-          .run(cluster -> explain(cluster, network));
+          .run(cluster -> injectAndVerify(cluster, network));
     }
   }
 
@@ -81,10 +84,10 @@ class ExplainedElectionIT {
     }
   }
 
-  private void explain(Cluster cluster, Network network) throws Exception {
+  private void injectAndVerify(Cluster cluster, Network network) throws Exception {
     var injections = new ArrayList<Injected>();
     for (var kind : Injected.values()) {
-      injections.addAll(Collections.nCopies(EACH, kind));
+      injections.addAll(Collections.nCopies(INJECTIONS_PER_CAUSE, kind));
     }
     Collections.shuffle(injections, new Random(Seed.random("explained-election").nextLong()));
     var terms = new ArrayList<Long>();
@@ -96,22 +99,28 @@ class ExplainedElectionIT {
       load.stop();
       load.verify(cluster);
     }
-    judge(injections, terms, cluster);
+    assertCausesIdentified(injections, terms, cluster);
   }
 
-  /** Of what is on record in the end, whatever it was in between. */
-  private static void judge(List<Injected> injections, List<Long> terms, Cluster cluster) {
+  /**
+   * Checks the final election records against the injected faults, ignoring any earlier versions of
+   * the records.
+   */
+  private static void assertCausesIdentified(
+      List<Injected> injections, List<Long> terms, Cluster cluster) {
     var wrong = new ArrayList<String>();
     for (var number = 0; number < injections.size(); number++) {
       var injected = injections.get(number);
       var election = recorded(cluster, terms.get(number));
       Report.line("%s", describe(injected, election));
-      if (!injected.isNamedBy(election)) {
+      if (!injected.isIdentifiedBy(election)) {
         wrong.add(describe(injected, election));
       }
     }
-    Report.line("%d of %d named", injections.size() - wrong.size(), injections.size());
-    assertTrue(wrong.size() <= (1 - PROMISED) * injections.size(), wrong::toString);
+    Report.line(
+        "%d of %d causes identified correctly",
+        injections.size() - wrong.size(), injections.size());
+    assertTrue(wrong.size() <= (1 - REQUIRED_ACCURACY) * injections.size(), wrong::toString);
   }
 
   private static String describe(Injected injected, Election election) {
@@ -129,31 +138,34 @@ class ExplainedElectionIT {
             election.cause());
   }
 
-  /** Does it, mends it, waits until nothing is added to the record, and answers the term before. */
+  /**
+   * Injects the fault, heals it, and waits until the election record is final. Returns the term
+   * before the fault.
+   */
   private long inject(Injected injected, Cluster cluster, Network network) throws Exception {
     var victim = cluster.leader();
     var term = cluster.status(victim).term();
     switch (injected) {
       case KILL -> {
         victim.kill();
-        awaitOther(cluster, victim);
+        awaitNewLeader(cluster, victim);
         recorded(cluster, term);
         victim.start();
       }
       case PAUSE -> {
         victim.pause();
-        awaitOther(cluster, victim);
+        awaitNewLeader(cluster, victim);
         victim.resume();
       }
       case LINK_CUT -> {
         network.isolate(victim, cluster.nodes());
-        awaitOther(cluster, victim);
+        awaitNewLeader(cluster, victim);
         network.heal();
       }
       case DISK_STALL -> {
         var disk = Objects.requireNonNull(disks.get(victim));
         disk.freeze();
-        awaitOther(cluster, victim);
+        awaitNewLeader(cluster, victim);
         disk.thaw();
       }
       case TRANSFER -> transfer(cluster, victim);
@@ -163,12 +175,15 @@ class ExplainedElectionIT {
     return term;
   }
 
-  /** Refused while nobody has caught up with the leader after what was done before. */
+  /**
+   * Transfers leadership, retrying because the transfer is rejected until a follower has caught up
+   * after the previous fault.
+   */
   private static void transfer(Cluster cluster, ClusterNode leader) {
     var target =
         cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow().name();
     Await.until(
-        leader + " hands over to " + target,
+        leader + " transfers leadership to " + target,
         Cluster.SOON,
         () -> {
           cluster.client().admin().transferLeadership(target, Duration.ofSeconds(20));
@@ -177,9 +192,9 @@ class ExplainedElectionIT {
         cluster::describe);
   }
 
-  private static void awaitOther(Cluster cluster, ClusterNode victim) {
+  private static void awaitNewLeader(Cluster cluster, ClusterNode victim) {
     Await.until(
-        "another node than " + victim + " leads",
+        "a node other than " + victim + " is the leader",
         Cluster.SOON,
         () -> cluster.readyLeader().filter(leader -> leader != victim).isPresent(),
         cluster::describe);
@@ -197,25 +212,28 @@ class ExplainedElectionIT {
 
   private static Election recorded(Cluster cluster, long afterTerm) {
     return Await.value(
-        "the change of leadership after term " + afterTerm + " is on record",
+        "the leader change after term " + afterTerm + " is recorded",
         Cluster.SOON,
         () -> first(cluster, afterTerm),
         () -> elections(cluster).toString());
   }
 
-  /** The old leader may still have something to say; if it was killed, or asked, it has not. */
+  /**
+   * Waits for the former leader to amend the election record. No amendment is expected after a kill
+   * or a requested transfer.
+   */
   private static void awaitAmendment(Cluster cluster, long afterTerm) {
     try {
       Await.until(
-          "the old leader reports",
-          PATIENCE,
+          "the former leader amends the election record",
+          AMENDMENT_TIMEOUT,
           () -> {
             var election = recorded(cluster, afterTerm);
-            return election.reported() || SETTLED.contains(election.kind());
+            return election.reported() || FINAL_CAUSES.contains(election.kind());
           },
           cluster::describe);
-    } catch (AssertionError silent) {
-      Report.line("nothing more is said of %s", recorded(cluster, afterTerm));
+    } catch (AssertionError e) {
+      Report.line("the former leader did not amend %s", recorded(cluster, afterTerm));
     }
   }
 }

@@ -13,44 +13,45 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * To others the leader's process looks gone, because a firewall refuses them at its gRPC port, and
- * it lives and leads.
+ * Tests false failure detection. A firewall refuses the followers' connections to the leader's gRPC
+ * port, so the leader's process appears dead although it is still running as the leader.
  */
 @Tag(Tier.CONSENSUS)
 class FalseAlarmIT {
-  private static final Duration LASTS = Duration.ofSeconds(7);
+  private static final Duration FAULT_DURATION = Duration.ofSeconds(7);
 
   /**
-   * The same process may be taken for gone once in three seconds; each such start, and each that
-   * loses to the leader's longer log, takes a term.
+   * The maximum number of terms that the false alarms may use. The same process can be suspected
+   * once every three seconds. Each resulting election uses a term, as does each election that is
+   * lost to the leader's longer log.
    */
-  private static final int MOST_TERMS = 6;
+  private static final int MAX_TERMS = 6;
 
   @Test
-  void oneFollowersStartsNothingAndThatOfAllLosesNothing() throws Exception {
-    Privileged.require("a firewall that refuses", Privileges.missingForNetworks());
+  void oneFalseAlarmStartsNoElectionAndManyLoseNoWrites() throws Exception {
+    Privileged.require("a firewall that refuses connections", Privileges.missingForNetworks());
     try (var network = Network.create()) {
       Cluster.named("false-alarm")
           .preset("lan")
           .site(network)
           .run(
               cluster -> {
-                oneIsRefused(cluster, network);
-                allAreRefused(cluster, network);
+                blockOneFollower(cluster, network);
+                blockAllFollowers(cluster, network);
               });
     }
   }
 
-  private static void oneIsRefused(Cluster cluster, Network network) {
+  private static void blockOneFollower(Cluster cluster, Network network) {
     var leader = cluster.leader();
-    var refused = cluster.followers().getFirst();
+    var blocked = cluster.followers().getFirst();
     var term = cluster.status(leader).term();
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
-      network.refuse(refused, leader, leader.port());
+      network.refuse(blocked, leader, leader.port());
       Await.during(
-          leader + " leads in term " + term,
-          LASTS,
+          leader + " remains the leader in term " + term,
+          FAULT_DURATION,
           () -> cluster.status(leader).term() == term,
           cluster::describe);
       assertEquals(leader, cluster.leader());
@@ -62,35 +63,38 @@ class FalseAlarmIT {
     }
   }
 
-  private static void allAreRefused(Cluster cluster, Network network) {
+  private static void blockAllFollowers(Cluster cluster, Network network) {
     var leader = cluster.leader();
     var term = cluster.status(leader).term();
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
-      // Not between the followers: they must be able to tell each other, or nothing is started.
+      // Leave the followers connected to each other. They must share their suspicions, or no
+      // election starts.
       for (var follower : cluster.followers()) {
         network.refuse(follower, leader, leader.port());
       }
       Await.until(
-          "an election is started by mistake",
+          "the false alarm triggers an election",
           Cluster.SOON,
           () -> cluster.status(cluster.leader()).term() > term,
           cluster::describe);
-      var end = System.nanoTime() + LASTS.toNanos();
+      var end = System.nanoTime() + FAULT_DURATION.toNanos();
       while (System.nanoTime() < end) {
         load.awaitAcknowledged(20);
       }
       var terms = cluster.status(cluster.leader()).term() - term;
-      Report.line("all are refused for %d s: %d terms", LASTS.toSeconds(), terms);
-      assertTrue(terms <= MOST_TERMS, () -> terms + " terms");
+      Report.line(
+          "all followers' connections refused for %d s: %d new terms",
+          FAULT_DURATION.toSeconds(), terms);
+      assertTrue(terms <= MAX_TERMS, () -> "too many new terms: " + terms);
       network.heal();
       load.awaitAcknowledged(50);
       load.stop();
       load.verify(cluster);
-      for (var election : cluster.client().admin().elections(MOST_TERMS + 1)) {
+      for (var election : cluster.client().admin().elections(MAX_TERMS + 1)) {
         assertFalse(
             election.reported() && election.kind().equals("process_gone"),
-            () -> "the process that reported lives: " + election.cause());
+            () -> "a leader that sent a report is recorded as dead: " + election.cause());
       }
     } finally {
       network.heal();

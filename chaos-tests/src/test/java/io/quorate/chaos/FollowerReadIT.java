@@ -20,18 +20,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the leader acknowledged, a linearizable read on a follower sees, whatever happens meanwhile.
+ * Tests that a linearizable read on a follower sees every write that the leader has acknowledged,
+ * even during faults.
  */
 class FollowerReadIT {
-  private static final int TRIES = Scale.of(600, 10_000);
+  private static final int ATTEMPTS = Scale.of(600, 10_000);
   private static final int THREADS = 4;
-  private static final double ENOUGH = 0.3;
-  private static final Duration CALL = Duration.ofSeconds(1);
+  private static final double MIN_SUCCESS_RATIO = 0.3;
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration PAUSE = Duration.ofMillis(400);
-  private static final Duration BETWEEN = Duration.ofMillis(700);
+  private static final Duration FAULT_INTERVAL = Duration.ofMillis(700);
 
-  /** Reads tried after an acknowledged write, reads answered, reads that missed it. */
-  private record Tally(AtomicInteger tried, AtomicInteger answered, AtomicInteger missed) {
+  /**
+   * Counts the reads attempted after an acknowledged write, those that succeeded, and those that
+   * returned a stale value.
+   */
+  private record Tally(AtomicInteger tried, AtomicInteger succeeded, AtomicInteger stale) {
     Tally() {
       this(new AtomicInteger(), new AtomicInteger(), new AtomicInteger());
     }
@@ -40,7 +44,7 @@ class FollowerReadIT {
   @Test
   void missesNoAcknowledgedWrite() throws Exception {
     if (Privileges.missingForNetworks().isPresent()) {
-      // The windows of pauses and step-downs need nothing; only the lossy one is left out.
+      // Pauses and step-downs need no privileges, so only the lossy network is skipped.
       Report.line("NOT TESTED: a lossy network: %s", Privileges.missingForNetworks().get());
       var faults = faults();
       Cluster.named("follower-read").preset("lan").run(cluster -> readInWindows(cluster, faults));
@@ -73,13 +77,16 @@ class FollowerReadIT {
 
   private void readInWindows(Cluster cluster, Map<String, Fault> faults) throws Exception {
     var random = Seed.random("follower-read");
-    window(cluster, "calm", TRIES / 2, random);
-    for (var each : faults.entrySet()) {
-      var nemesis = RecurringFault.start(cluster, BETWEEN, each.getValue());
+    window(cluster, "calm", ATTEMPTS / 2, random);
+    for (var fault : faults.entrySet()) {
+      var nemesis = RecurringFault.start(cluster, FAULT_INTERVAL, fault.getValue());
       try (nemesis) {
-        window(cluster, each.getKey(), TRIES / 2 / faults.size(), random);
+        window(cluster, fault.getKey(), ATTEMPTS / 2 / faults.size(), random);
         Await.until(
-            each.getKey() + " struck", Cluster.SOON, () -> nemesis.strikes() > 0, () -> "never");
+            fault.getKey() + " injected at least once",
+            Cluster.SOON,
+            () -> nemesis.strikes() > 0,
+            () -> "not injected yet");
       }
     }
   }
@@ -89,21 +96,22 @@ class FollowerReadIT {
     var tally = new Tally();
     var threads = new Thread[THREADS];
     for (var i = 0; i < THREADS; i++) {
-      var own = random.split();
+      var threadRandom = random.split();
       var key = "fresh/" + name + "/" + i;
       threads[i] =
-          Thread.ofPlatform().start(() -> tryReads(cluster, key, tries / THREADS, own, tally));
+          Thread.ofPlatform()
+              .start(() -> tryReads(cluster, key, tries / THREADS, threadRandom, tally));
     }
     for (var thread : threads) {
       thread.join();
     }
     Report.line(
-        "%s: %d reads on followers, %d answered, %d missed",
-        name, tally.tried().get(), tally.answered().get(), tally.missed().get());
-    assertEquals(0, tally.missed().get(), "stale linearizable reads: " + name);
+        "%s: %d reads on followers, %d succeeded, %d stale",
+        name, tally.tried().get(), tally.succeeded().get(), tally.stale().get());
+    assertEquals(0, tally.stale().get(), "stale linearizable reads: " + name);
     assertTrue(
-        tally.answered().get() >= ENOUGH * tries,
-        () -> "too few answers to show anything: " + name + " " + tally);
+        tally.succeeded().get() >= MIN_SUCCESS_RATIO * tries,
+        () -> "inconclusive, too few reads succeeded: " + name + " " + tally);
   }
 
   private void tryReads(
@@ -114,19 +122,23 @@ class FollowerReadIT {
         var leader = cluster.client().kv().put(key, value).write().node();
         tally.tried().incrementAndGet();
         var seen =
-            anotherThan(leader, cluster, random).direct().get(key, Consistency.LINEARIZABLE, CALL);
-        tally.answered().incrementAndGet();
+            randomNodeOtherThan(leader, cluster, random)
+                .direct()
+                .get(key, Consistency.LINEARIZABLE, CALL_TIMEOUT);
+        tally.succeeded().incrementAndGet();
         if (!seen.value().orElse("").equals(value)) {
-          tally.missed().incrementAndGet();
-          Report.line("MISSED: %s is %s, not %s; %s", key, seen.value(), value, seen.evidence());
+          tally.stale().incrementAndGet();
+          Report.line(
+              "STALE READ: %s is %s, expected %s; %s", key, seen.value(), value, seen.evidence());
         }
-      } catch (QuorateException | StatusRuntimeException refused) {
-        // Refusing is always allowed; the window must only not be empty.
+      } catch (QuorateException | StatusRuntimeException e) {
+        // A failed read is acceptable as long as enough reads in the window succeed.
       }
     }
   }
 
-  private static ClusterNode anotherThan(String leader, Cluster cluster, SplittableRandom random) {
+  private static ClusterNode randomNodeOtherThan(
+      String leader, Cluster cluster, SplittableRandom random) {
     var others = cluster.nodes().stream().filter(node -> !node.name().equals(leader)).toList();
     return others.get(random.nextInt(others.size()));
   }

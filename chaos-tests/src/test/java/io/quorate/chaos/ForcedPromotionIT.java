@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * An asynchronous primary is killed with writes that no replica has, again and again: what it wrote
- * down on its return is exactly what the cluster went on without.
+ * Repeatedly kills an async primary that has unreplicated writes. When the node rejoins, its
+ * rollback file must contain exactly the writes that the cluster lost.
  */
 @Tag(Tier.PRIMARY)
 class ForcedPromotionIT {
@@ -33,11 +33,14 @@ class ForcedPromotionIT {
 
   private final Random random = new Random(Seed.random("forced-promotion").nextLong());
 
-  /** Value of each key, also of those that only the primary has; empty = deleted. */
-  private final Map<Bytes, Optional<Bytes>> all = new TreeMap<>();
+  /**
+   * The expected value of each key, including writes that only the primary has. An empty value
+   * means that the key was deleted.
+   */
+  private final Map<Bytes, Optional<Bytes>> expected = new TreeMap<>();
 
   @Test
-  void everyLostWriteIsWrittenDownAndCanBeReplayed() throws Exception {
+  void everyLostWriteIsSavedAndCanBeReplayed() throws Exception {
     Cluster.named("forced")
         .primary("async")
         .run(
@@ -54,13 +57,13 @@ class ForcedPromotionIT {
     var replicas = new ArrayList<>(cluster.nodes());
     replicas.remove(primary);
     write(client, 20);
-    client.kv().withConcern(WriteConcern.parse("all")).put("round", "" + round);
+    client.kv().withWriteConcern(WriteConcern.parse("all")).put("round", "" + round);
     for (var replica : replicas) {
       replica.kill();
     }
-    var before = new TreeMap<>(all);
+    var before = new TreeMap<>(expected);
     var writes = 1 + random.nextInt(100);
-    var alone = write(client, writes);
+    var unreplicated = write(client, writes);
     primary.kill();
     for (var replica : replicas) {
       replica.start();
@@ -70,8 +73,8 @@ class ForcedPromotionIT {
     cluster.awaitAllServing();
 
     assertThrows(WriteLostException.class, () -> client.kv().get("any"));
-    try (var anew = cluster.clientBuilder().build()) {
-      var replication = anew.replication();
+    try (var newClient = cluster.clientBuilder().build()) {
+      var replication = newClient.replication();
       var rollback =
           replication.rollbacks().stream()
               .filter(each -> !each.replayed())
@@ -80,21 +83,27 @@ class ForcedPromotionIT {
       assertEquals(primary.name(), rollback.node());
       assertEquals(writes, rollback.operations(), promotion::message);
       var lost = new TreeMap<Bytes, Optional<Bytes>>();
-      replication.lost(
-          rollback, each -> lost.put(((RolledBackKey) each).key(), ((RolledBackKey) each).lost()));
-      assertEquals(alone, lost);
-      replication.lost(rollback, key -> assertIsAsBefore((RolledBackKey) key, before));
+      replication.forEachRolledBack(
+          rollback,
+          each -> lost.put(((RolledBackKey) each).key(), ((RolledBackKey) each).rolledBack()));
+      assertEquals(unreplicated, lost);
+      replication.forEachRolledBack(
+          rollback, key -> assertCurrentValueIsUnchanged((RolledBackKey) key, before));
       assertTrue(replication.replay(rollback).isEmpty());
-      all.forEach((key, value) -> assertEquals(value, anew.kv().get(key).value()));
-      Report.line("%d: %d writes of %d keys; %s", round, writes, lost.size(), promotion.message());
+      expected.forEach((key, value) -> assertEquals(value, newClient.kv().get(key).value()));
+      Report.line(
+          "round %d: %d writes to %d keys; %s", round, writes, lost.size(), promotion.message());
     }
   }
 
-  private static void assertIsAsBefore(RolledBackKey key, Map<Bytes, Optional<Bytes>> before) {
-    assertEquals(before.getOrDefault(key.key(), Optional.empty()), key.now(), key::toString);
+  private static void assertCurrentValueIsUnchanged(
+      RolledBackKey key, Map<Bytes, Optional<Bytes>> before) {
+    assertEquals(before.getOrDefault(key.key(), Optional.empty()), key.current(), key::toString);
   }
 
-  /** Returns what the last of them have left. */
+  /**
+   * Performs random puts and deletes, and returns the final value of each key that they changed.
+   */
   private Map<Bytes, Optional<Bytes>> write(QuorateClient client, int writes) {
     var written = new TreeMap<Bytes, Optional<Bytes>>();
     for (var count = 0; count < writes; count++) {
@@ -103,32 +112,35 @@ class ForcedPromotionIT {
       if (random.nextInt(4) > 0) {
         client.kv().put(key, value);
         written.put(key, Optional.of(value));
-      } else if (all.getOrDefault(key, Optional.empty()).isPresent()) {
+      } else if (expected.getOrDefault(key, Optional.empty()).isPresent()) {
         client.kv().delete(key);
         written.put(key, Optional.empty());
       } else {
         count--;
       }
-      all.putAll(written);
+      expected.putAll(written);
     }
     return written;
   }
 
-  /** Both replicas may still be starting. Without the word that loss is accepted it is refused. */
+  /**
+   * Force-promotes the replica after checking that the promotion is rejected unless data loss is
+   * accepted. Retries because both replicas may still be starting.
+   */
   private static PromotionResult promote(Cluster cluster, ClusterNode replica) {
     var done = new AtomicReference<PromotionResult>();
-    var trouble = new AtomicReference<String>();
+    var lastError = new AtomicReference<String>();
     Await.until(
         replica.name() + " is the primary",
         Cluster.SOON,
         () -> {
           try (var client = cluster.clientBuilder().build()) {
             done.set(client.replication().promote(replica.address(), false));
-            throw new AssertionError("promoted without a word of loss: " + done);
-          } catch (UnsafeOperationException refusal) {
-            assertTrue(String.valueOf(refusal.getMessage()).contains("may be lost"));
+            throw new AssertionError("promotion succeeded without accepting data loss: " + done);
+          } catch (UnsafeOperationException rejection) {
+            assertTrue(String.valueOf(rejection.getMessage()).contains("may be lost"));
           } catch (QuorateException starting) {
-            trouble.set(starting.toString());
+            lastError.set(starting.toString());
             return false;
           }
           try (var client = cluster.clientBuilder().build()) {
@@ -136,7 +148,7 @@ class ForcedPromotionIT {
           }
           return true;
         },
-        trouble::get);
+        lastError::get);
     return done.get();
   }
 }

@@ -14,12 +14,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** One node freezes: its connections live, and nothing is answered. */
+/**
+ * Pauses one node, so that its connections stay open but it never responds, and checks client
+ * latency and thread usage.
+ */
 @Tag(Tier.CONSENSUS)
 class FrozenNodeIT {
   private static final int CALLS = Scale.of(3_000, 20_000);
   private static final int THREADS = 4;
-  private static final int MORE_THREADS_ALLOWED = 8;
+  private static final int EXTRA_THREADS_ALLOWED = 8;
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
   @RegisterExtension
@@ -28,17 +31,17 @@ class FrozenNodeIT {
   private final Cluster cluster = SHARED.get();
 
   @Test
-  void aFrozenLeaderDelaysNoCallBeyondItsDeadline() throws Exception {
+  void callsMeetTheirDeadlineWhileTheLeaderIsFrozen() throws Exception {
     callWhileFrozen(cluster.leader());
   }
 
   @Test
-  void aFrozenFollowerDelaysNoCallBeyondItsDeadline() throws Exception {
+  void callsMeetTheirDeadlineWhileAFollowerIsFrozen() throws Exception {
     callWhileFrozen(cluster.followers().getFirst());
   }
 
   private void callWhileFrozen(ClusterNode node) throws Exception {
-    var threadsAtFirst = Thread.getAllStackTraces().size();
+    var initialThreads = Thread.getAllStackTraces().size();
     try (var client = cluster.clientBuilder().timeout(DEADLINE).build()) {
       client.kv().put("frozen/0", "0");
       var threadsBefore = Thread.getAllStackTraces().size();
@@ -50,10 +53,13 @@ class FrozenNodeIT {
       }
       assertThreads("during the calls", threadsBefore + THREADS);
     }
-    assertThreads("after the client is closed", threadsAtFirst);
+    assertThreads("after the client is closed", initialThreads);
   }
 
-  /** Latencies in nanoseconds, sorted. Any failure of a call fails the test. */
+  /**
+   * Runs the calls and returns their sorted latencies in nanoseconds. Any failed call fails the
+   * test.
+   */
   private long[] call(Kv kv) throws Exception {
     try (var executor = Executors.newFixedThreadPool(THREADS)) {
       var futures =
@@ -73,7 +79,7 @@ class FrozenNodeIT {
     switch (number % 3) {
       case 0 -> kv.put(key, Integer.toString(number));
       case 1 -> kv.get(key);
-      default -> kv.withPreference(ReadPreference.SECONDARY_PREFERRED).get(key);
+      default -> kv.withReadPreference(ReadPreference.SECONDARY_PREFERRED).get(key);
     }
     return System.nanoTime() - start;
   }
@@ -94,7 +100,7 @@ class FrozenNodeIT {
     Await.until(
         "at most " + expected + " threads " + when,
         Cluster.SOON,
-        () -> Thread.getAllStackTraces().size() <= expected + MORE_THREADS_ALLOWED,
+        () -> Thread.getAllStackTraces().size() <= expected + EXTRA_THREADS_ALLOWED,
         () -> Thread.getAllStackTraces().keySet().toString());
   }
 }

@@ -21,57 +21,57 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The leader's disk fills up, and is freed later. */
+/** Tests how the cluster behaves when disks fill up, and that it recovers when space is freed. */
 @Tag(Tier.STORAGE)
 class FullDiskIT {
-  /** What a node logs whose disk fills up faster than it looks. */
-  private static final String[] FULL = {
+  /** Errors that a node may log if its disk fills up between two free-space checks. */
+  private static final String[] DISK_FULL_ERRORS = {
     "space left", "could not be applied", "Log already failed", "StateMachineUpdater", "RaftLog"
   };
 
   private static final int MEGABYTES = 160;
 
-  /** Puts that fill the disks faster than their nodes look at them. */
-  private static final int AT_ONCE = 40;
+  /** The number of concurrent puts, enough to fill the disks between two free-space checks. */
+  private static final int CONCURRENT_PUTS = 40;
 
   @Test
-  void anotherNodeLeadsOnAndTheFullOneRecoversWithoutARestart() throws Exception {
+  void leaderWithAFullDiskIsReplacedAndRecoversWithoutARestart() throws Exception {
     Privileged.require("a full disk", Privileges.missingForMounts());
     var disks = new HashMap<ClusterNode, SmallDisk>();
     Cluster.named("full-disk")
         .set("disk.ballast_bytes", "4MiB")
         .beforeStart(cluster -> mount(cluster, disks))
-        .allowErrors(FULL)
+        .allowErrors(DISK_FULL_ERRORS)
         .run(cluster -> fillAndFree(cluster, disks));
   }
 
-  /** They hold the same, so they fill together. */
+  /** All nodes store the same data, so their disks fill up at the same time. */
   @Test
-  void fullDisksTakeDeletesAndAreClearedByThem() throws Exception {
+  void fullClusterAcceptsDeletesAndRecovers() throws Exception {
     Privileged.require("full disks", Privileges.missingForMounts());
     Cluster.named("full-disks")
         .set("disk.ballast_bytes", "16MiB")
         .set("disk.min_free_bytes", "60MiB")
         .set("state.flush_interval", "1s")
         .beforeStart(cluster -> mount(cluster, new HashMap<>(), 180))
-        .allowErrors(FULL)
+        .allowErrors(DISK_FULL_ERRORS)
         .run(FullDiskIT::fillAndDelete);
   }
 
   private static void fillAndDelete(Cluster cluster) {
     var kv = cluster.client().kv();
     var value = new byte[1 << 19];
-    var random = new Random(7); // else it would be compressed away
-    var atOnce = new ArrayList<CompletableFuture<?>>();
-    for (var i = 0; i < AT_ONCE; i++) {
+    var random = new Random(7); // incompressible values
+    var puts = new ArrayList<CompletableFuture<?>>();
+    for (var i = 0; i < CONCURRENT_PUTS; i++) {
       random.nextBytes(value);
-      atOnce.add(kv.async().put(Bytes.utf8("full/" + i), Bytes.of(value)));
+      puts.add(kv.async().put(Bytes.utf8("full/" + i), Bytes.of(value)));
     }
-    // Some may be refused, or fail with a leader that has no room for the next entry.
-    atOnce.forEach(put -> put.handle((_, _) -> null).join());
-    var count = new AtomicInteger(AT_ONCE);
+    // Some puts may be rejected, or may fail because the leader has no space for the next entry.
+    puts.forEach(put -> put.handle((_, _) -> null).join());
+    var count = new AtomicInteger(CONCURRENT_PUTS);
     Await.until(
-        "a put is refused and surely not applied",
+        "a put is rejected with outcome NOT_APPLIED",
         Cluster.SOON,
         () -> {
           random.nextBytes(value);
@@ -88,7 +88,7 @@ class FullDiskIT {
       kv.delete("full/" + i);
     }
     Await.until(
-        "puts are taken again",
+        "puts are accepted again",
         Cluster.SOON,
         () -> {
           kv.put("full/again", "yes");
@@ -116,19 +116,19 @@ class FullDiskIT {
       var pid = full.pid();
       var disk = Objects.requireNonNull(disks.get(full));
       Await.until(
-          full + " has a ballast to give back",
+          full + " has created its ballast file",
           Cluster.SOON,
           () -> Files.exists(full.data().resolve("ballast")),
           cluster::describe);
       disk.fill();
       Await.until(
-          "another node than " + full + " leads",
+          "a node other than " + full + " is the leader",
           Cluster.SOON,
           () -> cluster.readyLeader().filter(leader -> leader != full).isPresent(),
           cluster::describe);
       load.awaitAcknowledged(200);
       Await.until(
-          full + " says that its disk is full",
+          full + " reports a full disk",
           Cluster.SOON,
           () -> cluster.status(full).state().equals("disk_full"),
           cluster::describe);
@@ -138,7 +138,7 @@ class FullDiskIT {
       load.awaitAcknowledged(50);
       load.stop();
       load.verify(cluster);
-      assertEquals(pid, full.pid(), "it recovered without a restart");
+      assertEquals(pid, full.pid(), "the node should recover without a restart");
     }
   }
 }

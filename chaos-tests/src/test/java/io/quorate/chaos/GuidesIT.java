@@ -6,11 +6,14 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The replication guides of other products, as {@code docs/guides} types them. */
+/**
+ * Runs the scripts in {@code docs/guides}, which replay the replication guides of other products
+ * against Quorate.
+ */
 class GuidesIT {
   @ParameterizedTest
   @ValueSource(strings = {"nexus", "synap", "vectorizer", "needle"})
-  void everyLineDoesWhatItsGuideSays(String guide) throws Exception {
+  void guideScriptSucceeds(String guide) throws Exception {
     var script = Path.of("..", "docs", "guides", guide + ".sh").toRealPath();
     var process = new ProcessBuilder("bash", script.toString()).inheritIO();
     process.environment().put("JAVA_HOME", System.getProperty("java.home"));

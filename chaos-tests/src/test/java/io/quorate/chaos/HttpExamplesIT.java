@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The lines with curl of the guides of Nexus, Synap, Vectorizer and the platform. Only hosts and
- * ports are ours.
+ * Runs the curl commands from the Nexus, Synap, Vectorizer and platform guides, changing only hosts
+ * and ports.
  */
 class HttpExamplesIT {
   @RegisterExtension
   static final SharedCluster SHARED =
       new SharedCluster(
           Cluster.named("typed-http")
-              .set("raft.election_timeout_min", "3s") // curl must reach a leader that still logs
+              .set("raft.election_timeout_min", "3s") // leader must outlast the curl call
               .set("raft.election_timeout_max", "4s"));
 
   private final Cluster cluster = SHARED.get();
@@ -31,10 +31,10 @@ class HttpExamplesIT {
   private final List<ClusterNode> replicas = cluster.followers();
 
   @Test
-  void whatCannotBeDoneChangesNothing() throws IOException {
-    var refusal =
+  void rejectsUnsupportedReplicationRequests() throws IOException {
+    var rejection =
         json(
-            type(
+            runCurl(
                 master,
                 """
                 curl -X POST http://localhost:15002/replication/configure \\
@@ -45,38 +45,40 @@ class HttpExamplesIT {
                     "heartbeat_interval": 5
                   }'\
                 """));
-    assertEquals("INVALID_ARGUMENT", refusal.path("code").asText(), refusal::toString);
+    assertEquals("INVALID_ARGUMENT", rejection.path("code").asText(), rejection::toString);
     var promotion =
-        json(type(replicas.getFirst(), "curl -X POST http://localhost:15002/replication/promote"));
+        json(
+            runCurl(
+                replicas.getFirst(), "curl -X POST http://localhost:15002/replication/promote"));
     assertEquals("REFUSED", promotion.path("code").asText(), promotion::toString);
   }
 
   @Test
-  void aWriteThatMayStillHappenIsNotCalledUndone() throws IOException {
+  void timedOutWriteReportsAnUnknownOutcome() throws IOException {
     replicas.forEach(ClusterNode::pause);
     try {
-      var answer =
-          type(
+      var response =
+          runCurl(
               master,
               """
               curl -w ' %{http_code}' -X POST http://master-host:15500/kv/set \\
                 -H "Content-Type: application/json" \\
                 -d '{"key":"user:2","value":"John Doe"}'\
               """);
-      var failure = json(answer);
-      assertEquals("UNKNOWN", failure.path("outcome").asText(), answer);
-      assertTrue(answer.endsWith(" 504"), answer);
+      var failure = json(response);
+      assertEquals("UNKNOWN", failure.path("outcome").asText(), response);
+      assertTrue(response.endsWith(" 504"), response);
     } finally {
       replicas.forEach(ClusterNode::resume);
     }
     cluster.awaitAllServing();
   }
 
-  /** Into a shell, at that node. */
-  private static String type(ClusterNode node, String line) {
-    var ours = line.replaceFirst("http://[a-z0-9-]+:[0-9]+", "http://" + node.http());
-    assertNotEquals(line, ours);
-    return Shell.run("bash", "-c", ours.replace("curl ", "curl -sS "));
+  /** Runs the curl command in a shell against the given node and returns its output. */
+  private static String runCurl(ClusterNode node, String line) {
+    var rewritten = line.replaceFirst("http://[a-z0-9-]+:[0-9]+", "http://" + node.http());
+    assertNotEquals(line, rewritten);
+    return Shell.run("bash", "-c", rewritten.replace("curl ", "curl -sS "));
   }
 
   private static JsonNode json(String text) throws IOException {

@@ -18,58 +18,63 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Strangers connect to nodes that may open few files, and say nothing. */
+/** Opens many idle connections to nodes that have a low limit on open files. */
 @Tag(Tier.CONSENSUS)
 class IdleConnectionsIT {
-  private static final int STRANGERS = 160;
-  private static final int FILES_LEFT = 70;
-  private static final Duration ACCEPTED = Duration.ofSeconds(5);
-  private static final Duration BOUND = Duration.ofSeconds(Scale.of(40, 10));
+  private static final int IDLE_CONNECTIONS = 160;
+  private static final int SPARE_FILE_DESCRIPTORS = 70;
+  private static final Duration ACCEPT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(40, 10));
 
   @Test
-  void theyLeaveRoomForNewClientsAndForAnElection() throws Exception {
-    Privileged.require("a limit of open files", Privileges.missingForMounts());
-    Cluster.named("idle-connections").preset("lan").run(IdleConnectionsIT::crowd);
+  void idleConnectionsDoNotBlockNewClientsOrElections() throws Exception {
+    Privileged.require("lowering the open file limit", Privileges.missingForMounts());
+    Cluster.named("idle-connections")
+        .preset("lan")
+        .run(IdleConnectionsIT::floodWithIdleConnections);
   }
 
-  private static void crowd(Cluster cluster) throws Exception {
-    var strangers = new ArrayList<Socket>();
+  private static void floodWithIdleConnections(Cluster cluster) throws Exception {
+    var sockets = new ArrayList<Socket>();
     try {
       for (var node : cluster.nodes()) {
         limit(node);
-        connect(node, strangers);
+        connect(node, sockets);
       }
       try (var client = cluster.clientBuilder().build()) {
-        report("a new client", FirstWrite.after(System.nanoTime(), client, BOUND));
+        report("a new client", FirstWrite.after(System.nanoTime(), client, MAX_WRITE_GAP));
       }
       cluster.leader().kill();
-      report("an election", FirstWrite.after(System.nanoTime(), cluster.client(), BOUND));
+      report("an election", FirstWrite.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP));
     } finally {
-      for (var stranger : strangers) {
-        stranger.close();
+      for (var socket : sockets) {
+        socket.close();
       }
     }
   }
 
   private static void limit(ClusterNode node) throws IOException {
     try (var open = Files.list(Path.of("/proc", Long.toString(node.pid()), "fd"))) {
-      var limit = open.count() + FILES_LEFT;
+      var limit = open.count() + SPARE_FILE_DESCRIPTORS;
       Shell.run("prlimit", "--pid", Long.toString(node.pid()), "--nofile=" + limit + ":" + limit);
     }
   }
 
-  /** Half of them to the port for clients, half to that of Raft, until one is not accepted. */
-  private static void connect(ClusterNode node, List<Socket> strangers) throws IOException {
-    for (var i = 0; i < STRANGERS; i++) {
-      var stranger = new Socket(InetAddress.getLoopbackAddress(), node.port() + i % 2);
-      strangers.add(stranger);
-      stranger.setSoTimeout(Math.toIntExact(ACCEPTED.toMillis()));
+  /**
+   * Opens idle connections, alternating between the client port and the Raft port, until one is not
+   * accepted.
+   */
+  private static void connect(ClusterNode node, List<Socket> sockets) throws IOException {
+    for (var i = 0; i < IDLE_CONNECTIONS; i++) {
+      var socket = new Socket(InetAddress.getLoopbackAddress(), node.port() + i % 2);
+      sockets.add(socket);
+      socket.setSoTimeout(Math.toIntExact(ACCEPT_TIMEOUT.toMillis()));
       try {
-        var _ = stranger.getInputStream().read(); // the server speaks first, too
+        var _ = socket.getInputStream().read(); // the server sends its preface unprompted
       } catch (SocketTimeoutException full) {
         return;
       } catch (SocketException closed) {
-        // It had to give way.
+        // The server evicted this connection.
       }
     }
   }

@@ -2,22 +2,22 @@ package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.ServerProgram;
 import io.quorate.chaos.planted.Bug;
-import io.quorate.chaos.planted.PlantedServer;
+import io.quorate.chaos.planted.InjectedBugServer;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** How a server with a {@link Bug} is started. */
+/** Builds the launch configuration for a server with an injected {@link Bug}. */
 final class InjectedBugs {
   private InjectedBugs() {}
 
   static ServerProgram server(Bug bug) throws URISyntaxException {
-    var classes = PlantedServer.class.getProtectionDomain().getCodeSource().getLocation();
+    var classes = InjectedBugServer.class.getProtectionDomain().getCodeSource().getLocation();
     return new ServerProgram(
         Optional.empty(),
         Optional.of(Path.of(classes.toURI())),
-        PlantedServer.class.getName(),
+        InjectedBugServer.class.getName(),
         List.of(bug.name()));
   }
 }

@@ -18,26 +18,29 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Servers with a bug, on which the checkers must not find nothing. */
+/**
+ * Tests the history checkers by running them against servers with injected bugs, each of which they
+ * must detect.
+ */
 @Tag(Tier.NEMESIS)
 class InjectedBugsIT {
   private static final int NODES = 3;
 
-  /** In each window, so that what goes wrong is met. */
+  /** The number of operations per window, enough to trigger the bug. */
   private static final int OPERATIONS = 200;
 
-  /** Where nothing needs to strike, and there is one window. */
+  /** The number of operations for scenarios without faults, which have only one window. */
   private static final int UNDISTURBED_OPERATIONS = 600;
 
   @Test
-  void readsWithoutBarrierAreCaughtBehindAPartition() throws Exception {
+  void detectsReadsWithoutABarrierDuringAPartition() throws Exception {
     Privileged.require("reads behind a partition", FaultMechanism.NETWORK.missing());
     assertCaught(
         Bug.READS_WITHOUT_BARRIER, "registers", Set.of("stale-read", "lost-write"), "leader-alone");
   }
 
   @Test
-  void aLeaseThatIsKeptThroughAPauseIsCaught() throws Exception {
+  void detectsALeaderLeaseThatOutlivesAPause() throws Exception {
     assertCaught(
         Bug.SLEEPING_LEASE,
         "registers",
@@ -48,25 +51,25 @@ class InjectedBugsIT {
   }
 
   @Test
-  void aWriteAcknowledgedBeforeAMajorityHasItIsCaught() throws Exception {
+  void detectsAWriteAcknowledgedBeforeCommit() throws Exception {
     Privileged.require("writes behind a partition", FaultMechanism.NETWORK.missing());
     assertCaught(
         Bug.EARLY_ACKNOWLEDGEMENT, "registers", Set.of("lost-write", "stale-read"), "leader-alone");
   }
 
   @Test
-  void aWriteThatIsAppliedOnceMoreWhenItIsSentAgainIsCaught() throws Exception {
+  void detectsARetryThatIsAppliedTwice() throws Exception {
     assertCaught(
         Bug.FORGOTTEN_SESSIONS, "exactly-once", Set.of("duplicate-application"), "kill-leader");
   }
 
   @Test
-  void pagesOfDifferentStatesAreCaught() throws Exception {
+  void detectsScanPagesFromDifferentSnapshots() throws Exception {
     assertCaught(Bug.UNPINNED_PAGES, "scans", Set.of("scan-not-pinned"));
   }
 
   @Test
-  void aSessionThatGoesBackIsCaughtBehindAPartition() throws Exception {
+  void detectsIgnoredSessionTokensDuringAPartition() throws Exception {
     Privileged.require("reads behind a partition", FaultMechanism.NETWORK.missing());
     assertCaught(
         Bug.IGNORED_TOKENS,
@@ -76,7 +79,7 @@ class InjectedBugsIT {
   }
 
   @Test
-  void aFreshnessThatIsOnlyClaimedIsCaughtBehindAPartition() throws Exception {
+  void detectsAViolatedStalenessBoundDuringAPartition() throws Exception {
     Privileged.require("reads behind a partition", FaultMechanism.NETWORK.missing());
     assertCaught(
         Bug.CLAIMED_FRESHNESS,
@@ -87,12 +90,12 @@ class InjectedBugsIT {
   }
 
   @Test
-  void transfersThatDoNotLookAreCaught() throws Exception {
+  void detectsTransfersThatSkipTheirComparisons() throws Exception {
     assertCaught(Bug.DROPPED_COMPARES, "bank", Set.of("bank-total"));
   }
 
   @Test
-  void appendsThatDoNotLookAreCaught() throws Exception {
+  void detectsAppendsThatSkipTheirComparisons() throws Exception {
     assertCaught(
         Bug.DROPPED_COMPARES,
         "list-appends",
@@ -100,7 +103,7 @@ class InjectedBugsIT {
   }
 
   @Test
-  void putsThatDoNotLookAreCaughtByTwoWorkloadsAtOnce() throws Exception {
+  void twoWorkloadsDetectPutsThatSkipTheirPreconditions() throws Exception {
     assertCaught(
         Bug.DROPPED_PRECONDITIONS,
         Map.of(
@@ -115,31 +118,34 @@ class InjectedBugsIT {
     assertCaught(bug, Map.of(workload, kinds), nemeses);
   }
 
-  /** On one cluster: by each workload, as one of its kinds. */
+  /**
+   * Runs the workloads on one cluster and checks that each reports at least one of the violation
+   * kinds that {@code kinds} lists for it.
+   */
   private static void assertCaught(Bug bug, Map<String, Set<String>> kinds, String... nemeses)
       throws Exception {
     var workloads = kinds.keySet().stream().sorted().map(Workloads::named).toList();
-    var acts =
+    var phases =
         Arrays.stream(nemeses).map(nemesis -> FaultPhase.of(Nemeses.named(nemesis))).toList();
     var name = "planted-" + bug.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    var judgements =
+    var results =
         new Scenario(
                 name,
                 NODES,
                 Seed.value(),
                 workloads,
-                acts,
-                acts.isEmpty() ? UNDISTURBED_OPERATIONS : OPERATIONS,
+                phases,
+                phases.isEmpty() ? UNDISTURBED_OPERATIONS : OPERATIONS,
                 InjectedBugs.server(bug),
                 Map.of())
             .judge();
-    for (var judgement : judgements) {
-      var found = judgement.violations().stream().map(Violation::kind).collect(Collectors.toSet());
-      var wanted = kinds.getOrDefault(judgement.workload(), Set.of());
-      assertFalse(found.isEmpty(), () -> bug + " was not caught: " + judgement);
+    for (var result : results) {
+      var found = result.violations().stream().map(Violation::kind).collect(Collectors.toSet());
+      var expected = kinds.getOrDefault(result.workload(), Set.of());
+      assertFalse(found.isEmpty(), () -> bug + " was not caught: " + result);
       assertTrue(
-          found.stream().anyMatch(wanted::contains),
-          () -> bug + " was caught as " + found + ", not as one of " + wanted);
+          found.stream().anyMatch(expected::contains),
+          () -> bug + " was caught as " + found + ", not as one of " + expected);
     }
   }
 }

@@ -16,16 +16,19 @@ import io.quorate.server.transport.rpc.StatusMapper;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The leader is cut off from both others, and clients still reach it. */
+/** Partitions the leader from both followers while clients can still reach it. */
 class IsolatedLeaderIT {
-  /** Of calls to the isolated node: short, so that a call that waits is no refusal. */
-  private static final Duration CALL = Duration.ofMillis(100);
+  /**
+   * The timeout for calls to the isolated node. It is short so that a call that blocks is not
+   * mistaken for a prompt rejection.
+   */
+  private static final Duration CALL_TIMEOUT = Duration.ofMillis(100);
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
   @Test
-  void refusesWritesAndLinearizableReadsAndIsHonestAboutEventualOnes() throws Exception {
-    Privileged.require("a leader cut off from the others", Privileges.missingForNetworks());
+  void rejectsWritesAndLinearizableReadsAndReportsStalenessOfEventualReads() throws Exception {
+    Privileged.require("partitioning the leader", Privileges.missingForNetworks());
     try (var network = Network.create()) {
       Cluster.named("isolated-leader").site(network).run(cluster -> isolate(cluster, network));
     }
@@ -39,39 +42,44 @@ class IsolatedLeaderIT {
         old.direct().get("key", Consistency.LINEARIZABLE, Cluster.SOON).value().orElseThrow());
 
     network.isolate(old, cluster.nodes());
-    var cut = System.nanoTime();
-    // Not even at once: a read that is answered was confirmed by a majority after it arrived.
+    var partitionedAt = System.nanoTime();
+    // Reads fail from the start of the partition, because a majority must confirm each read after
+    // it arrives.
     assertThrows(StatusRuntimeException.class, () -> read(old, Consistency.LINEARIZABLE));
-    assertThrows(StatusRuntimeException.class, () -> old.direct().put("key", "lost", CALL));
-    awaitRefusal(cluster, "writes", cut, () -> old.direct().put("key", "lost", CALL));
-    awaitRefusal(cluster, "linearizable reads", cut, () -> read(old, Consistency.LINEARIZABLE));
+    assertThrows(StatusRuntimeException.class, () -> old.direct().put("key", "lost", CALL_TIMEOUT));
+    awaitRejection(
+        cluster, "writes", partitionedAt, () -> old.direct().put("key", "lost", CALL_TIMEOUT));
+    awaitRejection(
+        cluster, "linearizable reads", partitionedAt, () -> read(old, Consistency.LINEARIZABLE));
 
     Await.until(
-        old + " leads no more",
+        old + " steps down",
         Cluster.SOON,
         () -> !cluster.status(old).role().equals("leader"),
         cluster::describe);
     Await.until(
-        "the others lead",
+        "the majority elects a new leader",
         Cluster.SOON,
         () -> cluster.readyLeader().filter(leader -> leader != old).isPresent(),
         cluster::describe);
     cluster.client().kv().put("key", "after");
 
     assertThrows(StatusRuntimeException.class, () -> read(old, Consistency.LINEARIZABLE));
-    var sinceCut = (System.nanoTime() - cut) / 1_000_000;
+    var partitionMs = (System.nanoTime() - partitionedAt) / 1_000_000;
     var stale = old.direct().get("key", Consistency.EVENTUAL, Cluster.SOON);
-    Report.line("the isolated node says: %s", stale.evidence());
-    assertEquals("before", stale.value().orElseThrow(), "it cannot know better");
+    Report.line("response header from the isolated node: %s", stale.evidence());
+    assertEquals(
+        "before", stale.value().orElseThrow(), "the isolated node should return its stale value");
     assertEquals("local", stale.evidence().getMethod());
     var bound = stale.evidence().getStalenessMs();
     assertTrue(
-        bound == -1 || bound >= sinceCut, () -> "claims " + bound + " ms, cut " + sinceCut + " ms");
+        bound == -1 || bound >= partitionMs,
+        () -> "reported staleness is " + bound + " ms after a partition of " + partitionMs + " ms");
     assertNotEquals("leader", stale.evidence().getRole());
 
     network.heal();
     Await.until(
-        "the old leader follows",
+        "the former leader catches up",
         Cluster.SOON,
         () ->
             "after"
@@ -83,11 +91,15 @@ class IsolatedLeaderIT {
         cluster::describe);
   }
 
-  /** A refusal is an answer, that nothing was done; running into the deadline is none. */
-  private static void awaitRefusal(Cluster cluster, String what, long cut, Runnable call) {
+  /**
+   * Waits until the call is rejected with outcome NOT_APPLIED, at most one election timeout after
+   * the partition. A call that times out does not count as a rejection.
+   */
+  private static void awaitRejection(
+      Cluster cluster, String requestKind, long partitionedAt, Runnable call) {
     Await.until(
-        what + " are refused",
-        ELECTION_TIMEOUT.minusNanos(System.nanoTime() - cut),
+        requestKind + " are rejected",
+        ELECTION_TIMEOUT.minusNanos(System.nanoTime() - partitionedAt),
         () -> {
           var error =
               StatusMapper.fromStatus(assertThrows(StatusRuntimeException.class, call::run))
@@ -96,11 +108,11 @@ class IsolatedLeaderIT {
         },
         cluster::describe);
     Report.line(
-        "%s were refused %d ms after the cut, election time-out %d ms",
-        what, (System.nanoTime() - cut) / 1_000_000, ELECTION_TIMEOUT.toMillis());
+        "%s were rejected %d ms after the partition, election timeout %d ms",
+        requestKind, (System.nanoTime() - partitionedAt) / 1_000_000, ELECTION_TIMEOUT.toMillis());
   }
 
   private static String read(ClusterNode node, Consistency consistency) {
-    return node.direct().get("key", consistency, CALL).value().orElse("");
+    return node.direct().get("key", consistency, CALL_TIMEOUT).value().orElse("");
   }
 }

@@ -15,18 +15,18 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node dies while it makes its state durable, or sends or receives it. */
+/** Kills a node while it is flushing its state, or sending or receiving a full sync. */
 @Tag(Tier.STORAGE)
 class KilledWhileBusyIT {
   private static final int KILLS = Scale.of(3, 40);
   private static final int TRANSFERS = Scale.of(1, 12);
   private static final int INCREMENTS = Scale.of(100, 5_000);
   private static final int VALUE_BYTES = 8 << 10;
-  private static final String ASKS = "full sync from";
+  private static final String FULL_SYNC_LOG_LINE = "full sync from";
   private static final int STATE_BYTES = 12 << 20;
 
   @Test
-  void whileFlushingNothingIsAppliedTwiceOrMissing() throws Exception {
+  void killDuringFlushNeitherLosesNorDuplicatesWrites() throws Exception {
     Cluster.named("killed-flushing")
         .set("state.flush_bytes", "256KiB")
         .set("state.flush_interval", "100ms")
@@ -36,7 +36,7 @@ class KilledWhileBusyIT {
   private void killWhileFlushing(Cluster cluster) throws Exception {
     var random = Seed.random("killed-flushing");
     var increments = Increments.byCompareAndSet(cluster.client(), "counter", INCREMENTS);
-    var kills = RecurringFault.start(cluster, Duration.ofMillis(50), killedNode(random));
+    var kills = RecurringFault.start(cluster, Duration.ofMillis(50), killRandomNode(random));
     try (kills;
         var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
       increments.run(2);
@@ -53,8 +53,11 @@ class KilledWhileBusyIT {
     assertEquals(INCREMENTS, increments.value());
   }
 
-  /** Any node, at any moment within some flushes. */
-  private static Fault killedNode(SplittableRandom random) {
+  /**
+   * Returns a fault that kills and restarts a random node after a random delay of up to a few flush
+   * intervals.
+   */
+  private static Fault killRandomNode(SplittableRandom random) {
     return cluster -> {
       var victim = cluster.nodes().get(random.nextInt(cluster.nodes().size()));
       Thread.sleep(random.nextInt(300));
@@ -65,7 +68,7 @@ class KilledWhileBusyIT {
   }
 
   @Test
-  void whileTransferringNothingIsAppliedTwiceOrMissing() throws Exception {
+  void killDuringFullSyncNeitherLosesNorDuplicatesWrites() throws Exception {
     Cluster.named("killed-transferring")
         .set("raft.log_segment_size", "4MiB")
         .set("raft.log_keep_bytes", "8MiB")
@@ -89,17 +92,19 @@ class KilledWhileBusyIT {
         var receiver = cluster.followers().getFirst();
         receiver.kill();
         receiver.wipe();
-        var askedBefore = receiver.log().count(ASKS);
+        var requestsBefore = receiver.log().count(FULL_SYNC_LOG_LINE);
         receiver.start();
-        var victim = awaitMoment(cluster, receiver, transfer, askedBefore);
+        var victim = awaitKillPoint(cluster, receiver, transfer, requestsBefore);
         Report.line("transfer to %s: killing %s", receiver, victim);
         victim.kill();
         if (victim == receiver) {
-          requireCut(receiver);
+          assertTransferInterrupted(receiver);
         }
         victim.start();
         cluster.awaitAllServing();
-        assertTrue(cluster.status(receiver).fullSyncs() > 0, "it came back by transfer");
+        assertTrue(
+            cluster.status(receiver).fullSyncs() > 0,
+            "the receiver should have recovered through a full sync");
         load.awaitAcknowledged(20);
       }
       load.stop();
@@ -109,11 +114,12 @@ class KilledWhileBusyIT {
   }
 
   /**
-   * Waits for the moment at which this transfer shall break, and answers who dies: the receiver or
-   * the (likely) sender half-way, or the sender while it makes the checkpoint.
+   * Waits for the point at which this transfer should be interrupted and returns the node to kill.
+   * The cases rotate: the receiver mid-transfer, the likely sender mid-transfer, and the sender
+   * while it creates the checkpoint.
    */
-  private static ClusterNode awaitMoment(
-      Cluster cluster, ClusterNode receiver, int transfer, long askedBefore) {
+  private static ClusterNode awaitKillPoint(
+      Cluster cluster, ClusterNode receiver, int transfer, long requestsBefore) {
     return switch (transfer % 3) {
       case 0 -> {
         awaitReceiving(cluster, receiver);
@@ -126,19 +132,19 @@ class KilledWhileBusyIT {
       default -> {
         var sender = cluster.leader();
         Await.until(
-            receiver + " asks for the state",
+            receiver + " requests a full sync",
             Cluster.SOON,
-            () -> receiver.log().count(ASKS) > askedBefore,
+            () -> receiver.log().count(FULL_SYNC_LOG_LINE) > requestsBefore,
             cluster::describe);
         yield sender;
       }
     };
   }
 
-  private static void requireCut(ClusterNode receiver) {
+  private static void assertTransferInterrupted(ClusterNode receiver) {
     var bytes = PartialTransfer.bytes(receiver);
-    Report.line("the transfer to %s was cut after %,d bytes", receiver, bytes);
-    assertTrue(bytes > 0, "it was over before it could be cut");
+    Report.line("the transfer to %s was interrupted after %,d bytes", receiver, bytes);
+    assertTrue(bytes > 0, "the transfer finished before it could be interrupted");
   }
 
   private static void awaitReceiving(Cluster cluster, ClusterNode node) {

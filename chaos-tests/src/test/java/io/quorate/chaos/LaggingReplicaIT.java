@@ -19,19 +19,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A replica to which little gets through, and then nothing: what it is called, on the leader and by
- * itself, and who is given reads.
+ * Throttles and then partitions a replica. Checks the state that the leader and the replica itself
+ * report for it, and whether clients route reads to it.
  */
 @Tag(Tier.CONSENSUS)
 class LaggingReplicaIT {
   private static final int SLOW_KILOBITS = 1_000;
   private static final int READS = 20;
 
-  /** Far more than gets through in a second. */
+  /** A large value, so that writes far exceed the bandwidth of the throttled link. */
   private static final byte[] VALUE = new byte[100_000];
 
   @Test
-  void isSeenOnBothNodesAndReadAgainOnceItHasCaughtUp() throws Exception {
+  void lagIsReportedByBothNodesAndReadsResumeAfterCatchUp() throws Exception {
     Privileged.require("a slow replica", Privileges.missingForNetworks());
     Arrays.fill(VALUE, (byte) 7);
     try (var network = Network.create()) {
@@ -39,97 +39,105 @@ class LaggingReplicaIT {
           .set("replication.max_lag", "4s")
           .set("replication.replica_timeout", "6s")
           .site(network)
-          .run(cluster -> slowThenSilent(cluster, network));
+          .run(cluster -> throttleThenPartition(cluster, network));
     }
   }
 
-  private static void slowThenSilent(Cluster cluster, Network network) {
+  private static void throttleThenPartition(Cluster cluster, Network network) {
     var replica = cluster.followers().getFirst();
     var reads =
         cluster
             .client()
             .kv()
-            .withPreference(ReadPreference.SECONDARY_PREFERRED)
+            .withReadPreference(ReadPreference.SECONDARY_PREFERRED)
             .withConsistency(Consistency.EVENTUAL);
-    awaitBoth(cluster, replica, "connected", is("connected", true), () -> {});
+    awaitBoth(cluster, replica, "connected", hasState("connected", true), () -> {});
 
     network.slowTo(replica, SLOW_KILOBITS);
     Runnable write = () -> cluster.client().kv().put("large", VALUE);
-    awaitBoth(cluster, replica, "lagging, and still read", is("lagging", true), write);
-    var late = awaitBoth(cluster, replica, "too late to be read", is("lagging", false), write);
+    awaitBoth(
+        cluster, replica, "lagging but still serving reads", hasState("lagging", true), write);
+    var late =
+        awaitBoth(
+            cluster, replica, "lagging too far to serve reads", hasState("lagging", false), write);
     Report.line(
-        "out of the rotation %d ms, %d operations, %s bytes behind; catches up in %d ms",
+        "removed from read rotation with a lag of %d ms, %d operations, %s bytes; estimated"
+            + " catch-up time %d ms",
         late.lagMs(), late.lagOperations(), late.lagBytes(), late.catchUpMs());
     awaitReaders(reads, replica, false);
     network.unslowTo(replica);
-    awaitBoth(cluster, replica, "connected again", is("connected", true), () -> {});
+    awaitBoth(cluster, replica, "connected again", hasState("connected", true), () -> {});
     awaitReaders(reads, replica, true);
 
     network.isolate(replica, cluster.nodes());
-    var begun = System.nanoTime();
-    awaitBoth(cluster, replica, "disconnected", is("disconnected", false), () -> {});
-    Report.line("disconnected after %d ms", (System.nanoTime() - begun) / 1_000_000);
+    var startNanos = System.nanoTime();
+    awaitBoth(cluster, replica, "disconnected", hasState("disconnected", false), () -> {});
+    Report.line("disconnected after %d ms", (System.nanoTime() - startNanos) / 1_000_000);
     awaitReaders(reads, replica, false);
     network.heal();
-    awaitBoth(cluster, replica, "connected after the cut", is("connected", true), () -> {});
+    awaitBoth(
+        cluster, replica, "connected after the partition", hasState("connected", true), () -> {});
     awaitReaders(reads, replica, true);
   }
 
-  private static Predicate<NodeStatus> is(String state, boolean read) {
-    return status -> status.replicaState().equals(state) && status.servesReads() == read;
+  private static Predicate<NodeStatus> hasState(String state, boolean servesReads) {
+    return status -> status.replicaState().equals(state) && status.servesReads() == servesReads;
   }
 
-  /** Answers what the replica says of itself then. */
+  /**
+   * Waits until both the leader and the replica report the expected status, and returns the
+   * replica's own report.
+   */
   private static NodeStatus awaitBoth(
       Cluster cluster,
       ClusterNode replica,
-      String what,
+      String description,
       Predicate<NodeStatus> expected,
-      Runnable meanwhile) {
+      Runnable beforeEachPoll) {
     Await.until(
-        what + ", as the leader says",
+        description + ", according to the leader",
         Cluster.SOON,
         () -> {
-          meanwhile.run();
-          return expected.test(byLeader(cluster, replica));
+          beforeEachPoll.run();
+          return expected.test(statusFromLeader(cluster, replica));
         },
-        () -> byLeader(cluster, replica).toString());
+        () -> statusFromLeader(cluster, replica).toString());
     Await.until(
-        what + ", as it says itself",
+        description + ", according to the replica",
         Cluster.SOON,
         () -> {
-          meanwhile.run();
-          return expected.test(byItself(cluster, replica));
+          beforeEachPoll.run();
+          return expected.test(localStatus(cluster, replica));
         },
-        () -> byItself(cluster, replica).toString());
-    return byItself(cluster, replica);
+        () -> localStatus(cluster, replica).toString());
+    return localStatus(cluster, replica);
   }
 
-  private static NodeStatus byLeader(Cluster cluster, ClusterNode replica) {
+  private static NodeStatus statusFromLeader(Cluster cluster, ClusterNode replica) {
     return cluster.client().admin().status().nodes().stream()
         .filter(node -> node.id().equals(replica.name()))
         .findFirst()
         .orElseThrow();
   }
 
-  private static NodeStatus byItself(Cluster cluster, ClusterNode replica) {
+  private static NodeStatus localStatus(Cluster cluster, ClusterNode replica) {
     return cluster.client().admin().localStatus(replica.address());
   }
 
-  private static void awaitReaders(Kv reads, ClusterNode replica, boolean read) {
+  private static void awaitReaders(Kv reads, ClusterNode replica, boolean servesReads) {
     Await.until(
-        replica + (read ? " is read again" : " is read no more"),
+        replica + (servesReads ? " receives reads again" : " no longer receives reads"),
         Cluster.SOON,
-        () -> readers(reads).contains(replica.name()) == read,
+        () -> readers(reads).contains(replica.name()) == servesReads,
         () -> readers(reads).toString());
-    if (!read) {
+    if (!servesReads) {
       assertFalse(readers(reads).contains(replica.name()));
     }
   }
 
   private static Set<String> readers(Kv reads) {
     var readers = new HashSet<String>();
-    IntStream.range(0, READS).forEach(_ -> readers.add(reads.get("large").evidence().node()));
+    IntStream.range(0, READS).forEach(_ -> readers.add(reads.get("large").header().node()));
     return readers;
   }
 }

@@ -12,16 +12,16 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Much more state than heap comes to a new node. */
+/** Tests a full sync to a new node when the state is much larger than the heap. */
 @Tag(Tier.STORAGE)
 class LargeTransferIT {
   private static final long STATE_BYTES = Scale.of(64L << 20, 2L << 30);
   private static final int VALUE_BYTES = 64 << 10;
-  private static final Duration PATIENCE = Duration.ofMinutes(Scale.of(2, 20));
+  private static final Duration TIMEOUT = Duration.ofMinutes(Scale.of(2, 20));
   private static final String HEAP = "256m";
 
   @Test
-  void needsNoMoreHeapThanSmallOnes() throws Exception {
+  void fullSyncOfALargeStateFitsInASmallHeap() throws Exception {
     Cluster.named("large-transfer")
         .laterNodes(1)
         .heap(HEAP)
@@ -35,30 +35,31 @@ class LargeTransferIT {
       var writes = STATE_BYTES / VALUE_BYTES;
       Await.until(
           STATE_BYTES + " bytes are written",
-          PATIENCE,
+          TIMEOUT,
           () -> load.ledger().acknowledgedCount() >= writes,
           () -> load.ledger().toString());
       load.stop();
       var added = cluster.node(4);
       var start = System.nanoTime();
       added.start();
-      cluster.awaitAllServing(PATIENCE);
+      cluster.awaitAllServing(TIMEOUT);
       cluster.awaitEqualDigests();
       var status = cluster.status(added);
       Report.line(
-          "%d MiB in %d transfers to a new node with a heap of %s: %d ms, most memory %s",
+          "%d MiB in %d transfers to a new node with a heap of %s: %d ms, peak memory %s",
           status.bytesReceived() >> 20,
           status.fullSyncs(),
           HEAP,
           (System.nanoTime() - start) / 1_000_000,
-          mostMemory(added));
-      assertTrue(status.fullSyncs() > 0, () -> "no transfer: " + status);
-      assertTrue(status.bytesReceived() > STATE_BYTES * 9 / 10, () -> "too little: " + status);
+          peakMemory(added));
+      assertTrue(status.fullSyncs() > 0, () -> "no full sync happened: " + status);
+      assertTrue(
+          status.bytesReceived() > STATE_BYTES * 9 / 10, () -> "too few bytes received: " + status);
       load.verify(cluster);
     }
   }
 
-  private static String mostMemory(ClusterNode node) throws IOException {
+  private static String peakMemory(ClusterNode node) throws IOException {
     return Files.readAllLines(Path.of("/proc/" + node.pid() + "/status")).stream()
         .filter(line -> line.startsWith("VmHWM"))
         .findFirst()

@@ -156,7 +156,7 @@ class LargestRequestsIT {
               .setDeleteDocuments(delete.getDeleteDocuments());
           grpc("delete in a transaction", TOO_LARGE, write(transaction));
           assertEquals(
-              ids, documents.getAll(ids).documents().stream().map(each -> each.id()).toList());
+              ids, documents.getAll(ids).documents().stream().map(found -> found.id()).toList());
           grpc("list collections", OK, read(read -> read.getListCollectionsBuilder()));
           post(
               "query by index",
@@ -372,23 +372,23 @@ class LargestRequestsIT {
         });
   }
 
-  private void grpc(String name, String alone, Request request) throws Exception {
+  private void grpc(String name, String expected, Request request) throws Exception {
     ClientFrame frame = ClientFrame.newBuilder().addRequests(request).build();
     run(
         "gRPC " + name,
-        Set.of(alone),
+        Set.of(expected),
         client -> client % 2 == 0 ? stream(client, frame) : unary(client, request));
   }
 
-  private void post(String name, String alone, String call, String fields) throws Exception {
+  private void post(String name, String expected, String call, String fields) throws Exception {
     String body = "{\"collection\":\"c\"," + fields + "}";
-    run("HTTP " + name, Set.of(alone), _ -> http("/documents/" + call, body));
+    run("HTTP " + name, Set.of(expected), _ -> http("/documents/" + call, body));
   }
 
-  private void run(String name, Set<String> alone, Sender sender) throws Exception {
-    long began = System.nanoTime();
+  private void run(String name, Set<String> expected, Sender sender) throws Exception {
+    long startNanos = System.nanoTime();
     String first = sender.send(0);
-    assertTrue(alone.contains(first), name + " alone: " + first);
+    assertTrue(expected.contains(first), name + " alone: " + first);
     List<Callable<String>> calls =
         IntStream.range(0, CLIENTS).<Callable<String>>mapToObj(i -> () -> sender.send(i)).toList();
     Map<String, Integer> outcomes = new TreeMap<>();
@@ -397,9 +397,9 @@ class LargestRequestsIT {
     }
     System.out.printf(
         "%s: %s in %d ms%n",
-        name, outcomes, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+        name, outcomes, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
     assertTrue(node.isRunning(), name + " killed the node");
-    outcomes.keySet().removeAll(alone);
+    outcomes.keySet().removeAll(expected);
     outcomes.keySet().removeAll(Set.of("OVERLOADED", "TIMEOUT"));
     assertEquals(Map.of(), outcomes, name);
   }

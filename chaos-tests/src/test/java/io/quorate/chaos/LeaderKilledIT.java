@@ -10,23 +10,26 @@ import java.time.Duration;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
-/** The leader dies under load, again and again. */
+/** Repeatedly kills the leader under load and checks that no acknowledged write is lost. */
 class LeaderKilledIT {
   private static final int KILLS = Scale.of(4, 20);
   private static final int WRITERS = 8;
 
-  /** Far beyond any promise: timing on a shared machine proves nothing else. */
-  private static final Duration ABSURD = Duration.ofSeconds(15);
+  /**
+   * A limit on the write gap that is far above any documented bound, because tighter timing checks
+   * are unreliable on a shared machine.
+   */
+  private static final Duration GENEROUS_MAX_GAP = Duration.ofSeconds(15);
 
   @Test
-  void losesNoAcknowledgedWriteAndOneClientGoesOn() throws Exception {
+  void losesNoAcknowledgedWriteAndTheClientKeepsWorking() throws Exception {
     Cluster.named("leader-killed")
         .preset("lan")
         .set("election.warm_up", "true")
-        .run(this::killAgainAndAgain);
+        .run(this::killRepeatedly);
   }
 
-  private void killAgainAndAgain(Cluster cluster) {
+  private void killRepeatedly(Cluster cluster) {
     var gaps = new ArrayList<Long>();
     try (var load = Load.start(cluster.client(), WRITERS)) {
       for (var kill = 1; kill <= KILLS; kill++) {
@@ -42,7 +45,7 @@ class LeaderKilledIT {
     Report.line(
         "kill to first acknowledged write: median %d ms, worst %d ms, all %s",
         gaps.get(gaps.size() / 2), gaps.getLast(), gaps);
-    assertTrue(gaps.getLast() < ABSURD.toMillis());
+    assertTrue(gaps.getLast() < GENEROUS_MAX_GAP.toMillis());
   }
 
   private Duration killOnce(Cluster cluster, int number) {
@@ -50,11 +53,11 @@ class LeaderKilledIT {
     var term = cluster.status(victim).term();
     var start = System.nanoTime();
     victim.kill();
-    var gap = FirstWrite.after(start, cluster.client(), ABSURD);
-    var election = recorded(cluster, term);
+    var gap = FirstWrite.after(start, cluster.client(), GENEROUS_MAX_GAP);
+    var election = awaitElectionRecord(cluster, term);
     Report.line(
         "kill %d: %s → %s by %s, detected %d ms, elected %d ms, unavailable %d ms, first write %d"
-            + " ms (the client's measure)",
+            + " ms (measured by the client)",
         number,
         victim,
         election.to(),
@@ -69,11 +72,12 @@ class LeaderKilledIT {
   }
 
   /**
-   * The change to a leader that serves; one between that died or gave up too early has no record.
+   * Waits for the election record of the new leader. An interim leader that died or stepped down
+   * before it became ready leaves no record.
    */
-  private Election recorded(Cluster cluster, long afterTerm) {
+  private Election awaitElectionRecord(Cluster cluster, long afterTerm) {
     return Await.value(
-        "the change of leadership after term " + afterTerm + " is on record",
+        "the leader change after term " + afterTerm + " is recorded",
         Cluster.SOON,
         () ->
             cluster.client().admin().elections(5).stream()

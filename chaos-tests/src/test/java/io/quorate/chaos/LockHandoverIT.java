@@ -22,68 +22,73 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Another node begins to lead, holders of locks are cut off, others wait for the locks: each holder
- * is told by {@code LeaseKeepAlive.ended()} before anybody else can have its lock. One process and
- * one clock see it all. Every second round of 100 leases follows a minute without writes.
+ * Tests that a lock holder is notified through {@code LeaseKeepAlive.ended()} before another client
+ * can acquire its lock. Each round changes the leader and then cuts off the holder while another
+ * client waits for the locks. Both clients run in one process, so their timestamps are comparable.
+ * Every second round of 100 leases starts after a minute without writes.
  */
 @Tag(Tier.CONSENSUS)
 class LockHandoverIT {
   private static final int LEASES = Integer.getInteger("quorate.leases", Scale.of(100, 1_000));
-  private static final int AT_ONCE = Math.min(LEASES, 100);
+  private static final int LEASES_PER_ROUND = Math.min(LEASES, 100);
   private static final Duration TTL = Duration.ofSeconds(4);
   private static final Duration IDLE = Duration.ofSeconds(60);
   private static final Bytes NEXT = Bytes.utf8("next");
 
-  private final List<String> early = new ArrayList<>();
-  private int judged;
+  private final List<String> violations = new ArrayList<>();
+  private int checked;
   private final LongSummaryStatistics margins = new LongSummaryStatistics();
 
   @Test
-  void theHolderIsToldBeforeAnybodyElseHasTheLock() throws Exception {
+  void holderIsNotifiedBeforeAnotherClientAcquiresTheLock() throws Exception {
     Cluster.named("lock-handover").run(this::handOver);
-    assertEquals(List.of(), early, "locks with two holders");
+    assertEquals(List.of(), violations, "locks with two holders");
   }
 
   private void handOver(Cluster cluster) throws Exception {
-    for (var round = 0; judged < LEASES; round++) {
+    for (var round = 0; checked < LEASES; round++) {
       if (round % 2 == 1) {
         Thread.sleep(IDLE);
       }
       handOver(cluster, "lock/" + round + "/");
       Report.line(
-          "%d leases ended under another leader, %d taken too early; us from one holder to the"
-              + " next: %s",
-          judged, early.size(), margins);
+          "%d leases expired under a new leader, %d locks acquired too early; microseconds from one"
+              + " holder to the next: %s",
+          checked, violations.size(), margins);
     }
   }
 
   private void handOver(Cluster cluster, String prefix) {
-    var locks = IntStream.range(0, AT_ONCE).mapToObj(i -> Bytes.utf8(prefix + i)).toList();
+    var locks = IntStream.range(0, LEASES_PER_ROUND).mapToObj(i -> Bytes.utf8(prefix + i)).toList();
     var leader = cluster.leader();
-    var island = cluster.followers().getFirst();
-    try (var holder = onlyAt(island)) {
-      var told = hold(holder, locks);
-      lead(cluster, leader);
-      island.pause(); // which may be the one that leads now
+    var holderNode = cluster.followers().getFirst();
+    try (var holder = clientPinnedTo(holderNode)) {
+      var notifiedAt = hold(holder, locks);
+      replaceLeader(cluster, leader);
+      holderNode.pause(); // this node may now be the leader
       try {
-        var cut = System.nanoTime();
-        take(cluster.client().kv(), locks)
-            .forEach((lock, taken) -> judge(lock, cut, told.get(lock), taken));
+        var pausedAt = System.nanoTime();
+        acquireWhenFree(cluster.client().kv(), locks)
+            .forEach(
+                (lock, acquiredAt) -> checkOrder(lock, pausedAt, notifiedAt.get(lock), acquiredAt));
       } finally {
-        island.resume();
+        holderNode.resume();
       }
     }
     cluster.awaitAllServing();
     cluster.client().kv().deletePrefix(prefix);
   }
 
-  private static QuorateClient onlyAt(ClusterNode node) {
+  private static QuorateClient clientPinnedTo(ClusterNode node) {
     return QuorateClient.builder().endpoints(node.address()).discover(false).build();
   }
 
-  /** When each holder was told that its lease ended, by {@link System#nanoTime}. */
+  /**
+   * Acquires the locks and keeps their leases alive. The returned map receives the {@link
+   * System#nanoTime} at which the holder is notified of each lease's expiration.
+   */
   private static Map<Bytes, Long> hold(QuorateClient holder, List<Bytes> locks) {
-    var told = new ConcurrentHashMap<Bytes, Long>();
+    var notifiedAt = new ConcurrentHashMap<Bytes, Long>();
     var held = locks.stream().map(lock -> acquire(holder, lock)).toList();
     for (var i = 0; i < locks.size(); i++) {
       var lock = locks.get(i);
@@ -91,10 +96,10 @@ class LockHandoverIT {
           holder
               .leases()
               .autoKeepAlive(held.get(i).join())
-              .ended()
-              .whenComplete((closed, ended) -> told.put(lock, System.nanoTime()));
+              .completion()
+              .whenComplete((closed, ended) -> notifiedAt.put(lock, System.nanoTime()));
     }
-    return told;
+    return notifiedAt;
   }
 
   private static CompletableFuture<Lease> acquire(QuorateClient holder, Bytes lock) {
@@ -114,59 +119,62 @@ class LockHandoverIT {
                     .thenApply(put -> lease));
   }
 
-  private static void lead(Cluster cluster, ClusterNode than) {
+  private static void replaceLeader(Cluster cluster, ClusterNode formerLeader) {
     Await.until(
-        "another node than " + than + " leads",
+        "a node other than " + formerLeader + " is the leader",
         Cluster.SOON,
         () -> {
-          if (cluster.leader() == than) {
+          if (cluster.leader() == formerLeader) {
             cluster.client().admin().stepDown();
           }
-          return cluster.leader() != than;
+          return cluster.leader() != formerLeader;
         },
         cluster::describe);
   }
 
-  /** Takes each lock as soon as it is free, and answers when the new holder knew. */
-  private static Map<Bytes, Long> take(Kv kv, List<Bytes> locks) {
-    var taken = new ConcurrentHashMap<Bytes, Long>();
+  /**
+   * Acquires each lock as soon as it is free, and returns the time at which each acquisition was
+   * confirmed.
+   */
+  private static Map<Bytes, Long> acquireWhenFree(Kv kv, List<Bytes> locks) {
+    var acquiredAt = new ConcurrentHashMap<Bytes, Long>();
     Await.until(
-        "all locks are taken over",
+        "the second client acquires all locks",
         Cluster.SOON,
         () -> {
-          var left = locks.stream().filter(lock -> !taken.containsKey(lock)).toList();
-          var found = kv.multiGet(left).kvs();
+          var remaining = locks.stream().filter(lock -> !acquiredAt.containsKey(lock)).toList();
+          var found = kv.multiGet(remaining).kvs();
           var puts = new ArrayList<CompletableFuture<?>>();
-          for (var i = 0; i < left.size(); i++) {
-            var lock = left.get(i);
+          for (var i = 0; i < remaining.size(); i++) {
+            var lock = remaining.get(i);
             if (found.get(i).isEmpty()) {
               puts.add(
                   kv.async()
                       .put(lock, NEXT, PutOptions.defaults().ifAbsent())
-                      .thenAccept(put -> taken.put(lock, System.nanoTime())));
+                      .thenAccept(put -> acquiredAt.put(lock, System.nanoTime())));
             } else if (found.get(i).get().value().equals(NEXT)) {
-              taken.put(lock, System.nanoTime()); // by a put whose answer was lost
+              acquiredAt.put(lock, System.nanoTime()); // our put succeeded; its response was lost
             }
           }
           CompletableFuture.allOf(puts.toArray(CompletableFuture[]::new)).join();
-          return taken.size() == locks.size();
+          return acquiredAt.size() == locks.size();
         },
-        () -> taken.size() + " are");
-    return taken;
+        () -> acquiredAt.size() + " acquired");
+    return acquiredAt;
   }
 
-  private void judge(Bytes lock, long cut, @Nullable Long told, long taken) {
-    if (told != null && told < cut) {
-      return; // it was over before its holder was cut off: that shows nothing
+  private void checkOrder(Bytes lock, long pausedAt, @Nullable Long notifiedAt, long acquiredAt) {
+    if (notifiedAt != null && notifiedAt < pausedAt) {
+      return; // inconclusive: expired before the pause
     }
-    judged++;
-    if (told == null) {
-      early.add(lock + ", whose holder was never told");
+    checked++;
+    if (notifiedAt == null) {
+      violations.add(lock + ": the holder was never notified");
       return;
     }
-    margins.accept((taken - told) / 1_000);
-    if (taken < told) {
-      early.add(lock + ", by " + (told - taken) / 1_000 + " us");
+    margins.accept((acquiredAt - notifiedAt) / 1_000);
+    if (acquiredAt < notifiedAt) {
+      violations.add(lock + ": acquired " + (notifiedAt - acquiredAt) / 1_000 + " us too early");
     }
   }
 }

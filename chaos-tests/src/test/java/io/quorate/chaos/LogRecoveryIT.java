@@ -22,7 +22,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes start with the logs that power cuts, bad disks and repairs leave behind. */
+/**
+ * Tests that nodes recover from the logs that power cuts, bad disks and manual repairs leave
+ * behind.
+ */
 @Tag(Tier.STORAGE)
 class LogRecoveryIT {
   private static final Pattern OPEN_SEGMENT = Pattern.compile("log_inprogress_\\d+");
@@ -30,7 +33,7 @@ class LogRecoveryIT {
   private static final String VALUE = "v".repeat(1000);
 
   @Test
-  void aNodeWithAHoleInItsLogDoesNotHelpToElectALeaderThatLacksTheEntries() throws Exception {
+  void nodeWithALogHoleDoesNotVoteForACandidateThatLacksTheEntries() throws Exception {
     Cluster.named("log-hole-vote")
         .run(
             cluster -> {
@@ -62,12 +65,12 @@ class LogRecoveryIT {
   }
 
   @Test
-  void holesInAllLogsWaitForTheOperator() throws Exception {
+  void clusterWithHolesInAllLogsWaitsForTheOperator() throws Exception {
     Cluster.named("log-hole-all").run(LogRecoveryIT::damageAllAndRecover);
   }
 
   @Test
-  void aHoleInTheLogOfASingleNodeWaitsForTheOperator() throws Exception {
+  void singleNodeWithALogHoleWaitsForTheOperator() throws Exception {
     Cluster.named("log-hole-single")
         .nodes(1)
         .allowErrors("the Raft metadata of this node is damaged")
@@ -81,7 +84,7 @@ class LogRecoveryIT {
   }
 
   @Test
-  void aPrimaryWithTheOnlyCopyWaitsForTheOperator() throws Exception {
+  void primaryWithTheOnlyCopyWaitsForTheOperator() throws Exception {
     Cluster.named("log-hole-async")
         .nodes(1)
         .primary("async")
@@ -93,7 +96,7 @@ class LogRecoveryIT {
                     "replication promote --node n1"));
   }
 
-  /** Follows the runbook. */
+  /** Corrupts the node's Raft metadata file and then repairs it as the runbook describes. */
   private static void damageAndRewriteMetadata(ClusterNode node) throws IOException {
     var file = node.group().resolve("current/raft-meta");
     node.kill();
@@ -136,7 +139,7 @@ class LogRecoveryIT {
   }
 
   @Test
-  void aReplicaAndThenThePrimaryRecoverFromAHoleWithoutAnOperator() throws Exception {
+  void replicaAndPrimaryRecoverFromALogHoleAutomatically() throws Exception {
     Cluster.named("log-hole-primary")
         .primary("semi-sync")
         .run(
@@ -178,7 +181,7 @@ class LogRecoveryIT {
   }
 
   @Test
-  void aNodeWhoseStateWasDeletedFollowsAfterItsFullSync() throws Exception {
+  void nodeWithDeletedStateReplicatesAgainAfterAFullSync() throws Exception {
     Cluster.named("state-deleted")
         .run(
             cluster -> {
@@ -186,7 +189,7 @@ class LogRecoveryIT {
               write(cluster, "all");
               var node = cluster.followers().getFirst();
               node.kill();
-              Files.delete(firstSegment(node)); // as a purge does
+              Files.delete(firstSegment(node)); // simulates a log purge
               node.wipeState();
               write(cluster, "majority");
 
@@ -196,7 +199,7 @@ class LogRecoveryIT {
               cluster
                   .client()
                   .kv()
-                  .withConcern(WriteConcern.parse("all"))
+                  .withWriteConcern(WriteConcern.parse("all"))
                   .withTimeout(Duration.ofSeconds(10))
                   .put("after", "the full sync");
             });
@@ -214,7 +217,7 @@ class LogRecoveryIT {
   }
 
   private static void write(Cluster cluster, String concern) {
-    var kv = cluster.client().kv().withConcern(WriteConcern.parse(concern));
+    var kv = cluster.client().kv().withWriteConcern(WriteConcern.parse(concern));
     for (var i = 0; i < KEYS; i++) {
       kv.put("key-" + i, VALUE);
     }

@@ -9,45 +9,52 @@ import io.quorate.chaos.load.Load;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The log is short while nobody needs it, and long while somebody is away. */
+/**
+ * Tests that nodes purge the log while all members are caught up, and retain it while a member is
+ * down.
+ */
 @Tag(Tier.STORAGE)
 class LogRetentionIT {
   private static final int VALUE_BYTES = 64 << 10;
   private static final int SPARED_BYTES = 32 << 20;
 
   @Test
-  void whatIsKeptIsWhatAMemberMayNeed() throws Exception {
+  void retainsOnlyTheEntriesThatAMemberMayNeed() throws Exception {
     Cluster.named("kept-log")
         .set("raft.log_segment_size", "4MiB")
         .set("raft.log_keep_bytes", "1GiB")
         .set("state.flush_bytes", "1MiB")
-        .run(this::writeWithAllAndWithoutOne);
+        .run(this::writeWithAllUpThenWithOneDown);
   }
 
-  private void writeWithAllAndWithoutOne(Cluster cluster) {
+  private void writeWithAllUpThenWithOneDown(Cluster cluster) {
     write(cluster, SPARED_BYTES * 3 / 2);
     Await.until(
-        "no node keeps what all have",
+        "every node purges fully replicated entries",
         Cluster.SOON,
         () -> cluster.nodes().stream().allMatch(each -> cluster.status(each).logStartIndex() > 1),
         cluster::describe);
 
-    var away = cluster.followers().getFirst();
-    away.kill();
+    var offline = cluster.followers().getFirst();
+    offline.kill();
     long needed = cluster.status(cluster.leader()).appliedIndex();
     write(cluster, SPARED_BYTES * 3 / 2);
-    // Whoever leads when it comes back has what it needs.
+    // Every running node must retain the missing entries, since any of them may be the leader when
+    // the member returns.
     cluster.nodes().stream()
         .filter(ClusterNode::isUp)
         .map(cluster::status)
         .forEach(
             node -> {
-              assertTrue(node.logBytes() > SPARED_BYTES * 5L / 4, () -> "too little: " + node);
-              assertTrue(node.logStartIndex() <= needed, () -> "too late: " + node);
+              assertTrue(
+                  node.logBytes() > SPARED_BYTES * 5L / 4,
+                  () -> "too little log retained: " + node);
+              assertTrue(
+                  node.logStartIndex() <= needed, () -> "needed entries were purged: " + node);
             });
-    away.start();
+    offline.start();
     cluster.awaitEqualDigests();
-    assertEquals(0, cluster.status(away).fullSyncs());
+    assertEquals(0, cluster.status(offline).fullSyncs());
   }
 
   private static void write(Cluster cluster, int bytes) {

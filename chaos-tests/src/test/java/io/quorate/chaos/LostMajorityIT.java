@@ -23,10 +23,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The verbs {@code recover} and {@code rollback}, on a cluster in consensus mode. */
+/** Tests the {@code recover} and {@code rollback} commands on a cluster in consensus mode. */
 class LostMajorityIT {
-  /** The clock of the log may be a little behind or ahead of the test's. */
-  private static final Duration SLACK = Duration.ofSeconds(1);
+  /** The tolerated difference between log timestamps and the test's clock. */
+  private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
 
   private record Written(String operation, String key, OperationId id, Instant at, Instant done) {}
 
@@ -34,7 +34,7 @@ class LostMajorityIT {
   private String endpoint = "";
 
   @Test
-  void theLastVoterGoesOnAndTheOthersReturnWithWhatOnlyTheyHad() throws Exception {
+  void lastVoterRecoversAndRejoiningNodesReportTheirRolledBackWrites() throws Exception {
     Cluster.named("lost-majority")
         .set("raft.election_timeout_min", "3s") // the leader must still log the pending write
         .set("raft.election_timeout_max", "4s")
@@ -44,20 +44,20 @@ class LostMajorityIT {
               var majority = cluster.followers();
               endpoint = survivor.address();
               leavePendingWrite(cluster, survivor, majority);
-              writeWithout(cluster, majority);
+              writeWithoutTheSurvivor(cluster, majority);
               survivor.start();
               plan();
               quorate("recover", "apply").expect(5);
               assertTrue(json("recover", "apply", "--accept-loss").get("done").asBoolean());
               assertEquals("never acknowledged", value("pending"));
               quorate("kv", "put", "taken", "newer").expect(0);
-              var alone = quorate("recover", "verify", "-o", "json").expect(3).json();
-              assertTrue(alone.get("writable").asBoolean(), alone::toString);
-              assertEquals(2, alone.get("missing").size(), alone::toString);
+              var verification = quorate("recover", "verify", "-o", "json").expect(3).json();
+              assertTrue(verification.get("writable").asBoolean(), verification::toString);
+              assertEquals(2, verification.get("missing").size(), verification::toString);
 
               majority.forEach(ClusterNode::start);
               cluster.metAnew().awaitAllServing();
-              assertTrue(awaitDone("recover", "verify").out().contains("All members follow"));
+              assertTrue(awaitDone("recover", "verify").out().contains("All members are running"));
               list();
               show();
               replay();
@@ -66,7 +66,7 @@ class LostMajorityIT {
 
   private static void leavePendingWrite(
       Cluster cluster, ClusterNode leader, List<ClusterNode> followers) {
-    cluster.client().kv().withConcern(WriteConcern.parse("all")).put("gone", "old");
+    cluster.client().kv().withWriteConcern(WriteConcern.parse("all")).put("gone", "old");
     followers.forEach(ClusterNode::pause);
     assertThrows(
         StatusRuntimeException.class,
@@ -75,7 +75,7 @@ class LostMajorityIT {
     leader.kill();
   }
 
-  private void writeWithout(Cluster cluster, List<ClusterNode> majority) {
+  private void writeWithoutTheSurvivor(Cluster cluster, List<ClusterNode> majority) {
     majority.forEach(ClusterNode::start);
     cluster.leader();
     try (var one = cluster.clientBuilder().build();
@@ -110,25 +110,26 @@ class LostMajorityIT {
       assertEquals(3, rollback.get("keys").asInt(), rollback::toString);
       var lines = Files.readAllLines(Path.of(rollback.get("file").asText()));
       for (var i = 0; i < lost.size(); i++) {
-        assertTells(lost.get(i), new ObjectMapper().readTree(lines.get(i)));
+        assertLineDescribes(lost.get(i), new ObjectMapper().readTree(lines.get(i)));
       }
       var table = quorate("rollback", "list").expect(0).out();
       assertTrue(table.contains(rollback.get("file").asText()), table);
     }
   }
 
-  private static void assertTells(Written write, JsonNode line) {
+  private static void assertLineDescribes(Written write, JsonNode line) {
     assertEquals(write.operation(), line.get("operation").asText());
     assertEquals(write.key(), line.get("key").asText());
     assertEquals(
         write.id(), new OperationId(line.get("session").asLong(), line.get("sequence").asLong()));
     var time = Instant.parse(line.get("time").asText());
     assertTrue(
-        time.isAfter(write.at().minus(SLACK)) && time.isBefore(write.done().plus(SLACK)),
+        time.isAfter(write.at().minus(CLOCK_TOLERANCE))
+            && time.isBefore(write.done().plus(CLOCK_TOLERANCE)),
         () -> line + " for " + write);
   }
 
-  /** Each key once, although two nodes have it. */
+  /** Checks that each key is shown once, although two nodes have a rollback file with it. */
   private void show() {
     assertEquals(
         List.of(
@@ -174,7 +175,7 @@ class LostMajorityIT {
     return Await.value(
         String.join(" ", args),
         Cluster.SOON,
-        () -> Optional.of(quorate(args)).filter(ended -> ended.code() == 0),
+        () -> Optional.of(quorate(args)).filter(result -> result.code() == 0),
         () -> quorate(args).toString());
   }
 

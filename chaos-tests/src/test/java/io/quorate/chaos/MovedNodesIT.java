@@ -12,26 +12,26 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes return with their data and another address. */
+/** Tests nodes that restart with their data at a different address. */
 @Tag(Tier.CONSENSUS)
 class MovedNodesIT {
-  /** On a machine at rest it is 5 s. */
-  private static final Duration BOUND = Duration.ofSeconds(50);
+  /** The time limit for rediscovery, which takes about 5 s on an idle machine. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(50);
 
   @Test
-  void areFoundByTheOthersOneByOneAndAllAtOnce(@TempDir Path folder) throws Exception {
-    var before = builder(folder, Site.LOOPBACK).start();
+  void nodesReconnectAfterOneOrAllAddressesChange(@TempDir Path directory) throws Exception {
+    var before = builder(directory, Site.LOOPBACK).start();
     try {
       var moved = before.followers().getFirst();
       moved.terminate();
-      // The others are not told: their configuration has the old address.
-      var after = builder(folder, number -> place(before.node(number), moved)).build();
+      // The other nodes are not reconfigured and still have the old address.
+      var after = builder(directory, number -> place(before.node(number), moved)).build();
       var returned = after.node(moved.name());
       try (after) {
         returned.start();
-        awaitAcknowledgementOfAll(before, "one has moved");
+        awaitWriteAcknowledgedByAll(before, "one node has moved");
         before.leader().kill();
-        before.awaitWritable(BOUND); // the next leader needs the one that moved
+        before.awaitWritable(TIMEOUT); // the election needs the moved node's vote
       }
     } catch (Exception | Error e) {
       ClusterBuilder.fail(before, e);
@@ -39,11 +39,12 @@ class MovedNodesIT {
     }
     before.close();
 
-    builder(folder, Site.LOOPBACK).run(after -> awaitAcknowledgementOfAll(after, "all have moved"));
+    builder(directory, Site.LOOPBACK)
+        .run(after -> awaitWriteAcknowledgedByAll(after, "all nodes have moved"));
   }
 
-  private static ClusterBuilder builder(Path folder, Site site) {
-    return Cluster.named("moved").preset("lan").in(folder).site(site);
+  private static ClusterBuilder builder(Path directory, Site site) {
+    return Cluster.named("moved").preset("lan").in(directory).site(site);
   }
 
   private static Site.Place place(ClusterNode node, ClusterNode moved) {
@@ -52,21 +53,23 @@ class MovedNodesIT {
         : new Site.Place("127.0.0.1", node.port(), List.of());
   }
 
-  private static void awaitAcknowledgementOfAll(Cluster cluster, String what) {
-    var begun = System.nanoTime();
+  private static void awaitWriteAcknowledgedByAll(Cluster cluster, String description) {
+    var startNanos = System.nanoTime();
     Await.until(
-        "a write is acknowledged by all after " + what,
-        BOUND,
+        "a write is acknowledged by all nodes after " + description,
+        TIMEOUT,
         () -> {
           cluster
               .client()
               .kv()
-              .withConcern(WriteConcern.ALL)
+              .withWriteConcern(WriteConcern.ALL)
               .withTimeout(Duration.ofMillis(500))
-              .put("key", what);
+              .put("key", description);
           return true;
         },
         cluster::describe);
-    Report.line("%s: all acknowledge after %d ms", what, (System.nanoTime() - begun) / 1_000_000);
+    Report.line(
+        "%s: all nodes acknowledged after %d ms",
+        description, (System.nanoTime() - startNanos) / 1_000_000);
   }
 }

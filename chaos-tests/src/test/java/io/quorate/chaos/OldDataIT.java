@@ -11,14 +11,15 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code data-0.1.0.zip} is what three nodes of 0.1.0 left: six keys, and n2 killed before the last
- * put. All were stopped, and start with this version.
+ * Tests that this version starts from data written by version 0.1.0. {@code data-0.1.0.zip}
+ * contains the data directories of three stopped nodes with six keys; n2 was killed before the last
+ * put.
  */
 class OldDataIT {
   private static final int KEYS = 6;
 
   @Test
-  void theDataOfTheFirstVersionIsAllThere() throws Exception {
+  void readsAllDataWrittenByTheFirstRelease() throws Exception {
     Cluster.named("old-data")
         .beforeStart(OldDataIT::unpack)
         .run(

@@ -4,11 +4,14 @@ import io.quorate.chaos.operator.OperatorSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Makes each operator error once; {@code lab/operators} runs many sessions in other orders. */
+/**
+ * Simulates each known operator mistake once. {@code lab/operators} runs many such sessions in
+ * different orders.
+ */
 @Tag(Tier.CONSENSUS)
 class OperatorSessionIT {
   @Test
-  void losesNothingAndIsToldWhatToDo() throws Exception {
+  void operatorMistakesLoseNoDataAndProduceActionableErrors() throws Exception {
     OperatorSession.everyStep(Seed.value()).run();
   }
 }

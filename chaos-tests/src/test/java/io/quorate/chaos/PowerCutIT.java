@@ -7,9 +7,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * All nodes lose power right after an election, a restart, a segment roll and a promotion. They
- * must start without an operator and lose no acknowledged write. {@code -Dquorate.rounds} sets the
- * number of runs for each event.
+ * Cuts the power of all nodes right after an election, a restart, a segment roll, or a promotion.
+ * The nodes must restart without operator intervention and lose no acknowledged write. {@code
+ * -Dquorate.rounds} sets the number of runs for each event.
  */
 @Tag(Tier.STORAGE)
 class PowerCutIT {

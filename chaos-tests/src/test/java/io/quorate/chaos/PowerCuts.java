@@ -21,7 +21,7 @@ final class PowerCuts {
   private static final int WRITERS = 4;
   private static final String LARGE_VALUE = "v".repeat(900 << 10);
 
-  /** What happens just before the power is cut. */
+  /** The event that immediately precedes the power cut. */
   enum Event {
     ELECTION,
     PROMOTION,
@@ -44,7 +44,8 @@ final class PowerCuts {
     var cuts = new PowerCuts(type);
     builder
         .set("raft.log_segment_size", "4MiB")
-        // Every write fails between the cut and the kill. A node that cannot start fails the test.
+        // Allow any error except a startup failure, because every write fails between the power
+        // cut and the kill.
         .allowErrors("^(?!.*cannot start)")
         .beforeStart(cuts::mountDisks)
         .run(
@@ -88,7 +89,7 @@ final class PowerCuts {
         assertTrue(cluster.client().kv().get(key).found(), key);
       }
       assertEquals(identities, identities(cluster));
-      // Recovery would hide a missing fsync.
+      // Check that no automatic repair ran, since a repair would hide a missing fsync.
       for (var node : cluster.nodes()) {
         assertFalse(node.log().contains("whose rename was lost"), node + " lost a segment rename");
         assertFalse(node.log().contains("raising the stored term"), node + " forgot its term");
@@ -104,8 +105,8 @@ final class PowerCuts {
     var other = cluster.followers().getFirst().name();
     switch (event) {
       case ELECTION ->
-          Await.until( // a transfer is refused while the target is slow to respond
-              other + " leads",
+          Await.until( // rejected while the target is slow to respond
+              other + " is the leader",
               Cluster.SOON,
               () ->
                   cluster

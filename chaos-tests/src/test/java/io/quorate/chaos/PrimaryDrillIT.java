@@ -23,28 +23,31 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The drills for one primary, by the command line on a local cluster of real processes. */
+/**
+ * Runs the primary-replica drills through the command line against a local cluster of real
+ * processes.
+ */
 @Tag(Tier.PRIMARY)
 class PrimaryDrillIT {
   private static final int BASE_PORT = 16_700;
 
-  private final Path folder =
+  private final Path directory =
       Path.of("target", "chaos", "primary-drill-" + ProcessHandle.current().pid()).toAbsolutePath();
-  private final CommandLine quorate = new CommandLine(folder);
+  private final CommandLine quorate = new CommandLine(directory);
   private final QuorateClient client =
       QuorateClient.builder()
           .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
           .build();
 
   private void up(String mode, String... options) throws IOException {
-    Files.createDirectories(folder);
+    Files.createDirectories(directory);
     var all =
         "up --mode primary-replica --base-port %d --timeout 90s --set preset=ci %s"
             .formatted(
                 BASE_PORT, "--set replication.mode=" + mode + " " + String.join(" ", options));
     quorate.run(all.strip().split(" ", -1)).expect(0);
     Await.until(
-        "both replicas follow",
+        "both replicas are connected",
         Cluster.SOON,
         () -> client.replication().status().connectedReplicas() == 2,
         () -> client.admin().status().toString());
@@ -54,26 +57,27 @@ class PrimaryDrillIT {
   void down() throws IOException {
     client.close();
     quorate.run("down", "--wipe", "--grace", "1s");
-    DurableFiles.deleteTree(folder);
+    DurableFiles.deleteTree(directory);
   }
 
   @Test
-  void aSwitchAndADeathLoseNothing() throws IOException {
+  void switchoverAndPrimaryKillLoseNoWrites() throws IOException {
     up("semi-sync");
-    assertNothingLost(passed("promote", 1));
-    assertNothingLost(passed("primary-kill", 1));
+    assertNothingLost(runPassingDrill("promote", 1));
+    assertNothingLost(runPassingDrill("primary-kill", 1));
   }
 
   @Test
-  void twoDeathsLoseNothing() throws IOException {
+  void twoPrimaryKillsLoseNoWrites() throws IOException {
     up("semi-sync");
-    assertNothingLost(passed("primary-kill-twice", 2));
+    assertNothingLost(runPassingDrill("primary-kill-twice", 2));
   }
 
   @Test
-  void theTailOfAnAsynchronousPrimaryIsCountedNamedAndReplayed() throws IOException {
-    Privileged.require("replicas that are cut off from the log", Privileges.missingForNetworks());
-    // The drill is refused once replicas count as cut off or lagging, which goes by these.
+  void lostWritesOfAnAsyncPrimaryAreReportedAndReplayed() throws IOException {
+    Privileged.require("blocking replication traffic", Privileges.missingForNetworks());
+    // The drill refuses to start if replicas are considered disconnected or lagging, so raise the
+    // thresholds.
     up(
         "async",
         "--set raft.election_timeout_min=2m",
@@ -90,7 +94,7 @@ class PrimaryDrillIT {
               .formatted(BASE_PORT + 11, BASE_PORT + 21));
       drill =
           CompletableFuture.supplyAsync(
-              () -> passed("primary-kill", 1), Thread.ofPlatform().daemon()::start);
+              () -> runPassingDrill("primary-kill", 1), Thread.ofPlatform().daemon()::start);
       Await.until(
           "the primary is killed",
           Duration.ofMinutes(3),
@@ -115,23 +119,23 @@ class PrimaryDrillIT {
   private static boolean listens(int port) {
     try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
       return true;
-    } catch (IOException refused) {
+    } catch (IOException e) {
       return false;
     }
   }
 
-  private JsonNode passed(String drill, int promotions) {
+  private JsonNode runPassingDrill(String drill, int promotions) {
     var before = client.admin().status().epoch();
-    var ended =
+    var result =
         quorate.run(
             "drill run %s -o json --max-gap 60s --seed 11 --timeout 10s --history %s.jsonl"
                 .formatted(drill, drill)
                 .split(" ", -1));
-    Report.line("drill %s: %s", drill, ended.out().strip());
-    var json = ended.expect(0).json();
-    assertTrue(json.get("passed").asBoolean(), ended::toString);
+    Report.line("drill %s: %s", drill, result.out().strip());
+    var json = result.expect(0).json();
+    assertTrue(json.get("passed").asBoolean(), result::toString);
     assertEquals(0, json.get("duplicated").asLong());
-    assertTrue(json.get("strikes").get(0).get("new_leader").asBoolean(), ended::toString);
+    assertTrue(json.get("strikes").get(0).get("new_leader").asBoolean(), result::toString);
     assertTrue(client.admin().status().epoch() >= before + promotions);
     assertTrue(client.kv().scanPage(ScanOptions.prefix("quorate-drill/")).kvs().isEmpty());
     return json;

@@ -23,15 +23,18 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What a write waits for in each mode, and what becomes of it while the replicas are away. */
+/**
+ * Tests which acknowledgments a write waits for in each replication mode, and what happens to it
+ * while the replicas are unavailable.
+ */
 class PrimaryReplicaIT {
-  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * For a write that must reach the primary's log although no replica responds. The primary accepts
-   * such writes for one minimum election timeout.
+   * The timeout for a write that must reach the primary's log although no replica responds. The
+   * primary accepts such writes for one minimum election timeout.
    */
-  private static final Duration LOGGED = Duration.ofSeconds(3);
+  private static final Duration PENDING_WRITE_TIMEOUT = Duration.ofSeconds(3);
 
   private static void pauseReplicas(Cluster cluster) {
     List.of(2, 3).forEach(number -> cluster.node(number).pause());
@@ -41,22 +44,26 @@ class PrimaryReplicaIT {
     List.of(2, 3).forEach(number -> cluster.node(number).resume());
   }
 
-  private static boolean isSeen(Kv kv, String key) {
+  private static boolean isVisible(Kv kv, String key) {
     return List.of(Consistency.LINEARIZABLE, Consistency.SESSION, Consistency.EVENTUAL).stream()
         .anyMatch(
             level -> {
               try {
-                return kv.withTimeout(SHORT).withConsistency(level).get(key).found();
-              } catch (QuorateException nobodyConfirmsThePrimary) {
+                return kv.withTimeout(SHORT_TIMEOUT).withConsistency(level).get(key).found();
+              } catch (QuorateException e) {
                 return false;
               }
             });
   }
 
-  /** Before it is logged, and with the names of those who are missing. */
-  private static boolean isRefused(Kv kv) {
+  /**
+   * Returns whether a put is rejected before it is logged, with an error that names the unavailable
+   * replicas.
+   */
+  private static boolean isWriteRejected(Kv kv) {
     var failure =
-        assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT).put("refused", "yes"));
+        assertThrows(
+            QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("refused", "yes"));
     return failure.outcome() == Outcome.NOT_APPLIED && failure.toString().contains("n2, n3");
   }
 
@@ -65,22 +72,22 @@ class PrimaryReplicaIT {
         QuorateClient.builder()
             .endpoints(replica.address())
             .discover(false)
-            .timeout(SHORT)
+            .timeout(SHORT_TIMEOUT)
             .build()) {
-      Supplier<String> refusal =
+      Supplier<String> rejection =
           () ->
               assertThrows(QuorateException.class, () -> client.kv().put("at a replica", "no"))
                   .toString();
       Await.until(
           "the replica names its primary",
           Cluster.SOON,
-          () -> refusal.get().contains("its primary does: " + primary),
-          refusal);
+          () -> rejection.get().contains("send them to the primary at " + primary),
+          rejection);
     }
   }
 
   @Test
-  void semiSyncWaitsForOneReplicaAndShowsNothingBefore() throws Exception {
+  void semiSyncHidesAWriteUntilOneReplicaHasIt() throws Exception {
     Cluster.named("semi-sync")
         .primary("semi-sync")
         .set("raft.election_timeout_min", "3s")
@@ -94,39 +101,47 @@ class PrimaryReplicaIT {
               pauseReplicas(cluster);
               var unknown =
                   assertThrows(
-                      QuorateException.class, () -> kv.withTimeout(LOGGED).put("waits", "yes"));
+                      QuorateException.class,
+                      () -> kv.withTimeout(PENDING_WRITE_TIMEOUT).put("waits", "yes"));
               assertEquals(Outcome.UNKNOWN, unknown.outcome(), unknown::toString);
-              assertTrue(!isSeen(kv, "waits"));
+              assertTrue(!isVisible(kv, "waits"));
               Await.until(
-                  "a write is refused that nobody could hold",
+                  "writes are rejected while no replica is available",
                   Cluster.SOON,
-                  () -> isRefused(kv),
+                  () -> isWriteRejected(kv),
                   cluster::describe);
               Await.until(
-                  "held is readable", Cluster.SOON, () -> isSeen(kv, "held"), cluster::describe);
+                  "the acknowledged write is readable",
+                  Cluster.SOON,
+                  () -> isVisible(kv, "held"),
+                  cluster::describe);
 
-              // Its log alone has the write, and it still waits for a replica.
+              // Only the primary's log has the write, and after a restart the write must still
+              // wait for a replica.
               cluster.node(1).kill();
               cluster.node(1).start();
               Await.until(
-                  "the primary is back", Cluster.SOON, () -> isRefused(kv), cluster::describe);
+                  "the primary has restarted",
+                  Cluster.SOON,
+                  () -> isWriteRejected(kv),
+                  cluster::describe);
               assertTrue(!kv.withConsistency(Consistency.EVENTUAL).get("waits").found());
-              assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT).get("held"));
+              assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).get("held"));
 
               resumeReplicas(cluster);
               Await.until(
-                  "what waited is there",
+                  "the pending write is visible",
                   Cluster.SOON,
-                  () -> isSeen(kv, "waits"),
+                  () -> isVisible(kv, "waits"),
                   cluster::describe);
               kv.put("goes", "on");
               cluster.awaitAllServing();
             });
   }
 
-  /** Its disk is gone: what comes back in its place is another member. */
+  /** A replica that restarts with an empty disk is a new member and must replace the old one. */
   @Test
-  void aWipedReplicaThatTheRuleNeedsIsReplaced() throws Exception {
+  void replacesAWipedReplicaThatTheWriteQuorumNeeds() throws Exception {
     Cluster.named("wiped-replica")
         .nodes(2)
         .primary("semi-sync")
@@ -138,7 +153,8 @@ class PrimaryReplicaIT {
               kv.put("before", "yes");
               cluster.node(2).kill();
               assertThrows(
-                  QuorateException.class, () -> kv.withTimeout(LOGGED).put("waits", "yes"));
+                  QuorateException.class,
+                  () -> kv.withTimeout(PENDING_WRITE_TIMEOUT).put("waits", "yes"));
               cluster.node(1).kill();
               cluster.node(1).start();
               cluster.node(2).wipe();
@@ -151,13 +167,13 @@ class PrimaryReplicaIT {
               Await.until(
                   "both writes are readable",
                   Cluster.SOON,
-                  () -> isSeen(kv, "before") && isSeen(kv, "waits"),
+                  () -> isVisible(kv, "before") && isVisible(kv, "waits"),
                   cluster::describe);
             });
   }
 
   @Test
-  void asyncWaitsForNobody() throws Exception {
+  void asyncDoesNotWaitForReplicas() throws Exception {
     Cluster.named("async")
         .primary("async")
         .run(
@@ -167,31 +183,32 @@ class PrimaryReplicaIT {
               assertEquals(List.of("n1"), put.write().acknowledgedBy());
               resumeReplicas(cluster);
               cluster.awaitAllServing();
-              assertEquals(List.of(), seenInOppositeOrders(cluster));
+              assertEquals(List.of(), findConflictingObservations(cluster));
             });
   }
 
   @Test
-  void writesThatNodesShowInOppositeOrdersAreCaught() throws Exception {
+  void detectsWritesObservedInOppositeOrders() throws Exception {
     Cluster.named("torn-reads")
         .primary("async")
         .program(InjectedBugs.server(Bug.TORN_READS))
-        .run(cluster -> assertNotEquals(List.of(), seenInOppositeOrders(cluster)));
+        .run(cluster -> assertNotEquals(List.of(), findConflictingObservations(cluster)));
   }
 
-  /** The last write to each of two keys, as one read has shown them. */
-  private record Seen(long first, long second) {}
+  /** The values of the two keys as returned by a single read. */
+  private record Observation(long first, long second) {}
 
   /**
-   * Two write, and neither knows of the other: no two nodes may show what they wrote in opposite
-   * orders.
+   * Runs two independent writers while reading from every node, and returns the pairs of reads that
+   * observed the writes in opposite orders. A correct cluster produces none.
    */
-  private static List<List<Seen>> seenInOppositeOrders(Cluster cluster) throws Exception {
+  private static List<List<Observation>> findConflictingObservations(Cluster cluster)
+      throws Exception {
     var keys = List.of(Bytes.utf8("first"), Bytes.utf8("second"));
     for (var key : keys) {
       cluster.client().kv().put(key, Bytes.utf8("0"));
     }
-    var seen = ConcurrentHashMap.<Seen>newKeySet();
+    var seen = ConcurrentHashMap.<Observation>newKeySet();
     var writers = new ArrayList<Thread>();
     for (var key : keys) {
       writers.add(
@@ -213,8 +230,8 @@ class PrimaryReplicaIT {
                       var kv = client.kv().withConsistency(Consistency.EVENTUAL);
                       while (writers.stream().anyMatch(Thread::isAlive)) {
                         var found = kv.multiGet(keys).kvs().stream().map(Optional::orElseThrow);
-                        var values = found.map(each -> Long.parseLong(each.valueString())).toList();
-                        seen.add(new Seen(values.getFirst(), values.getLast()));
+                        var values = found.map(pair -> Long.parseLong(pair.valueString())).toList();
+                        seen.add(new Observation(values.getFirst(), values.getLast()));
                       }
                     }
                   }));
@@ -233,14 +250,14 @@ class PrimaryReplicaIT {
   }
 
   @Test
-  void syncTakesNoWriteBeforeItsQuorumHasJoined() throws Exception {
+  void syncRejectsWritesUntilItsQuorumHasJoined() throws Exception {
     var cluster = Cluster.named("sync").primary("sync").set("replication.sync_quorum", "2").build();
     try (cluster) {
       cluster.node(1).start();
       cluster.node(2).start();
-      var kv = cluster.client().kv().withTimeout(SHORT);
+      var kv = cluster.client().kv().withTimeout(SHORT_TIMEOUT);
       Await.until(
-          "it is told who is missing",
+          "the error reports how many members are missing",
           Cluster.SOON,
           () ->
               assertThrows(QuorateException.class, () -> kv.put("early", "yes"))

@@ -9,14 +9,14 @@ final class Privileged {
   /**
    * Checks one prerequisite.
    *
-   * @param what the fault or feature under test
+   * @param feature the fault or feature under test
    * @param missing why it cannot be tested on this machine; empty if it can
    */
-  static void require(String what, Optional<String> missing) {
+  static void require(String feature, Optional<String> missing) {
     if (missing.isPresent()) {
       throw new AssertionError(
           "cannot test %s: %s; see the prerequisites in docs/testing.md"
-              .formatted(what, missing.get()));
+              .formatted(feature, missing.get()));
     }
   }
 }

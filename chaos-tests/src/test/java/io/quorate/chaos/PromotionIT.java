@@ -13,17 +13,19 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Replicas become the primary under load, after its death and while it lives. */
+/**
+ * Promotes replicas under load, alternating between failovers after a kill and planned switchovers.
+ */
 @Tag(Tier.SMOKE)
 class PromotionIT {
   @Test
-  void nothingThatWasAcknowledgedIsLostAndEveryFormerPrimaryFollows() throws Exception {
+  void losesNoAcknowledgedWriteAndFormerPrimariesRejoin() throws Exception {
     Cluster.named("promotion")
         .primary("semi-sync")
         .run(
             cluster -> {
               var random = new Random(Seed.random("promotion").nextLong());
-              var afterDeath = new ArrayList<PromotionResult>();
+              var failovers = new ArrayList<PromotionResult>();
               var planned = new ArrayList<PromotionResult>();
               try (var load = Load.start(cluster.client(), 4)) {
                 for (var round = 0; round < Scale.of(2, 50); round++) {
@@ -32,16 +34,16 @@ class PromotionIT {
                   var others =
                       cluster.nodes().stream().filter(node -> !node.equals(primary)).toList();
                   var next = others.get(random.nextInt(others.size()));
-                  var dies = round % 2 == 0;
-                  if (dies) {
+                  var killPrimary = round % 2 == 0;
+                  if (killPrimary) {
                     primary.kill();
                   }
                   var promotion = cluster.client().replication().promote(next.name(), false);
-                  (dies ? afterDeath : planned).add(promotion);
+                  (killPrimary ? failovers : planned).add(promotion);
                   assertTrue(promotion.done(), promotion::toString);
                   assertEquals(next.name(), promotion.to());
                   load.awaitAcknowledged(50);
-                  if (dies) {
+                  if (killPrimary) {
                     primary.start();
                   }
                   cluster.awaitAllServing();
@@ -49,8 +51,8 @@ class PromotionIT {
                 load.stop();
                 load.verify(cluster);
               }
-              Report.line("after a death: %s", times(afterDeath));
-              Report.line("planned: %s", times(planned));
+              Report.line("write unavailability after a kill: %s", times(failovers));
+              Report.line("write unavailability in planned switchovers: %s", times(planned));
             });
   }
 

@@ -15,16 +15,21 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Once a node that was restarted says that it is ready, another one may go. */
+/**
+ * Tests that another node can be stopped safely as soon as a restarted node reports that it is
+ * ready.
+ */
 @Tag(Tier.CONSENSUS)
 class ReadyNodeIT {
-  /** On a machine at rest it is 1 s. */
-  private static final Duration BOUND = Duration.ofSeconds(10);
+  /**
+   * The time limit for the first write after the kill, which takes about 1 s on an idle machine.
+   */
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(10);
 
   private static final int ROUNDS = Scale.of(1, 20);
 
   @Test
-  void takesThePlaceOfTheNextOneThatIsLost() throws Exception {
+  void readyNodeKeepsTheQuorumWhenAnotherNodeFails() throws Exception {
     Cluster.named("ready")
         .preset("lan")
         .run(
@@ -43,10 +48,10 @@ class ReadyNodeIT {
                       () -> isReady(restarted),
                       cluster::describe);
                   lost.kill();
-                  var gap = FirstWrite.after(System.nanoTime(), cluster.client(), BOUND);
+                  var gap = FirstWrite.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
                   Report.line(
-                      "round %d: a write %d ms after the death of %s", round, gap.toMillis(), lost);
-                  assertTrue(gap.compareTo(BOUND) < 0);
+                      "round %d: first write %d ms after killing %s", round, gap.toMillis(), lost);
+                  assertTrue(gap.compareTo(MAX_WRITE_GAP) < 0);
                   load.stop();
                 }
                 lost.start();

@@ -8,18 +8,21 @@ import io.quorate.client.Outcome;
 import io.quorate.client.WrongClusterException;
 import org.junit.jupiter.api.Test;
 
-/** A cluster is wiped and made anew at the same addresses while a client of it lives on. */
+/**
+ * Wipes a cluster and bootstraps a new one at the same addresses while a client of the old cluster
+ * is still running.
+ */
 class RecreatedClusterIT {
   private static final int WRITES = 20;
 
   @Test
-  void aClientOfTheFormerClusterGetsNeitherItsDataNorItsResults() throws Exception {
+  void newClusterRejectsEveryCallFromAClientOfTheOldOne() throws Exception {
     Cluster.named("made-anew")
         .nodes(1)
         .run(
             cluster -> {
-              try (var former = cluster.clientBuilder().build()) {
-                var unused = former.kv().put("k", "of the former cluster");
+              try (var oldClient = cluster.clientBuilder().build()) {
+                var unused = oldClient.kv().put("k", "of the former cluster");
                 cluster.node(1).kill();
                 cluster.node(1).wipe();
                 cluster.node(1).start();
@@ -30,11 +33,12 @@ class RecreatedClusterIT {
                 for (var i = 0; i < WRITES; i++) {
                   var failed =
                       assertThrows(
-                          WrongClusterException.class, () -> former.kv().put("mine", "written?"));
+                          WrongClusterException.class,
+                          () -> oldClient.kv().put("mine", "written?"));
                   assertEquals(Outcome.NOT_APPLIED, failed.outcome(), failed::getMessage);
                 }
-                assertThrows(WrongClusterException.class, () -> former.kv().get("k1"));
-                assertThrows(WrongClusterException.class, () -> former.admin().status());
+                assertThrows(WrongClusterException.class, () -> oldClient.kv().get("k1"));
+                assertThrows(WrongClusterException.class, () -> oldClient.admin().status());
               }
               assertEquals(false, cluster.client().kv().get("mine").found());
             });

@@ -19,10 +19,13 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What clients asked of any node is counted once, where it came in, though another did it. */
+/**
+ * Tests that each client request is counted once, on the node that received it, even if it was
+ * forwarded to another node.
+ */
 class RequestMetricsIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final int EACH = 500;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int REQUESTS_PER_NODE = 500;
 
   private static final Pattern COUNT =
       Pattern.compile(
@@ -30,41 +33,41 @@ class RequestMetricsIT {
               + " (\\S+)");
 
   @Test
-  void allNodesTogetherHaveCountedEachRequestOnce() throws Exception {
+  void countsEachRequestOnceAcrossAllNodes() throws Exception {
     Cluster.named("request-metrics")
         .set("raft.election_timeout_min", "3s") // an election would fail a request
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
-              var before = counted(cluster.nodes());
+              var before = requestCounts(cluster.nodes());
               for (var node : List.of(cluster.leader(), cluster.followers().getFirst())) {
                 var direct = node.direct();
-                for (var i = 0; i < EACH; i++) {
-                  direct.put("key" + i, "value", PATIENCE);
-                  direct.get("key" + i, Consistency.LINEARIZABLE, PATIENCE);
+                for (var i = 0; i < REQUESTS_PER_NODE; i++) {
+                  direct.put("key" + i, "value", TIMEOUT);
+                  direct.get("key" + i, Consistency.LINEARIZABLE, TIMEOUT);
                 }
                 for (var i = 0; i < 5; i++) {
                   assertThrows(
-                      StatusRuntimeException.class, () -> direct.put("", "no key", PATIENCE));
+                      StatusRuntimeException.class, () -> direct.put("", "no key", TIMEOUT));
                 }
               }
-              var after = counted(cluster.nodes());
-              before.forEach((what, count) -> after.merge(what, -count, Integer::sum));
+              var after = requestCounts(cluster.nodes());
+              before.forEach((labels, count) -> after.merge(labels, -count, Integer::sum));
               after.values().removeIf(count -> count == 0);
               assertEquals(
                   Map.of(
                       "read get ok",
-                      2 * EACH,
+                      2 * REQUESTS_PER_NODE,
                       "write put ok",
-                      2 * EACH,
+                      2 * REQUESTS_PER_NODE,
                       "write put invalid_argument",
                       10),
                   after);
             });
   }
 
-  /** Over all nodes. */
-  private static Map<String, Integer> counted(List<ClusterNode> nodes)
+  /** Returns the request counts by kind, operation and outcome, summed over all nodes. */
+  private static Map<String, Integer> requestCounts(List<ClusterNode> nodes)
       throws IOException, InterruptedException {
     var counts = new TreeMap<String, Integer>();
     try (var http = HttpClient.newHttpClient()) {

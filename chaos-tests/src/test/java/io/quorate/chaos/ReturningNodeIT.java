@@ -10,7 +10,10 @@ import io.quorate.chaos.load.Load;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A follower was away, and comes back by the cheapest way that is safe. */
+/**
+ * Tests that a restarted follower catches up by the cheapest safe method: log replication, a full
+ * sync, or rejoining as a new peer.
+ */
 class ReturningNodeIT {
   private static final int VALUE_BYTES = 32 << 10;
 
@@ -25,7 +28,7 @@ class ReturningNodeIT {
   private final Cluster cluster = SHARED.get();
 
   @Test
-  void onceWipedWhileIdleItIsANewPeerAndVotesAgainByItself() {
+  void wipedNodeRejoinsAsANewVoterAutomatically() {
     var node = cluster.followers().getFirst();
     var oldId = cluster.status(node).nodeId();
     cluster.client().kv().put("before/wipe", "kept");
@@ -38,7 +41,7 @@ class ReturningNodeIT {
   }
 
   @Test
-  void onceDownBrieflyItNeedsTheLogOnly() {
+  void catchesUpFromTheLogAfterAShortOutage() {
     var node = cluster.followers().getFirst();
     node.kill();
     try (var load = Load.start(cluster.client(), 2)) {
@@ -47,11 +50,12 @@ class ReturningNodeIT {
     node.start();
     cluster.awaitEqualDigests();
     assertEquals(0, cluster.status(node).fullSyncs());
-    assertTrue(cluster.status(node).logBytesReceived() > 0, "it received log");
+    assertTrue(
+        cluster.status(node).logBytesReceived() > 0, "the node should have received log entries");
   }
 
   @Test
-  void onceDownBeyondTheKeptLogItFetchesTheState() {
+  void catchesUpByFullSyncAfterTheLogIsPurged() {
     var node = cluster.followers().getLast();
     var before = cluster.status(node);
     node.kill();
@@ -59,9 +63,12 @@ class ReturningNodeIT {
     node.start();
     cluster.awaitEqualDigests();
     var after = cluster.status(node);
-    assertEquals(before.nodeId(), after.nodeId(), "it had its votes and log: the same peer");
+    assertEquals(
+        before.nodeId(),
+        after.nodeId(),
+        "the node should keep its ID because its votes and log are intact");
     assertTrue(after.fullSyncs() > 0, () -> "no full sync: " + after);
-    assertTrue(after.bytesReceived() > 0, () -> "no bytes: " + after);
+    assertTrue(after.bytesReceived() > 0, () -> "no bytes received: " + after);
     Report.line("full sync of %d bytes", after.bytesReceived());
   }
 
@@ -69,7 +76,7 @@ class ReturningNodeIT {
     var up = cluster.nodes().stream().filter(ClusterNode::isUp).toList();
     try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
       Await.until(
-          "the log before " + index + " is gone everywhere",
+          "the log before " + index + " is purged on all running nodes",
           Cluster.SOON,
           () -> up.stream().allMatch(each -> cluster.status(each).logStartIndex() > index + 1),
           () -> load.ledger() + "; " + cluster.describe());

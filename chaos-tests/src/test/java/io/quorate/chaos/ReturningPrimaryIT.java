@@ -29,16 +29,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A primary comes back after others have taken over, in whatever state it is. */
+/** Tests a former primary that returns in various states after another node has been promoted. */
 @Tag(Tier.PRIMARY)
 class ReturningPrimaryIT {
-  /** More than the nodes keep of their logs. */
+  /** The amount of data to write, chosen to exceed the nodes' log retention. */
   private static final int MEGABYTES = 24;
 
-  private static final Duration BRIEFLY = Duration.ofSeconds(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
   @Test
-  void itFollowsWithoutItsDiskAndAfterTwoPromotionsThatItMissed() throws Exception {
+  void rejoinsAfterAWipeAndAfterMissingTwoPromotions() throws Exception {
     Cluster.named("returning-primary")
         .primary("semi-sync")
         .set("raft.log_segment_size", "4MiB")
@@ -49,7 +49,7 @@ class ReturningPrimaryIT {
               try (var load = Load.start(cluster.client(), 2)) {
                 load.awaitAcknowledged(50);
                 var before = cluster.status(cluster.leader()).nodeId();
-                var wiped = killed(cluster);
+                var wiped = killPrimary(cluster);
                 promote(cluster);
                 load.awaitAcknowledged(50);
                 wiped.wipe();
@@ -57,9 +57,9 @@ class ReturningPrimaryIT {
                 cluster.awaitAllServing();
                 assertNotEquals(before, cluster.status(wiped).nodeId());
 
-                var late = killed(cluster);
+                var late = killPrimary(cluster);
                 promote(cluster);
-                writeMuch(cluster);
+                writeBeyondLogRetention(cluster);
                 promote(cluster);
                 load.awaitAcknowledged(50);
                 late.start();
@@ -72,7 +72,7 @@ class ReturningPrimaryIT {
             });
   }
 
-  private static ClusterNode killed(Cluster cluster) {
+  private static ClusterNode killPrimary(Cluster cluster) {
     var primary = cluster.leader();
     primary.kill();
     return primary;
@@ -83,9 +83,9 @@ class ReturningPrimaryIT {
     assertTrue(promotion.done(), promotion::toString);
   }
 
-  private static void writeMuch(Cluster cluster) {
+  private static void writeBeyondLogRetention(Cluster cluster) {
     var value = new byte[1 << 20];
-    var random = new Random(5); // else it would be compressed away
+    var random = new Random(5); // incompressible values
     for (var i = 0; i < MEGABYTES; i++) {
       random.nextBytes(value);
       cluster.client().kv().put(Bytes.utf8("much/" + i % 4), Bytes.of(value));
@@ -93,74 +93,89 @@ class ReturningPrimaryIT {
   }
 
   @Test
-  void aFrozenPrimaryThatWasReplacedAcknowledgesNothingAndFollows() throws Exception {
-    Cluster.named("frozen-primary").primary("semi-sync").run(cluster -> thaw(cluster, false));
+  void replacedFrozenPrimaryAcknowledgesNothingAndRejoins() throws Exception {
+    Cluster.named("frozen-primary")
+        .primary("semi-sync")
+        .run(cluster -> resumeReplacedPrimary(cluster, false));
   }
 
   @Test
-  void anAsynchronousOneAcknowledgesNothingToClientsThatKnowTheNewEpoch() throws Exception {
-    Cluster.named("frozen-async").primary("async").run(cluster -> thaw(cluster, true));
+  void replacedAsyncPrimaryAcknowledgesNothingToClientsOfTheNewEpoch() throws Exception {
+    Cluster.named("frozen-async")
+        .primary("async")
+        .run(cluster -> resumeReplacedPrimary(cluster, true));
   }
 
-  /** The others are frozen when it wakes: it is all that clients reach, and nobody tells it. */
-  private static void thaw(Cluster cluster, boolean async) {
+  /**
+   * Pauses the primary, promotes a replica, and then resumes the former primary while all other
+   * nodes are paused. Clients can reach only the former primary, and no peer can inform it of the
+   * new epoch.
+   */
+  private static void resumeReplacedPrimary(Cluster cluster, boolean async) {
     var former = cluster.leader();
     var others = cluster.followers();
-    try (var old = cluster.clientBuilder().build();
-        var young = cluster.clientBuilder().build()) {
-      old.kv().withConcern(WriteConcern.parse("all")).put("key", "old");
+    try (var oldClient = cluster.clientBuilder().build();
+        var newClient = cluster.clientBuilder().build()) {
+      oldClient.kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
       former.pause();
       try (var operator = QuorateClient.builder().endpoints(others.getFirst().address()).build()) {
         assertTrue(operator.replication().withTimeout(Cluster.SOON).promote("", async).done());
       }
-      var clients = List.of(old, young);
+      var clients = List.of(oldClient, newClient);
       clients.forEach(client -> client.kv().withTimeout(Cluster.SOON).put("key", "new"));
       others.forEach(ClusterNode::pause);
       former.resume();
-      if (async) { // it takes writes, from whoever knows no better
+      if (async) { // still accepts writes from clients unaware of the epoch
         Await.until(
-            "the former primary acknowledges",
+            "the former primary acknowledges a write",
             Cluster.SOON,
-            () -> former.direct().put("alone", "lost", BRIEFLY) != null,
+            () -> former.direct().put("alone", "lost", SHORT_TIMEOUT) != null,
             () -> former.log().tail(10));
       } else {
         assertThrows(
-            StatusRuntimeException.class, () -> former.direct().put("alone", "lost", BRIEFLY));
+            StatusRuntimeException.class,
+            () -> former.direct().put("alone", "lost", SHORT_TIMEOUT));
         assertThrows(
             StatusRuntimeException.class,
-            () -> former.direct().get("key", Consistency.LINEARIZABLE, BRIEFLY));
+            () -> former.direct().get("key", Consistency.LINEARIZABLE, SHORT_TIMEOUT));
       }
       for (var client : clients) {
-        var kv = client.kv().withTimeout(BRIEFLY);
+        var kv = client.kv().withTimeout(SHORT_TIMEOUT);
         assertThrows(QuorateException.class, () -> kv.put("unanswered", "?"));
         assertThrows(QuorateException.class, () -> kv.get("key"));
       }
       others.forEach(ClusterNode::resume);
       Await.until(
-          "the former primary follows",
+          "the former primary follows the new one",
           Cluster.SOON,
           () ->
               cluster.status(former).leader().equals(cluster.leader().name())
                   && cluster.leader() != former,
           cluster::describe);
       cluster.awaitAllServing();
-      old.kv().withConcern(WriteConcern.parse("all:applied")).put("after", "1");
+      oldClient.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "1");
       assertEquals(
-          Optional.of("new"), former.direct().get("key", Consistency.EVENTUAL, BRIEFLY).value());
-      assertEquals(Optional.empty(), old.kv().get("alone").value());
-      var writtenDown = new ArrayList<String>();
-      for (var rollback : old.replication().rollbacks()) {
-        old.replication()
-            .lost(rollback, each -> writtenDown.add(((RolledBackKey) each).key().utf8()));
+          Optional.of("new"),
+          former.direct().get("key", Consistency.EVENTUAL, SHORT_TIMEOUT).value());
+      assertEquals(Optional.empty(), oldClient.kv().get("alone").value());
+      var rolledBackKeys = new ArrayList<String>();
+      for (var rollback : oldClient.replication().rollbacks()) {
+        oldClient
+            .replication()
+            .forEachRolledBack(
+                rollback,
+                lostRecord -> rolledBackKeys.add(((RolledBackKey) lostRecord).key().utf8()));
       }
-      assertFalse(writtenDown.contains("unanswered"), "it has logged a write of the new epoch");
-      assertTrue(!async || writtenDown.contains("alone"), writtenDown::toString);
+      assertFalse(
+          rolledBackKeys.contains("unanswered"),
+          "the former primary logged a write from a client of the new epoch");
+      assertTrue(!async || rolledBackKeys.contains("alone"), rolledBackKeys::toString);
     }
   }
 
   @Test
-  void afterAPowerCutOfAllThePromotedReplicaHasEveryAcknowledgedWrite() throws Exception {
-    Privileged.require("disks that lose their power", Privileges.missingForDisks());
+  void promotedReplicaHasEveryAcknowledgedWriteAfterAClusterWidePowerCut() throws Exception {
+    Privileged.require("power cuts", Privileges.missingForDisks());
     var disks = new ArrayList<LoopDisk>();
     Cluster.named("power-cut-promotion")
         .primary("semi-sync")
@@ -170,25 +185,26 @@ class ReturningPrimaryIT {
             cluster -> {
               var primary = cluster.leader();
               var replicas = cluster.followers();
-              try (var client = cluster.clientBuilder().timeout(BRIEFLY).build();
+              try (var client = cluster.clientBuilder().timeout(SHORT_TIMEOUT).build();
                   var load = Load.start(client, 4)) {
                 Await.until(
-                    "the replicas have the rule on their disks",
-                    Duration.ofSeconds(10), // sooner than they would flush anyway
+                    "the replicas have persisted the write quorum",
+                    Duration.ofSeconds(10), // shorter than the periodic flush interval
                     () ->
                         replicas.stream().allMatch(node -> cluster.status(node).durableIndex() > 0),
                     cluster::describe);
                 load.awaitAcknowledged(300);
-                disks.reversed().forEach(LoopDisk::cutPower); // those of the replicas first
+                disks.reversed().forEach(LoopDisk::cutPower); // replicas first
                 cluster.nodes().forEach(ClusterNode::kill);
                 load.stop();
                 disks.forEach(LoopDisk::restorePower);
                 replicas.forEach(ClusterNode::start);
                 var replication = cluster.client().replication();
                 Await.until(
-                    "both replicas answer",
+                    "both replicas respond",
                     Cluster.SOON,
-                    () -> replication.planPromotion("").message().contains("Nothing acknowledged"),
+                    () ->
+                        replication.planPromotion("").message().contains("No acknowledged writes"),
                     cluster::describe);
                 promote(cluster);
                 load.verify(cluster);
@@ -203,9 +219,12 @@ class ReturningPrimaryIT {
     return disk;
   }
 
-  /** With rule 3 any three of five nodes have all, and so has any majority that elects. */
+  /**
+   * With a write quorum of 3, any three of the five nodes together have every acknowledged write,
+   * and so does any majority that elects a leader.
+   */
   @Test
-  void twoOfFiveNodesMayDieAtOnce() throws Exception {
+  void toleratesTwoSimultaneousFailuresOutOfFive() throws Exception {
     Cluster.named("two-of-five")
         .nodes(5)
         .primary("sync")
@@ -216,7 +235,7 @@ class ReturningPrimaryIT {
                 load.awaitAcknowledged(50);
                 killTwo(cluster, () -> promote(cluster));
                 load.awaitAcknowledged(50);
-                assertTrue(cluster.client().replication().autoFailover(true).done());
+                assertTrue(cluster.client().replication().setAutoFailover(true).done());
                 load.awaitAcknowledged(50);
                 killTwo(cluster, () -> load.awaitAcknowledged(50));
                 load.stop();
@@ -225,19 +244,19 @@ class ReturningPrimaryIT {
             });
   }
 
-  private static void killTwo(Cluster cluster, Runnable meanwhile) {
+  private static void killTwo(Cluster cluster, Runnable whileDown) {
     var primary = cluster.leader();
     var another = cluster.followers().getFirst();
     primary.kill();
     another.kill();
-    meanwhile.run();
+    whileDown.run();
     primary.start();
     another.start();
     cluster.awaitAllServing();
   }
 
   @Test
-  void aReplicaWhoseDiskIsFullIsNotPromotedAndNothingChanges() throws Exception {
+  void rejectsPromotingAReplicaWithAFullDisk() throws Exception {
     Privileged.require("a full disk", Privileges.missingForMounts());
     var disk = new AtomicReference<SmallDisk>();
     Cluster.named("full-successor")
@@ -250,9 +269,9 @@ class ReturningPrimaryIT {
               cluster.client().kv().put("key", "value");
               disk.get().fill();
               Await.until(
-                  "n3 is refused",
+                  "the promotion of n3 is rejected",
                   Cluster.SOON,
-                  () -> isRefused(cluster, "n3 cannot be the primary: its disk is full"),
+                  () -> isPromotionRejected(cluster, "n3 cannot be the primary: its disk is full"),
                   cluster::describe);
               assertEquals(cluster.node(1), cluster.leader());
               cluster.client().kv().put("key", "goes on");
@@ -266,25 +285,25 @@ class ReturningPrimaryIT {
     cluster.onClose(disk.get()::close);
   }
 
-  private static boolean isRefused(Cluster cluster, String why) {
+  private static boolean isPromotionRejected(Cluster cluster, String expectedReason) {
     try {
       cluster.client().replication().planPromotion("n3");
       return false;
-    } catch (UnsafeOperationException refused) {
-      Report.line("%s", refused);
-      return refused.toString().contains(why);
+    } catch (UnsafeOperationException e) {
+      Report.line("%s", e);
+      return e.toString().contains(expectedReason);
     }
   }
 
   @Test
-  void oneThatRestartsWithATailTwoEpochsLateAcknowledgesNothing() throws Exception {
+  void primaryThatRestartsTwoEpochsBehindAcknowledgesNothing() throws Exception {
     Cluster.named("restarted-async")
         .primary("async")
         .run(
             cluster -> {
               var former = cluster.leader();
               var others = cluster.followers();
-              cluster.client().kv().withConcern(WriteConcern.parse("all")).put("key", "old");
+              cluster.client().kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
               others.forEach(ClusterNode::kill);
               former.direct().put("tail", "lost", Cluster.SOON);
               former.kill();
@@ -302,50 +321,56 @@ class ReturningPrimaryIT {
                 former.awaitLogged("is waiting for replicas to confirm", Cluster.SOON);
                 assertThrows(
                     StatusRuntimeException.class,
-                    () -> former.direct().put("alone", "lost", BRIEFLY));
-                assertGetsNothing(client);
+                    () -> former.direct().put("alone", "lost", SHORT_TIMEOUT));
+                assertCallsFail(client);
                 others.forEach(ClusterNode::resume);
                 awaitFollows(cluster, former, others.getLast());
                 assertEquals(Optional.empty(), client.kv().get("tail").value());
-                var writtenDown = new ArrayList<String>();
+                var rolledBackKeys = new ArrayList<String>();
                 for (var rollback : client.replication().rollbacks()) {
                   client
                       .replication()
-                      .lost(rollback, each -> writtenDown.add(((RolledBackKey) each).key().utf8()));
+                      .forEachRolledBack(
+                          rollback,
+                          lostRecord ->
+                              rolledBackKeys.add(((RolledBackKey) lostRecord).key().utf8()));
                 }
-                assertEquals(List.of("tail"), writtenDown);
+                assertEquals(List.of("tail"), rolledBackKeys);
               }
             });
   }
 
   @Test
-  void aWipedOneThatReachesNobodyAcknowledgesNothingAndFollowsLater() throws Exception {
+  void wipedIsolatedPrimaryAcknowledgesNothingAndRejoinsLater() throws Exception {
     Cluster.named("wiped-alone")
         .primary("semi-sync")
         .run(
             cluster -> {
               var others = cluster.followers();
-              var former = killed(cluster);
+              var former = killPrimary(cluster);
               promote(cluster);
               var primary = cluster.leader();
               try (var client = cluster.clientBuilder().build()) {
                 client.kv().withTimeout(Cluster.SOON).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.wipe();
-                former.start("membership.allow_bootstrap=false"); // as docs/runbooks.md has it
+                former.start("membership.allow_bootstrap=false"); // as in docs/runbooks.md
                 Await.until(
-                    "the former primary says what it waits for",
+                    "the former primary logs that it is waiting to join",
                     Cluster.SOON,
                     () -> former.log().contains("waiting to join the existing cluster"),
                     () -> former.log().tail(10));
-                assertGetsNothing(client);
+                assertCallsFail(client);
                 others.forEach(ClusterNode::resume);
                 awaitFollows(cluster, former, primary);
               }
             });
   }
 
-  /** The node may still be starting, or entering an epoch. */
+  /**
+   * Waits until a promotion of the node can be planned. The node may still be starting or entering
+   * an epoch.
+   */
   private static void awaitPlan(Cluster cluster, ClusterNode node) {
     Await.until(
         node + " can be promoted",
@@ -354,21 +379,22 @@ class ReturningPrimaryIT {
         cluster::describe);
   }
 
-  private static void assertGetsNothing(QuorateClient client) {
-    var kv = client.kv().withTimeout(BRIEFLY);
+  private static void assertCallsFail(QuorateClient client) {
+    var kv = client.kv().withTimeout(SHORT_TIMEOUT);
     assertThrows(QuorateException.class, () -> kv.put("unanswered", "?"));
     assertThrows(QuorateException.class, () -> kv.get("key"));
   }
 
   private static void awaitFollows(Cluster cluster, ClusterNode former, ClusterNode primary) {
     Await.until(
-        "the former primary follows",
+        "the former primary follows the new one",
         Cluster.SOON,
         () -> cluster.status(former).leader().equals(primary.name()),
         cluster::describe);
     cluster.awaitAllServing();
     cluster.awaitEqualDigests();
     assertEquals(
-        Optional.of("new"), former.direct().get("key", Consistency.EVENTUAL, BRIEFLY).value());
+        Optional.of("new"),
+        former.direct().get("key", Consistency.EVENTUAL, SHORT_TIMEOUT).value());
   }
 }

@@ -7,12 +7,12 @@ import io.quorate.chaos.load.Load;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
-/** Every node is stopped in turn, politely, under load: what an upgrade does. */
+/** Gracefully restarts each node in turn under load, as a rolling upgrade does. */
 class RollingStopIT {
   private static final int WRITERS = 4;
 
   @Test
-  void failsNoCall() throws Exception {
+  void noCallFailsDuringARollingRestart() throws Exception {
     Cluster.named("rolling-stop").preset("lan").run(this::stopEach);
   }
 
@@ -21,12 +21,13 @@ class RollingStopIT {
     try (var load = Load.start(cluster.client(), WRITERS)) {
       load.awaitAcknowledged(100);
       for (var node : cluster.nodes().reversed()) {
-        var leads = cluster.leader() == node;
+        var wasLeader = cluster.leader() == node;
         load.silence().longest();
         node.terminate();
         load.awaitAcknowledged(20);
         gaps.add(load.silence().longest().toMillis());
-        Report.line("stopped %s (leader: %s): %d ms without a write", node, leads, gaps.getLast());
+        Report.line(
+            "stopped %s (leader: %s): %d ms without a write", node, wasLeader, gaps.getLast());
         node.start();
         cluster.awaitAllServing();
         load.awaitAcknowledged(20);

@@ -126,8 +126,8 @@ class S3BackupIT {
   }
 
   private static void assertFails(CommandLine quorate, String advice) {
-    var ended = quorate.run("backup", "list", "s3://backups").expect(1);
-    assertTrue(ended.err().contains(advice), ended::toString);
+    var result = quorate.run("backup", "list", "s3://backups").expect(1);
+    assertTrue(result.err().contains(advice), result::toString);
   }
 
   /** Returns a command line that ignores this machine's AWS profile and instance role. */

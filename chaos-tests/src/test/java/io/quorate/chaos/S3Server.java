@@ -108,7 +108,7 @@ record S3Server(Process process, String endpoint) implements AutoCloseable {
   private static boolean listens(int port) {
     try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
       return true;
-    } catch (IOException refused) {
+    } catch (IOException e) {
       return false;
     }
   }
@@ -121,7 +121,7 @@ record S3Server(Process process, String endpoint) implements AutoCloseable {
     return program.toString();
   }
 
-  /** Returns the variables for access with static keys. */
+  /** Returns the environment variables for accessing this server with static keys. */
   Map<String, String> environment() {
     return Map.of(
         "AWS_ENDPOINT_URL", endpoint,

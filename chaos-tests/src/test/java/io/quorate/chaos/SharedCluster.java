@@ -12,8 +12,8 @@ import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
 /**
- * One cluster for all tests of a class, checked after each; after a failure the next test gets a
- * new one.
+ * A JUnit extension that shares one cluster among all tests of a class and checks it after each
+ * test. After a failure, the next test gets a new cluster.
  */
 final class SharedCluster
     implements BeforeAllCallback,

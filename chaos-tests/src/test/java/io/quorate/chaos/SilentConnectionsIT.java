@@ -11,79 +11,89 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Connections between nodes go silent without a reset, and new ones work. */
+/**
+ * Tests recovery when established peer connections silently drop all packets, without a reset,
+ * while new connections still work.
+ */
 @Tag(Tier.CONSENSUS)
 class SilentConnectionsIT {
-  /** On a machine at rest: 3 s to a leader, 5 s to all members. */
-  private static final Duration BOUND = Duration.ofSeconds(30);
+  /**
+   * The time limit for recovery. On an idle machine, a leader is available after about 3 s and all
+   * members after about 5 s.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @Test
-  void areReplacedWithinSeconds() throws Exception {
-    Privileged.require("connections that go silent", Privileges.missingForNetworks());
-    try (var silence = SilentConnections.create()) {
+  void blackholedConnectionsAreReplacedWithinSeconds() throws Exception {
+    Privileged.require("blackholing connections", Privileges.missingForNetworks());
+    try (var connections = SilentConnections.create()) {
       Cluster.named("silent-connections")
           .preset("lan")
           .run(
               cluster -> {
                 var leader = cluster.leader();
                 var followers = cluster.followers();
-                swallow(cluster, silence, "to one follower", leader, followers.getFirst());
-                swallow(cluster, silence, "from one follower", followers.getLast(), leader);
-                swallowAll(cluster, silence);
-                killLeaderOfSilentFollowers(cluster, silence);
+                blackhole(cluster, connections, "to one follower", leader, followers.getFirst());
+                blackhole(cluster, connections, "from one follower", followers.getLast(), leader);
+                blackholeAll(cluster, connections);
+                killLeaderOfSilentFollowers(cluster, connections);
               });
     }
   }
 
-  private static void swallow(
-      Cluster cluster, SilentConnections silence, String what, ClusterNode from, ClusterNode to) {
-    assertTrue(silence.swallow(from, to) > 0);
-    awaitAll(cluster, what);
+  private static void blackhole(
+      Cluster cluster,
+      SilentConnections connections,
+      String description,
+      ClusterNode from,
+      ClusterNode to) {
+    assertTrue(connections.swallow(from, to) > 0);
+    awaitAll(cluster, description);
   }
 
-  private static void swallowAll(Cluster cluster, SilentConnections silence) {
+  private static void blackholeAll(Cluster cluster, SilentConnections connections) {
     for (var from : cluster.nodes()) {
       for (var to : cluster.nodes()) {
         if (from != to) {
-          assertTrue(silence.swallow(from, to) > 0);
+          assertTrue(connections.swallow(from, to) > 0);
         }
       }
     }
-    awaitAll(cluster, "of all");
+    awaitAll(cluster, "between all nodes");
   }
 
-  private static void killLeaderOfSilentFollowers(Cluster cluster, SilentConnections silence) {
+  private static void killLeaderOfSilentFollowers(Cluster cluster, SilentConnections connections) {
     var leader = cluster.leader();
     var followers = cluster.followers();
-    assertTrue(silence.swallow(followers.getFirst(), followers.getLast()) > 0);
-    assertTrue(silence.swallow(followers.getLast(), followers.getFirst()) > 0);
+    assertTrue(connections.swallow(followers.getFirst(), followers.getLast()) > 0);
+    assertTrue(connections.swallow(followers.getLast(), followers.getFirst()) > 0);
     leader.kill();
-    awaitWrite(cluster, "between the followers, and the leader killed", WriteConcern.MAJORITY);
+    awaitWrite(cluster, "between the followers and killing the leader", WriteConcern.MAJORITY);
     leader.start();
   }
 
-  private static void awaitAll(Cluster cluster, String what) {
-    awaitWrite(cluster, what, WriteConcern.MAJORITY);
-    awaitWrite(cluster, what, WriteConcern.ALL);
+  private static void awaitAll(Cluster cluster, String description) {
+    awaitWrite(cluster, description, WriteConcern.MAJORITY);
+    awaitWrite(cluster, description, WriteConcern.ALL);
   }
 
-  private static void awaitWrite(Cluster cluster, String what, WriteConcern concern) {
-    var begun = System.nanoTime();
+  private static void awaitWrite(Cluster cluster, String description, WriteConcern concern) {
+    var startNanos = System.nanoTime();
     Await.until(
-        "a write is acknowledged at " + concern + " after silence " + what,
-        BOUND,
+        "a write is acknowledged at " + concern + " after blackholing connections " + description,
+        TIMEOUT,
         () -> {
           cluster
               .client()
               .kv()
-              .withConcern(concern)
+              .withWriteConcern(concern)
               .withTimeout(Duration.ofMillis(500))
-              .put("key", what);
+              .put("key", description);
           return true;
         },
         cluster::describe);
     Report.line(
-        "silence %s: acknowledged at %s after %d ms",
-        what, concern, (System.nanoTime() - begun) / 1_000_000);
+        "after blackholing connections %s: acknowledged at %s after %d ms",
+        description, concern, (System.nanoTime() - startNanos) / 1_000_000);
   }
 }

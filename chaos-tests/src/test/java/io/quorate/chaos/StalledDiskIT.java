@@ -18,18 +18,21 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node's disk hangs: no write or fsync returns, and the process lives on. */
+/** Stalls a node's disk, so that writes and fsyncs never return while the process keeps running. */
 @Tag(Tier.STORAGE)
 class StalledDiskIT {
   private static final int MEGABYTES = 256;
 
-  /** The promise is 3 s; the rest is for a machine that is busy with other things. */
-  private static final Duration BOUND = Duration.ofSeconds(Scale.of(15, 3));
+  /**
+   * The time limit for the first write after the stall. The documented bound is 3 s; the
+   * reduced-scale run allows more for a busy machine.
+   */
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(15, 3));
 
   private final Map<ClusterNode, LoopDisk> disks = new HashMap<>();
 
   @Test
-  void anotherNodeLeadsAndTheStalledOneIsBackWithoutARestart() throws Exception {
+  void stalledLeaderIsReplacedAndRecoversWithoutARestart() throws Exception {
     Privileged.require("a hanging disk", Privileges.missingForDisks());
     Cluster.named("stalled-disk")
         .preset("lan")
@@ -43,7 +46,7 @@ class StalledDiskIT {
   }
 
   @Test
-  void oneThatHardlyTakesAnythingIsAsBad() throws Exception {
+  void extremelySlowDiskIsTreatedAsStalled() throws Exception {
     Privileged.require("a slow disk", Privileges.missingForSlowDisks());
     Cluster.named("slow-disk")
         .preset("lan")
@@ -53,7 +56,7 @@ class StalledDiskIT {
             cluster ->
                 stallTheLeader(
                     cluster,
-                    "takes a byte a second",
+                    "writes one byte per second",
                     node -> disk(node).slowDown(node.pid(), 1),
                     LoopDisk::speedUp));
   }
@@ -71,7 +74,7 @@ class StalledDiskIT {
   }
 
   private void stallTheLeader(
-      Cluster cluster, String how, Consumer<ClusterNode> stall, Consumer<LoopDisk> mend) {
+      Cluster cluster, String description, Consumer<ClusterNode> stall, Consumer<LoopDisk> heal) {
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       var stalled = cluster.leader();
@@ -79,21 +82,22 @@ class StalledDiskIT {
       var start = System.nanoTime();
       try {
         stall.accept(stalled);
-        var gap = FirstWrite.after(start, cluster.client(), BOUND);
+        var gap = FirstWrite.after(start, cluster.client(), MAX_WRITE_GAP);
         Report.line(
-            "the disk of the leader %s: first acknowledged write after %d ms", how, gap.toMillis());
-        assertTrue(gap.compareTo(BOUND) < 0);
+            "the leader's disk %s: first acknowledged write after %d ms",
+            description, gap.toMillis());
+        assertTrue(gap.compareTo(MAX_WRITE_GAP) < 0);
         var leader = cluster.leader();
         assertNotEquals(stalled, leader);
         awaitState(cluster, stalled, "disk_stalled");
         Report.line("%s: %s", stalled, cluster.status(stalled).reason());
         load.awaitAcknowledged(100);
       } finally {
-        mend.accept(disk(stalled)); // or it could not even be killed
+        heal.accept(disk(stalled)); // otherwise the process cannot be killed
       }
 
       cluster.awaitAllServing();
-      assertEquals(pid, stalled.pid(), "it is back without a restart");
+      assertEquals(pid, stalled.pid(), "the node should recover without a restart");
       load.awaitAcknowledged(50);
       load.stop();
       load.verify(cluster);
@@ -112,8 +116,8 @@ class StalledDiskIT {
       disk(stalled).thaw();
       cluster.awaitAllServing();
       load.awaitAcknowledged(50);
-      assertEquals(leader, cluster.leader(), "the leader is the same");
-      assertEquals(term, cluster.status(leader).term(), "in the same term");
+      assertEquals(leader, cluster.leader(), "the leader should not change");
+      assertEquals(term, cluster.status(leader).term(), "the term should not change");
       load.stop();
       load.verify(cluster);
     }
@@ -121,7 +125,7 @@ class StalledDiskIT {
 
   private static void awaitState(Cluster cluster, ClusterNode node, String state) {
     Await.until(
-        node + " says that it is " + state,
+        node + " reports the state " + state,
         Cluster.SOON,
         () -> cluster.status(node).state().equals(state),
         cluster::describe);

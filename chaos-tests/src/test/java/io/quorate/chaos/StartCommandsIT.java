@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A primary and replicas, started by the lines and files of the guides of Nexus, Synap and
- * Vectorizer. Only hosts, ports and the prefix of variables are ours.
+ * Starts a primary and replicas with the commands and files from the Nexus, Synap and Vectorizer
+ * guides, changing only hosts, ports and the environment variable prefix.
  */
 class StartCommandsIT {
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  @TempDir Path folder;
+  @TempDir Path tempDir;
   private final int primaryPort = Ports.block();
   private final int replicaPort = Ports.block();
   private final List<ServerProcess> servers = new ArrayList<>();
@@ -35,8 +35,8 @@ class StartCommandsIT {
   }
 
   @Test
-  void oneLineStartsAPrimaryAndAnotherItsReplica() {
-    type(
+  void oneCommandEachStartsAPrimaryAndAReplica() {
+    startServer(
         """
         QUORATE_REPLICATION_ROLE=master \\
         QUORATE_REPLICATION_BIND_ADDR=127.0.0.1:%d \\
@@ -44,7 +44,7 @@ class StartCommandsIT {
         """
             .formatted(primaryPort));
     var replica =
-        type(
+        startServer(
             """
             QUORATE_REPLICATION_ROLE=replica \\
             QUORATE_REPLICATION_BIND_ADDR=127.0.0.1:%d \\
@@ -55,10 +55,10 @@ class StartCommandsIT {
     awaitReplica();
     assertEquals(0, quorate("kv", "put", "user:1", "John Doe").code());
 
-    // With the data of a replica it stays one, whatever the line says.
+    // A node with a replica's data directory stays a replica, regardless of the configured role.
     Shell.run("kill", Long.toString(replica.pid()));
-    replica.awaitExit(SOON);
-    type(
+    replica.awaitExit(TIMEOUT);
+    startServer(
         """
         QUORATE_REPLICATION_ROLE=master \\
         QUORATE_REPLICATION_BIND_ADDR=127.0.0.1:%d \\
@@ -73,11 +73,11 @@ class StartCommandsIT {
 
   @Test
   void settingsSentByHttpAreKeptForTheNextStart() throws IOException {
-    type(
+    startServer(
         "REPLICATION_ROLE=master REPLICATION_BIND_ADDRESS=127.0.0.1:%d ./quorate-server"
             .formatted(primaryPort));
     awaitServing(primaryPort);
-    var answer =
+    var response =
         Shell.run(
             "bash",
             "-c",
@@ -94,31 +94,31 @@ class StartCommandsIT {
     assertEquals(
         "{\"success\":true,\"role\":\"Master\",\"message\":\"Replication configured successfully."
             + " Server restart required.\"}",
-        answer);
-    var kept = folder.resolve("quorate-" + primaryPort).resolve("configured.yaml");
-    assertTrue(Files.readString(kept).contains("7"), kept::toString);
+        response);
+    var savedSettings = tempDir.resolve("quorate-" + primaryPort).resolve("configured.yaml");
+    assertTrue(Files.readString(savedSettings).contains("7"), savedSettings::toString);
   }
 
   @Test
-  void theDataOfAPrimaryDoesNotJoinAnother() {
+  void primaryCannotJoinAnotherClusterWithItsData() {
     var line = "REPLICATION_ROLE=master REPLICATION_BIND_ADDRESS=127.0.0.1:%d ./quorate-server";
-    type(line.formatted(primaryPort));
-    var second = type(line.formatted(replicaPort));
+    startServer(line.formatted(primaryPort));
+    var second = startServer(line.formatted(replicaPort));
     awaitServing(replicaPort);
     awaitServing(primaryPort);
     second.close();
     var joining =
-        type(
+        startServer(
             "REPLICATION_ROLE=replica REPLICATION_BIND_ADDRESS=127.0.0.1:%d REPLICATION_MASTER_ADDRESS=127.0.0.1:%d ./quorate-server"
                 .formatted(replicaPort, primaryPort));
-    assertEquals(2, joining.awaitExit(SOON), this::log);
+    assertEquals(2, joining.awaitExit(TIMEOUT), this::log);
     assertTrue(log().contains("belongs to another cluster"), this::log);
   }
 
   @Test
-  void whatDoesNotFitIsToldAtOnce() {
+  void reportsAllInvalidSettingsTogether() {
     var wrong =
-        type(
+        startServer(
             """
             QUORATE_REPLICATION_ROLE=master \\
             QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:1 \\
@@ -126,14 +126,14 @@ class StartCommandsIT {
             QUORATE_REPLICATION_HEARTBEAT_MS=often \\
             ./quorate-server\
             """);
-    assertEquals(2, wrong.awaitExit(SOON), this::log);
+    assertEquals(2, wrong.awaitExit(TIMEOUT), this::log);
     for (var key : List.of("replication.mode: ", "replication.heartbeat_ms: ")) {
       assertTrue(log().contains(key), this::log);
     }
   }
 
-  private ServerProcess type(String line) {
-    var server = new CommandLine(folder).type(line, folder.resolve("log"));
+  private ServerProcess startServer(String line) {
+    var server = new CommandLine(tempDir).type(line, tempDir.resolve("log"));
     servers.add(server);
     return server;
   }
@@ -145,13 +145,13 @@ class StartCommandsIT {
   private CommandLine.Ended quorate(int port, String... arguments) {
     var all = new ArrayList<>(List.of("--endpoints", "127.0.0.1:" + port));
     all.addAll(List.of(arguments));
-    return new CommandLine(folder).run(all.toArray(String[]::new));
+    return new CommandLine(tempDir).run(all.toArray(String[]::new));
   }
 
   private void awaitServing(int port) {
     Await.until(
         "a writable cluster at " + port,
-        SOON,
+        TIMEOUT,
         () -> quorate(port, "status", "-o", "json").code() == 0,
         this::log);
   }
@@ -159,7 +159,7 @@ class StartCommandsIT {
   private void awaitReplica() {
     Await.until(
         "a running replica",
-        SOON,
+        TIMEOUT,
         () -> {
           var status = quorate("status", "-o", "json");
           if (status.code() != 0) {
@@ -179,7 +179,7 @@ class StartCommandsIT {
 
   private String log() {
     try {
-      return Files.readString(folder.resolve("log"));
+      return Files.readString(tempDir.resolve("log"));
     } catch (IOException e) {
       return e.toString();
     }

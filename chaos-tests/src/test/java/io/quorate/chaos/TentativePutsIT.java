@@ -26,37 +26,40 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Mode async with elections: plain puts are answered from the leader's disk. */
+/**
+ * Tests async mode with automatic failover, in which an unconditional put is tentative: it is
+ * acknowledged once it is on the leader's disk, before it is committed.
+ */
 @Tag(Tier.PRIMARY)
 class TentativePutsIT {
-  private static final int AHEAD_ENTRIES = 128;
+  private static final int MAX_UNCOMMITTED_ENTRIES = 128;
 
   @Test
-  void putsAreAnsweredByTheLeaderAloneAndTheirLossIsTold() throws Exception {
+  void leaderAcknowledgesPutsBeforeCommitAndTheirLossIsReported() throws Exception {
     Cluster.named("tentative-puts")
         .set("replication.mode", "async")
         .set("replication.auto_failover", "true")
-        .set("raft.election_timeout_min", "3s") // for so long a leader goes on alone
+        .set("raft.election_timeout_min", "3s") // how long a leader lasts without followers
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
               try (var one = cluster.clientBuilder().timeout(Cluster.SOON).build();
                   var two = cluster.clientBuilder().timeout(Cluster.SOON).build()) {
                 var warnings = one.admin().status().warnings().toString();
-                assertTrue(warnings.contains("a fail-over can lose"), warnings);
-                onlyPlainPutsGoOnWithoutFollowers(cluster, one.kv(), two.kv());
-                nothingIsToldWhenNothingIsLost(cluster, one.kv());
-                aLostTailIsTold(cluster, one, two);
+                assertTrue(warnings.contains("a failover can lose"), warnings);
+                assertOnlyPlainPutsSucceedWithoutFollowers(cluster, one.kv(), two.kv());
+                assertNoLossIsReportedAfterALosslessFailover(cluster, one.kv());
+                assertLostWritesAreReported(cluster, one, two);
               }
             });
   }
 
-  private static void onlyPlainPutsGoOnWithoutFollowers(Cluster cluster, Kv kv, Kv other)
+  private static void assertOnlyPlainPutsSucceedWithoutFollowers(Cluster cluster, Kv kv, Kv other)
       throws Exception {
     var leader = cluster.leader();
     var followers = cluster.followers();
-    kv.withConcern(WriteConcern.ALL).put("key", "0");
-    other.withConcern(WriteConcern.ALL).put("key", "0");
+    kv.withWriteConcern(WriteConcern.ALL).put("key", "0");
+    other.withWriteConcern(WriteConcern.ALL).put("key", "0");
     setByHttp(leader);
     followers.forEach(ClusterNode::pause);
 
@@ -65,62 +68,65 @@ class TentativePutsIT {
     for (var i = 1; i < 10; i++) {
       assertTrue(kv.put("key", "" + i).tentative());
     }
-    var put = kv.withConcern(WriteConcern.LOCAL).put("key", "last");
+    var put = kv.withWriteConcern(WriteConcern.LOCAL).put("key", "last");
     assertTrue(put.tentative());
     assertEquals(WriteConcern.LOCAL, put.write().concern());
     assertEquals(List.of(leader.name()), put.write().acknowledgedBy());
 
-    var own = later(() -> kv.withConsistency(Consistency.SESSION).get("key"));
-    var foreign = later(() -> other.get("key"));
+    var ownRead = inBackground(() -> kv.withConsistency(Consistency.SESSION).get("key"));
+    var otherRead = inBackground(() -> other.get("key"));
     var absent = PutOptions.defaults().ifAbsent();
-    var conditional = later(() -> other.put(Bytes.utf8("new"), Bytes.utf8("1"), absent));
-    var majority = later(() -> kv.withConcern(WriteConcern.MAJORITY).put("majority", "1"));
-    // As a client that knows nothing of tentative answers.
+    var conditional = inBackground(() -> other.put(Bytes.utf8("new"), Bytes.utf8("1"), absent));
+    var majority =
+        inBackground(() -> kv.withWriteConcern(WriteConcern.MAJORITY).put("majority", "1"));
+    // Acts like a client that does not support tentative responses.
     assertThrows(
         RuntimeException.class, () -> leader.direct().put("old", "1", Duration.ofMillis(300)));
-    assertFalse(CompletableFuture.anyOf(own, foreign, conditional, majority).isDone());
+    assertFalse(CompletableFuture.anyOf(ownRead, otherRead, conditional, majority).isDone());
 
     followers.forEach(ClusterNode::resume);
-    assertEquals("last", own.join().valueString().orElseThrow());
-    assertEquals("last", foreign.join().valueString().orElseThrow());
-    assertTrue(foreign.join().evidence().readIndex() >= put.write().token().index());
+    assertEquals("last", ownRead.join().valueString().orElseThrow());
+    assertEquals("last", otherRead.join().valueString().orElseThrow());
+    assertTrue(otherRead.join().header().readIndex() >= put.write().token().index());
     assertEquals(1, conditional.join().version());
     assertEquals(1, majority.join().version());
-    assertEquals(12, kv.get("key").kv().orElseThrow().version(), "each put once");
+    assertEquals(
+        12, kv.get("key").kv().orElseThrow().version(), "each put should be applied exactly once");
   }
 
-  private static void nothingIsToldWhenNothingIsLost(Cluster cluster, Kv kv) {
+  private static void assertNoLossIsReportedAfterALosslessFailover(Cluster cluster, Kv kv) {
     var leader = cluster.leader();
     var followers = cluster.followers();
     followers.forEach(ClusterNode::pause);
     assertTrue(kv.put("key", "kept").tentative());
     followers.forEach(ClusterNode::resume);
     cluster.awaitEqualDigests();
-    cluster.client().kv().withConcern(WriteConcern.ALL).put("behind", "1");
+    cluster.client().kv().withWriteConcern(WriteConcern.ALL).put("behind", "1");
     leader.kill();
     assertEquals("kept", kv.get("key").valueString().orElseThrow());
     leader.start();
     cluster.awaitAllServing();
   }
 
-  private static void aLostTailIsTold(Cluster cluster, QuorateClient reader, QuorateClient writer) {
+  private static void assertLostWritesAreReported(
+      Cluster cluster, QuorateClient reader, QuorateClient writer) {
     var leader = cluster.leader();
     var followers = cluster.followers();
-    reader.kv().withConcern(WriteConcern.ALL).put("before", "1");
-    writer.kv().withConcern(WriteConcern.ALL).put("before", "2");
+    reader.kv().withWriteConcern(WriteConcern.ALL).put("before", "1");
+    writer.kv().withWriteConcern(WriteConcern.ALL).put("before", "2");
     followers.forEach(ClusterNode::kill);
     assertTrue(writer.kv().put("key", "lost").tentative());
-    var impatient = reader.kv().withTimeout(Duration.ofSeconds(1));
-    var answered = new int[] {1};
+    var shortTimeoutKv = reader.kv().withTimeout(Duration.ofSeconds(1));
+    var acknowledged = new int[] {1};
     assertThrows(
         QuorateException.class,
         () -> {
-          for (; answered[0] <= AHEAD_ENTRIES; answered[0]++) {
-            impatient.put("key", "lost");
+          for (; acknowledged[0] <= MAX_UNCOMMITTED_ENTRIES; acknowledged[0]++) {
+            shortTimeoutKv.put("key", "lost");
           }
         });
-    Report.line("%d puts answered without followers", answered[0]);
-    assertTrue(answered[0] > 1);
+    Report.line("%d puts acknowledged without followers", acknowledged[0]);
+    assertTrue(acknowledged[0] > 1);
     leader.kill();
     followers.forEach(ClusterNode::start);
 
@@ -135,7 +141,7 @@ class TentativePutsIT {
     cluster.awaitAllServing();
   }
 
-  private static <T> CompletableFuture<T> later(Supplier<T> call) {
+  private static <T> CompletableFuture<T> inBackground(Supplier<T> call) {
     return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
   }
 

@@ -17,7 +17,7 @@ final class Tier {
   /** Part of {@code -Pchaos}: power loss, disk faults, full syncs and memory limits. */
   static final String STORAGE = "storage";
 
-  /** Part of {@code -Pchaos}: workloads under every nemesis, and planted bugs. */
+  /** Part of {@code -Pchaos}: workloads under every nemesis, and injected bugs. */
   static final String NEMESIS = "nemesis";
 
   private Tier() {}

@@ -25,16 +25,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A call whose fate is unknown can be settled, for ever. */
+/** Tests that a write with an unknown outcome can be resolved, and that the resolution is final. */
 class UnknownOutcomeIT {
   private static final int ROUNDS = Scale.of(2, 10);
   private static final int WRITERS = 16;
-  private static final Duration IMPATIENT = Duration.ofMillis(300);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
-  /** Below the shortest election time-out: over before anybody else can lead. */
-  private static final Duration TOO_SHORT = Duration.ofMillis(100);
+  /**
+   * A timeout below the minimum election timeout, so that the call fails before a new leader can be
+   * elected.
+   */
+  private static final Duration BELOW_ELECTION_TIMEOUT = Duration.ofMillis(100);
 
-  /** Must outlast a failover, because outcomes are resolved after it. */
+  /** The session TTL. It must outlast a failover, because outcomes are resolved afterward. */
   private static final Duration SESSION_TTL = Duration.ofSeconds(10);
 
   @RegisterExtension
@@ -45,110 +48,116 @@ class UnknownOutcomeIT {
   private final Cluster cluster = SHARED.get();
 
   @Test
-  void whatIsResolvedAsNotAppliedNeverAppearsAndTheRestIsThere() throws Exception {
-    var settled = new HashMap<String, Boolean>();
+  void resolvedOutcomesMatchTheFinalState() throws Exception {
+    var resolved = new HashMap<String, Boolean>();
     for (var round = 0; round < ROUNDS; round++) {
-      settleOnce(round, settled);
+      runRound(round, resolved);
     }
     cluster.awaitEqualDigests();
     var kv = cluster.client().kv();
-    settled.forEach(
+    resolved.forEach(
         (key, applied) ->
             assertEquals(applied, kv.get(key).found(), key + " resolved: " + applied));
-    var applied = settled.values().stream().filter(each -> each).count();
-    Report.line("%d unknown outcomes resolved, %d as applied", settled.size(), applied);
-    assertTrue(settled.size() > applied, "none was resolved as not applied: the test shows little");
+    var applied = resolved.values().stream().filter(each -> each).count();
+    Report.line("%d unknown outcomes resolved, %d as applied", resolved.size(), applied);
+    assertTrue(resolved.size() > applied, "inconclusive: no write was resolved as not applied");
   }
 
-  private void settleOnce(int round, Map<String, Boolean> settled) throws Exception {
-    try (var impatient = cluster.clientBuilder().timeout(IMPATIENT).build()) {
-      impatient.kv().withTimeout(Cluster.SOON).put("unknown/first", "session opened");
+  private void runRound(int round, Map<String, Boolean> resolved) throws Exception {
+    try (var shortTimeoutClient = cluster.clientBuilder().timeout(SHORT_TIMEOUT).build()) {
+      shortTimeoutClient.kv().withTimeout(Cluster.SOON).put("unknown/first", "session opened");
       var leader = cluster.leader();
-      List<Unknown> unknown;
+      List<UnknownWrite> unknown;
       try {
-        unknown = writeAgainst(impatient, round, leader::pause);
-        // Half while it is still frozen, by the next leader; the others once it is back.
-        resolve(unknown.subList(0, unknown.size() / 2), settled);
+        unknown = writeDuringFault(shortTimeoutClient, round, leader::pause);
+        // Resolve half on the new leader while the old one is still paused, and the rest after it
+        // resumes.
+        resolve(unknown.subList(0, unknown.size() / 2), resolved);
       } finally {
         leader.resume();
       }
-      resolve(unknown, settled);
+      resolve(unknown, resolved);
     }
   }
 
   /**
-   * Writes with many threads and strikes in the middle. What was on its way then may have been
-   * applied; what is written to the frozen leader afterwards waits in its socket until it is back.
+   * Writes from many threads, injects the fault midway, and returns the writes with unknown
+   * outcomes. Writes in flight at that point may have been applied. Later writes wait in the paused
+   * leader's socket buffer until it resumes.
    */
-  private static List<Unknown> writeAgainst(QuorateClient impatient, int round, Runnable strike)
-      throws Exception {
-    var before = new ConcurrentLinkedQueue<Unknown>();
-    var after = new ConcurrentLinkedQueue<Unknown>();
+  private static List<UnknownWrite> writeDuringFault(
+      QuorateClient shortTimeoutClient, int round, Runnable injectFault) throws Exception {
+    var before = new ConcurrentLinkedQueue<UnknownWrite>();
+    var after = new ConcurrentLinkedQueue<UnknownWrite>();
     try (var executor = Executors.newFixedThreadPool(2 * WRITERS)) {
       for (var writer = 0; writer < WRITERS; writer++) {
         var prefix = "unknown/%d/%d/".formatted(round, writer);
-        executor.execute(() -> writeUntilUnknown(impatient.kv(), prefix, before));
+        executor.execute(() -> writeUntilUnknown(shortTimeoutClient.kv(), prefix, before));
       }
-      strike.run();
+      injectFault.run();
       for (var writer = 0; writer < WRITERS; writer++) {
         var prefix = "unknown/%d/%d/late/".formatted(round, writer);
         executor.execute(
-            () -> writeUntilUnknown(impatient.kv().withTimeout(TOO_SHORT), prefix, after));
+            () ->
+                writeUntilUnknown(
+                    shortTimeoutClient.kv().withTimeout(BELOW_ELECTION_TIMEOUT), prefix, after));
       }
     }
-    // In turns, so that each half has some of both.
-    var all = new ArrayList<Unknown>();
+    // Interleave the two groups, so that each half of the list contains both kinds.
+    var all = new ArrayList<UnknownWrite>();
     while (!before.isEmpty() || !after.isEmpty()) {
       Stream.of(before, after).map(Queue::poll).filter(Objects::nonNull).forEach(all::add);
     }
     return all;
   }
 
-  private static void writeUntilUnknown(Kv kv, String prefix, Collection<Unknown> unknown) {
+  private static void writeUntilUnknown(Kv kv, String prefix, Collection<UnknownWrite> unknown) {
     for (var number = 0; true; number++) {
       try {
         kv.put(prefix + number, "value");
       } catch (QuorateException e) {
         if (e.outcome() == Outcome.UNKNOWN) {
-          unknown.add(new Unknown(prefix + number, e.operationId().orElseThrow()));
+          unknown.add(new UnknownWrite(prefix + number, e.operationId().orElseThrow()));
         }
         return;
       }
     }
   }
 
-  private void resolve(List<Unknown> unknown, Map<String, Boolean> settled) {
-    for (var each : unknown) {
-      var answer = patient(() -> cluster.client().resolve(each.operation()).applied());
-      var before = settled.put(each.key(), answer);
-      assertTrue(before == null || before == answer, each.key() + " was resolved otherwise");
+  private void resolve(List<UnknownWrite> unknown, Map<String, Boolean> resolved) {
+    for (var write : unknown) {
+      var applied = retryUntilResolved(() -> cluster.client().resolve(write.operation()).applied());
+      var before = resolved.put(write.key(), applied);
+      assertTrue(
+          before == null || before == applied,
+          write.key() + " was resolved differently the second time");
     }
   }
 
-  private record Unknown(String key, OperationId operation) {}
+  private record UnknownWrite(String key, OperationId operation) {}
 
-  private boolean patient(Await.Question<Boolean> question) {
+  private boolean retryUntilResolved(Await.Question<Boolean> query) {
     return Await.value(
         "an unknown outcome is resolved",
         Cluster.SOON,
-        () -> java.util.Optional.of(question.ask()),
+        () -> java.util.Optional.of(query.ask()),
         cluster::describe);
   }
 
   @Test
-  void anExpiredSessionIsToldSo() {
-    try (var silent = cluster.clientBuilder().build()) {
-      var operation = silent.kv().put("silent", "1").write().operationId();
-      // Only entries move the cluster's time, so others must write meanwhile.
+  void resolveFailsAfterTheSessionExpires() {
+    try (var idleClient = cluster.clientBuilder().build()) {
+      var operation = idleClient.kv().put("silent", "1").write().operationId();
+      // Cluster time advances only with log entries, so another client must keep writing.
       Await.until(
-          "the session of a silent client expires",
+          "the session of an idle client expires",
           Cluster.SOON,
           () -> {
             cluster.client().kv().put("noise", "x");
             return isExpired(operation);
           },
           cluster::describe);
-      assertThrows(SessionExpiredException.class, () -> silent.resolve(operation));
+      assertThrows(SessionExpiredException.class, () -> idleClient.resolve(operation));
     }
   }
 

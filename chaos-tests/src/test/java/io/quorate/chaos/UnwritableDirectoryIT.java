@@ -16,36 +16,45 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A folder of one node, or of all, takes no writes for a time. No process is restarted. */
+/**
+ * Makes a directory temporarily unwritable on one node or on all nodes, and checks that the cluster
+ * recovers without a restart.
+ */
 @Tag(Tier.STORAGE)
 class UnwritableDirectoryIT {
-  private static final Duration FAULT = Duration.ofSeconds(Scale.of(3, 15));
+  private static final Duration FAULT_DURATION = Duration.ofSeconds(Scale.of(3, 15));
 
-  /** The promise is 10 s; the rest is for a machine that is busy with other things. */
-  private static final Duration BOUND = Duration.ofSeconds(Scale.of(40, 10));
+  /**
+   * The time limit for the first write after the fault. The documented bound is 10 s; the
+   * reduced-scale run allows more for a busy machine.
+   */
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(40, 10));
 
   @SuppressWarnings("ImmutableEnumChecker") // method references without state
   private enum Part {
-    /** {@code raft-meta} can't be replaced; entries go on into the open segment of the log. */
+    /**
+     * {@code raft-meta} cannot be replaced, but entries can still be appended to the open log
+     * segment.
+     */
     VOTE(node -> node.group().resolve("current"), false),
     LOG(node -> node.group().resolve("current"), true),
     STATE(node -> node.group().resolve("state"), true),
     EVERYTHING(ClusterNode::data, true);
 
-    final Function<ClusterNode, Path> folder;
+    final Function<ClusterNode, Path> directory;
     final boolean files;
 
-    Part(Function<ClusterNode, Path> folder, boolean files) {
-      this.folder = folder;
+    Part(Function<ClusterNode, Path> directory, boolean files) {
+      this.directory = directory;
       this.files = files;
     }
   }
 
-  private record Cell(Part part, boolean underLoad, boolean all, boolean election) {}
+  private record TestCase(Part part, boolean underLoad, boolean all, boolean election) {}
 
   @Test
-  void aNodeIsBackOnceItsFoldersTakeWritesAgain() throws Exception {
-    Privileged.require("a folder that takes no writes", Privileges.missingForUnwritableFolders());
+  void nodeRecoversOnceItsDirectoriesAreWritableAgain() throws Exception {
+    Privileged.require("an unwritable directory", Privileges.missingForUnwritableFolders());
     Cluster.named("unwritable")
         .preset("lan")
         .set("state.flush_interval", "1s")
@@ -60,74 +69,81 @@ class UnwritableDirectoryIT {
             "ERROR RaftStorage Failed writing configuration to file:")
         .run(
             cluster -> {
-              for (var cell : cells()) {
-                strike(cluster, cell);
+              for (var testCase : testCases()) {
+                runTestCase(cluster, testCase);
               }
             });
   }
 
-  private static List<Cell> cells() {
-    var all = new ArrayList<Cell>();
+  private static List<TestCase> testCases() {
+    var all = new ArrayList<TestCase>();
     for (var part : Part.values()) {
       for (var bits = 0; bits < 8; bits++) {
-        all.add(new Cell(part, (bits & 1) > 0, (bits & 2) > 0, (bits & 4) > 0));
+        all.add(new TestCase(part, (bits & 1) > 0, (bits & 2) > 0, (bits & 4) > 0));
       }
     }
     var sample =
         List.of(
-            new Cell(Part.VOTE, false, true, true),
-            new Cell(Part.LOG, true, false, true),
-            new Cell(Part.STATE, true, false, false),
-            new Cell(Part.EVERYTHING, true, true, false));
+            new TestCase(Part.VOTE, false, true, true),
+            new TestCase(Part.LOG, true, false, true),
+            new TestCase(Part.STATE, true, false, false),
+            new TestCase(Part.EVERYTHING, true, true, false));
     return Scale.isFull() ? all : sample;
   }
 
-  private static void strike(Cluster cluster, Cell cell) throws Exception {
+  private static void runTestCase(Cluster cluster, TestCase testCase) throws Exception {
     var pids = cluster.nodes().stream().map(ClusterNode::pid).toList();
-    var some = cell.underLoad() ? 50 : 0;
-    try (var load = Load.start(cluster.client(), cell.underLoad() ? 2 : 0)) {
-      load.awaitAcknowledged(some);
-      Report.line("%s: first write after %d ms", cell, firstWriteAfter(cluster, cell).toMillis());
+    var expectedWrites = testCase.underLoad() ? 50 : 0;
+    try (var load = Load.start(cluster.client(), testCase.underLoad() ? 2 : 0)) {
+      load.awaitAcknowledged(expectedWrites);
+      Report.line(
+          "%s: first write after %d ms", testCase, firstWriteAfter(cluster, testCase).toMillis());
       cluster.awaitAllServing();
-      load.awaitAcknowledged(some);
+      load.awaitAcknowledged(expectedWrites);
       load.stop();
       load.verify(cluster);
     }
-    assertEquals(pids, cluster.nodes().stream().map(ClusterNode::pid).toList(), "no restart");
+    assertEquals(
+        pids,
+        cluster.nodes().stream().map(ClusterNode::pid).toList(),
+        "no node should have restarted");
   }
 
-  /** Counted from the moment in which the folders take writes again. */
-  private static Duration firstWriteAfter(Cluster cluster, Cell cell) throws Exception {
+  /** Injects the fault and returns the time from its removal to the first acknowledged write. */
+  private static Duration firstWriteAfter(Cluster cluster, TestCase testCase) throws Exception {
     var leader = cluster.leader();
-    var folders = new ArrayList<UnwritableDirectory>();
+    var directories = new ArrayList<UnwritableDirectory>();
     try {
-      for (var node : victims(cluster, cell)) {
-        folders.add(make(cell.part(), node));
+      for (var node : victims(cluster, testCase)) {
+        directories.add(makeUnwritable(testCase.part(), node));
       }
-      if (cell.election()) {
-        leader.pause(); // until the others have gone on without it
+      if (testCase.election()) {
+        leader.pause(); // forces the other nodes to hold an election
       }
-      Thread.sleep(FAULT);
-      folders.forEach(UnwritableDirectory::close);
-      return FirstWrite.after(System.nanoTime(), cluster.client(), BOUND);
+      Thread.sleep(FAULT_DURATION);
+      directories.forEach(UnwritableDirectory::close);
+      return FirstWrite.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
     } finally {
-      folders.forEach(UnwritableDirectory::close);
+      directories.forEach(UnwritableDirectory::close);
       if (leader.isPaused()) {
         leader.resume();
       }
     }
   }
 
-  /** One: the leader, or a follower without which nobody can be elected. */
-  private static List<ClusterNode> victims(Cluster cluster, Cell cell) {
-    return cell.all()
+  /**
+   * Returns the nodes to affect: all nodes, the leader, or, in an election scenario, a follower
+   * whose vote is required.
+   */
+  private static List<ClusterNode> victims(Cluster cluster, TestCase testCase) {
+    return testCase.all()
         ? cluster.nodes()
-        : List.of(cell.election() ? cluster.followers().getFirst() : cluster.leader());
+        : List.of(testCase.election() ? cluster.followers().getFirst() : cluster.leader());
   }
 
-  private static UnwritableDirectory make(Part part, ClusterNode node) {
+  private static UnwritableDirectory makeUnwritable(Part part, ClusterNode node) {
     return part.files
-        ? UnwritableDirectory.make(part.folder.apply(node))
-        : UnwritableDirectory.makeWithoutFiles(part.folder.apply(node));
+        ? UnwritableDirectory.make(part.directory.apply(node))
+        : UnwritableDirectory.makeWithoutFiles(part.directory.apply(node));
   }
 }

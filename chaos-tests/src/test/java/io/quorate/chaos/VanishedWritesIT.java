@@ -9,18 +9,21 @@ import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What vanishes with a primary; {@code lab/vanished-writes} plays many rounds. */
+/**
+ * Tests whether clients can observe writes that are later lost with a primary. {@code
+ * lab/vanished-writes} runs many more rounds.
+ */
 @Tag(Tier.PRIMARY)
 class VanishedWritesIT {
   @RepeatedTest(2)
-  void nobodyHadSeenWhatVanishes(RepetitionInfo round) throws Exception {
+  void semiSyncNeverLosesAnObservedWrite(RepetitionInfo round) throws Exception {
     var outcome = VanishedWrites.round(Seed.value() + round.getCurrentRepetition(), "semi-sync");
     assertEquals(List.of(), outcome.vanished());
   }
 
-  /** Else the test above would show nothing. */
+  /** A control experiment that shows that the semi-sync test is able to fail. */
   @Test
-  void whereAWriteWaitsForNobodyMuchOfItWasSeen() throws Exception {
+  void asyncLosesObservedWrites() throws Exception {
     assertFalse(VanishedWrites.round(Seed.value(), "async").vanished().isEmpty());
   }
 }

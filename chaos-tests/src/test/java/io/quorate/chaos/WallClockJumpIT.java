@@ -15,60 +15,69 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The wall clock of the leader jumps two days ahead, past every time to live. */
+/**
+ * Moves the leader's wall clock two days ahead, past every TTL, and checks that no lease or session
+ * expires.
+ */
 @Tag(Tier.CONSENSUS)
 class WallClockJumpIT {
   private static final Duration JUMP = Duration.ofDays(2);
   private static final Duration TTL = Duration.ofMinutes(10);
 
-  /** Cluster time that must pass in entries after each change, so that an expiry would be seen. */
-  private static final long WATCHED_MS = 1_500;
+  /**
+   * How far cluster time must advance in the log after each change, so that a wrong expiration
+   * would show up.
+   */
+  private static final long OBSERVATION_MS = 1_500;
 
-  private static final Path FOLDER = Path.of("target", "chaos", "clock");
+  private static final Path DIRECTORY = Path.of("target", "chaos", "clock");
 
-  /** What must outlive every jump. */
-  private record Bound(Lease lease, QuorateClient quiet, long sessionId, long grantedAt) {}
+  /** The lease and the session that must survive every clock jump. */
+  private record LeaseAndSession(
+      Lease lease, QuorateClient idleClient, long sessionId, long grantedAt) {}
 
   @Test
   void expiresNoLeaseAndNoSession() throws Exception {
     Privileged.require("a wrong wall clock", Privileges.missingForClocks());
-    var clock = WallClock.compile(FOLDER);
+    var clock = WallClock.compile(DIRECTORY);
     Cluster.named("wall-clock")
         .environment(clock::environment)
         .run(cluster -> jump(cluster, clock));
   }
 
   private void jump(Cluster cluster, WallClock clock) {
-    try (var quiet = cluster.clientBuilder().build()) {
-      jump(cluster, clock, quiet);
+    try (var idleClient = cluster.clientBuilder().build()) {
+      jump(cluster, clock, idleClient);
     }
   }
 
-  private void jump(Cluster cluster, WallClock clock, QuorateClient quiet) {
+  private void jump(Cluster cluster, WallClock clock, QuorateClient idleClient) {
     var lease = cluster.client().leases().grant(TTL);
-    var put = quiet.kv().put("bound", "1", PutOptions.defaults().withLease(lease.id()));
+    var put = idleClient.kv().put("bound", "1", PutOptions.defaults().withLease(lease.id()));
     var sessionId = put.write().operationId().sessionId();
-    var bound = new Bound(lease, quiet, sessionId, System.nanoTime());
+    var state = new LeaseAndSession(lease, idleClient, sessionId, System.nanoTime());
 
-    var wrong = cluster.leader();
-    clock.set(wrong, JUMP);
-    watch(cluster, bound, "the leader's clock jumped ahead");
+    var skewed = cluster.leader();
+    clock.set(skewed, JUMP);
+    assertNothingExpires(cluster, state, "the leader's clock jumped ahead");
 
     var other = cluster.followers().getFirst();
-    lead(cluster, other);
-    watch(cluster, bound, "leadership left the wrong clock");
+    makeLeader(cluster, other);
+    assertNothingExpires(
+        cluster, state, "leadership moved away from the node with the wrong clock");
 
-    lead(cluster, wrong);
-    watch(cluster, bound, "leadership came to the wrong clock");
+    makeLeader(cluster, skewed);
+    assertNothingExpires(cluster, state, "leadership moved to the node with the wrong clock");
 
-    clock.set(wrong, Duration.ZERO);
-    watch(cluster, bound, "the clock jumped back");
+    clock.set(skewed, Duration.ZERO);
+    assertNothingExpires(cluster, state, "the clock jumped back");
   }
 
-  // A node with a wrong clock may be avoided as leader; then it is made the only choice.
-  private void lead(Cluster cluster, ClusterNode target) {
+  // Transfers leadership to the target explicitly, because the cluster may avoid choosing a node
+  // with a wrong clock.
+  private void makeLeader(Cluster cluster, ClusterNode target) {
     Await.until(
-        target + " leads",
+        target + " is the leader",
         Cluster.SOON,
         () -> {
           if (cluster.leader() != target) {
@@ -79,29 +88,32 @@ class WallClockJumpIT {
         cluster::describe);
   }
 
-  private void watch(Cluster cluster, Bound bound, String when) {
+  private void assertNothingExpires(Cluster cluster, LeaseAndSession state, String when) {
     var start = System.nanoTime();
-    var timeAtFirst = cluster.status(cluster.leader()).timeMs();
+    var initialTime = cluster.status(cluster.leader()).timeMs();
     Await.until(
-        "cluster time goes on after " + when,
+        "cluster time advances after " + when,
         Cluster.SOON,
         () -> {
           cluster.client().kv().put("noise", "x");
-          return cluster.status(cluster.leader()).timeMs() - timeAtFirst >= WATCHED_MS;
+          return cluster.status(cluster.leader()).timeMs() - initialTime >= OBSERVATION_MS;
         },
         cluster::describe);
-    var passed = cluster.status(cluster.leader()).timeMs() - timeAtFirst;
+    var passed = cluster.status(cluster.leader()).timeMs() - initialTime;
     var real = (System.nanoTime() - start) / 1_000_000;
-    Report.line("%s: cluster time went %d ms in %d ms", when, passed, real);
+    Report.line("%s: cluster time advanced %d ms in %d ms", when, passed, real);
     assertTrue(passed < real * 1.2 + 1_000, "cluster time jumped by " + passed + " ms");
 
-    var kept = cluster.client().leases().get(bound.lease().id()).orElseThrow();
-    var age = Duration.ofNanos(System.nanoTime() - bound.grantedAt());
+    var kept = cluster.client().leases().get(state.lease().id()).orElseThrow();
+    var age = Duration.ofNanos(System.nanoTime() - state.grantedAt());
     assertTrue(
         kept.lease().remaining().compareTo(TTL.minus(age.multipliedBy(2)).minusSeconds(2)) > 0,
-        () -> when + ": of the lease remains only " + kept.lease().remaining() + " after " + age);
+        () -> when + ": the lease has only " + kept.lease().remaining() + " left after " + age);
     assertEquals("1", cluster.client().kv().get("bound").valueString().orElse("expired"));
-    var put = bound.quiet().kv().put("session", when);
-    assertEquals(bound.sessionId(), put.write().operationId().sessionId(), "the session is known");
+    var put = state.idleClient().kv().put("session", when);
+    assertEquals(
+        state.sessionId(),
+        put.write().operationId().sessionId(),
+        "the session should not have expired");
   }
 }

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The primary of a cluster from {@code quorate up} loses its disk while its replica is down. */
+/**
+ * Tests a cluster created by {@code quorate up} whose primary loses its disk while the replica is
+ * down.
+ */
 class WipedPrimaryIT {
   @TempDir private Path root;
   private final int port = Ports.blocks(2);
@@ -39,7 +42,7 @@ class WipedPrimaryIT {
   }
 
   @Test
-  void itDoesNotBootstrapAndIfItIsAllowedToItsHaltSurvivesARestart() {
+  void doesNotBootstrapByDefaultAndStaysHaltedAfterAForcedBootstrap() {
     try (var _ = startAsSupervisor("")) {
       var status = awaitStatus("membership.allow_bootstrap is false");
       assertFalse(status.contains("\"leader\":\"n1\""), status);
@@ -58,7 +61,10 @@ class WipedPrimaryIT {
     }
   }
 
-  /** Unlike {@code quorate start}, a supervisor uses the configuration file as it is. */
+  /**
+   * Starts n1 the way a process supervisor would. Unlike {@code quorate start}, a supervisor uses
+   * the configuration file unchanged.
+   */
   private ServerProcess startAsSupervisor(String environment) {
     var line = environment + " ./quorate-server --config cluster/n1/quorate.yaml";
     return new CommandLine(root).type(line.strip(), root.resolve("log"));

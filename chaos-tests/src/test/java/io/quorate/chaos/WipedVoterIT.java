@@ -8,18 +8,24 @@ import io.quorate.client.ReadPreference;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A wiped node must not help to elect a leader that lacks what it had itself acknowledged. */
+/**
+ * Tests that a wiped node does not help elect a leader that lacks a write which the node
+ * acknowledged before the wipe.
+ */
 class WipedVoterIT {
-  /** Several election time-outs of the preset. */
-  private static final Duration LONG_ENOUGH = Duration.ofSeconds(8);
+  /**
+   * How long to check that no leader is elected. This spans several election timeouts of the
+   * preset.
+   */
+  private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(8);
 
   @Test
-  void doesNotVoteAnAcknowledgedWriteAway() throws Exception {
+  void wipedNodeCannotElectALeaderThatLacksAnAcknowledgedWrite() throws Exception {
     Cluster.named("wiped-voter").run(this::wipeOneWhileAnotherLags);
   }
 
   private void wipeOneWhileAnotherLags(Cluster cluster) {
-    var holder = cluster.leader();
+    var leader = cluster.leader();
     var wiped = cluster.followers().getFirst();
     var lagging = cluster.followers().getLast();
     var oldId = cluster.status(wiped).nodeId();
@@ -28,18 +34,19 @@ class WipedVoterIT {
     cluster.client().kv().put("precious", "acknowledged");
     wiped.kill();
     wiped.wipe();
-    holder.kill();
+    leader.kill();
     wiped.start();
     lagging.resume();
 
-    // The two that are left lack the write, or do not know that they had it: they must not lead.
+    // One running node never received the write and the other has lost it, so neither may become
+    // the leader.
     Await.during(
         "no leader without the acknowledged write",
-        LONG_ENOUGH,
+        OBSERVATION_PERIOD,
         () -> cluster.readyLeader().isEmpty(),
         cluster::describe);
 
-    holder.start();
+    leader.start();
     cluster.awaitWritable(Cluster.SOON);
     cluster.awaitAllServing();
     assertNotEquals(oldId, cluster.status(wiped).nodeId());
@@ -47,6 +54,9 @@ class WipedVoterIT {
     assertEquals("acknowledged", kv.get("precious").valueString().orElse("lost"));
     assertEquals(
         "acknowledged",
-        kv.withPreference(ReadPreference.SECONDARY).get("precious").valueString().orElse("lost"));
+        kv.withReadPreference(ReadPreference.SECONDARY)
+            .get("precious")
+            .valueString()
+            .orElse("lost"));
   }
 }

@@ -17,15 +17,17 @@ import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes with data and a witness, which votes and keeps the log. */
+/**
+ * Tests a cluster of two data nodes and a witness, which votes and stores the log but has no data.
+ */
 class WitnessIT {
-  /** More than the nodes keep of their logs. */
+  /** The amount of data to write, chosen to exceed the nodes' log retention. */
   private static final int MEGABYTES = 24;
 
-  private static final long SMALL = 2 << 20;
+  private static final long MAX_WITNESS_BYTES = 2 << 20;
 
   @Test
-  void oneOfTwoNodesTakesOverByItself() throws Exception {
+  void witnessEnablesAutomaticFailoverBetweenTwoNodes() throws Exception {
     Cluster.named("witness")
         .nodes(2)
         .laterNodes(1)
@@ -36,24 +38,27 @@ class WitnessIT {
         .set("state.flush_bytes", "1MiB")
         .run(
             cluster -> {
-              assertTrue(warnings(cluster).contains("nobody would take over"), warnings(cluster));
-              writeMuch(cluster);
+              assertTrue(
+                  warnings(cluster).contains("automatic failover is not possible"),
+                  warnings(cluster));
+              writeBeyondLogRetention(cluster);
               var witness = cluster.node(3);
               witness.start("node.intended=witness");
-              cluster.awaitAllServing(Cluster.SOON.multipliedBy(2)); // its first start
+              cluster.awaitAllServing(Cluster.SOON.multipliedBy(2)); // the first start is slower
               Await.until(
-                  "the witness votes",
+                  "the witness becomes a voter",
                   Cluster.SOON,
                   () -> cluster.status(witness).role().equals("witness"),
                   cluster::describe);
               assertEquals("", warnings(cluster));
-              assertTrue(cluster.status(witness).bytesReceived() < SMALL, cluster::describe);
-              assertTrue(size(witness.group().resolve("state")) < SMALL);
+              assertTrue(
+                  cluster.status(witness).bytesReceived() < MAX_WITNESS_BYTES, cluster::describe);
+              assertTrue(size(witness.group().resolve("state")) < MAX_WITNESS_BYTES);
 
               try (var load = Load.start(cluster.client(), 2)) {
                 load.awaitAcknowledged(50);
-                for (var i = 0; i < 2; i++) { // there and back
-                  var killed = killedLeader(cluster);
+                for (var i = 0; i < 2; i++) { // fail over and fail back
+                  var killed = killLeader(cluster);
                   load.awaitAcknowledged(50);
                   killed.start();
                   cluster.awaitAllServing();
@@ -65,49 +70,53 @@ class WitnessIT {
                 load.stop();
                 load.verify(cluster);
               }
-              cluster.client().kv().withConcern(WriteConcern.parse("all:applied")).put("all", "1");
-              onlyTheWitnessHasTheNewestLog(cluster, witness);
-              refusedWithoutTheOthers(cluster, witness);
+              cluster
+                  .client()
+                  .kv()
+                  .withWriteConcern(WriteConcern.parse("all:applied"))
+                  .put("all", "1");
+              failOverWhenOnlyTheWitnessIsUpToDate(cluster, witness);
+              assertLeaderAloneRejectsWrites(cluster, witness);
             });
   }
 
-  private static void onlyTheWitnessHasTheNewestLog(Cluster cluster, ClusterNode witness) {
-    var behind = other(cluster, witness);
+  private static void failOverWhenOnlyTheWitnessIsUpToDate(Cluster cluster, ClusterNode witness) {
+    var behind = dataFollower(cluster, witness);
     behind.pause();
     for (var i = 0; i < 20; i++) {
       cluster.client().kv().put("newest/" + i, "here");
     }
-    var dead = killedLeader(cluster);
+    var dead = killLeader(cluster);
     behind.resume();
     cluster.awaitWritable(Cluster.SOON);
     for (var i = 0; i < 20; i++) {
       assertEquals("here", cluster.client().kv().get("newest/" + i).valueString().orElse("lost"));
     }
     assertEquals(behind, cluster.leader());
-    witness.awaitLogged("hands leadership over", Cluster.SOON);
+    witness.awaitLogged("transferring leadership", Cluster.SOON);
     dead.start();
     cluster.awaitAllServing();
   }
 
-  private static void refusedWithoutTheOthers(Cluster cluster, ClusterNode witness) {
-    var replica = other(cluster, witness);
+  private static void assertLeaderAloneRejectsWrites(Cluster cluster, ClusterNode witness) {
+    var replica = dataFollower(cluster, witness);
     replica.kill();
     witness.kill();
     var kv = cluster.client().kv().withTimeout(Duration.ofSeconds(5));
-    var refused = assertThrows(QuorateException.class, () -> kv.put("key", "value"));
-    Report.line("%s", refused);
-    assertTrue(refused.toString().contains(replica.name()), refused::toString);
-    assertTrue(refused.toString().contains(witness.name()), refused::toString);
+    var rejection = assertThrows(QuorateException.class, () -> kv.put("key", "value"));
+    Report.line("%s", rejection);
+    assertTrue(rejection.toString().contains(replica.name()), rejection::toString);
+    assertTrue(rejection.toString().contains(witness.name()), rejection::toString);
     replica.start();
     cluster.awaitWritable(Cluster.SOON);
     witness.start();
   }
 
-  private static ClusterNode other(Cluster cluster, ClusterNode witness) {
+  private static ClusterNode dataFollower(Cluster cluster, ClusterNode witness) {
     return cluster.followers().stream().filter(node -> node != witness).findFirst().orElseThrow();
   }
 
-  private static ClusterNode killedLeader(Cluster cluster) {
+  private static ClusterNode killLeader(Cluster cluster) {
     var leader = cluster.leader();
     leader.kill();
     return leader;
@@ -117,17 +126,17 @@ class WitnessIT {
     return String.join("\n", cluster.client().admin().status().warnings());
   }
 
-  private static void writeMuch(Cluster cluster) {
+  private static void writeBeyondLogRetention(Cluster cluster) {
     var value = new byte[1 << 20];
-    var random = new Random(5); // else it would be compressed away
+    var random = new Random(5); // incompressible values
     for (var i = 0; i < MEGABYTES; i++) {
       random.nextBytes(value);
       cluster.client().kv().put(Bytes.utf8("much/" + i % 4), Bytes.of(value));
     }
   }
 
-  private static long size(Path folder) throws IOException {
-    try (var files = Files.walk(folder)) {
+  private static long size(Path directory) throws IOException {
+    try (var files = Files.walk(directory)) {
       return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
     }
   }

@@ -57,7 +57,7 @@ record VersionClaims(String key, List<Operation> operations) {
         continue;
       }
       var met = write.ok() ? version.previous() : version;
-      if (met.meets(expected) == write.ok()) {
+      if (met.satisfies(expected) == write.ok()) {
         continue;
       }
       var replaced = write.ok() ? writers.get(met) : null;

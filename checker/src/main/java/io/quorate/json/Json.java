@@ -17,8 +17,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JSON of plain values: maps, lists, strings, numbers, booleans and null. A streaming generator and
- * no object mapper: the mapper would cost more time than many commands take.
+ * Reads and writes JSON as plain values: maps, lists, strings, numbers, booleans and null. Uses
+ * Jackson's streaming API, because initializing an object mapper takes longer than many commands
+ * do.
  */
 public final class Json {
   public static final JsonFactory FACTORY = new JsonFactory();
@@ -48,13 +49,13 @@ public final class Json {
     return new Fields();
   }
 
-  /** One line, no line end. */
+  /** Serializes a value as one line of JSON, without a line terminator. */
   public static String text(@Nullable Object value) {
     var text = new StringWriter();
     try (var generator = FACTORY.createGenerator(text)) {
       write(generator, value);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // a StringWriter does not fail
+      throw new UncheckedIOException(e); // unreachable with a StringWriter
     }
     return text.toString();
   }
@@ -73,19 +74,22 @@ public final class Json {
         throw new JsonParseException(parser, "expected the end after one JSON value");
       }
       return value;
-    } catch (JsonProcessingException wrong) {
-      throw wrong;
+    } catch (JsonProcessingException e) {
+      throw e;
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // a String does not fail
+      throw new UncheckedIOException(e); // unreachable when parsing a String
     }
   }
 
-  /** What is wrong, without the parser's remarks on its source. */
-  public static String reason(JsonProcessingException wrong) {
-    return wrong.getOriginalMessage().replaceFirst(" \\([^()]*\\[Source: .*", "");
+  /** Returns the parse error's message without Jackson's description of the input source. */
+  public static String reason(JsonProcessingException e) {
+    return e.getOriginalMessage().replaceFirst(" \\([^()]*\\[Source: .*", "");
   }
 
-  /** The value at which the parser stands, which then stands at its last token. */
+  /**
+   * Reads the value that starts at the parser's current token, and leaves the parser at the value's
+   * last token.
+   */
   public static @Nullable Object read(JsonParser parser) throws IOException {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
@@ -115,7 +119,10 @@ public final class Json {
     };
   }
 
-  /** Printing a double takes at most 17 significant digits, so these are read as a double. */
+  /**
+   * Reads a decimal as a double if it has at most 17 significant digits, the most that a printed
+   * double needs, and as a {@link BigDecimal} if a double could lose information.
+   */
   private static Number decimal(JsonParser parser) throws IOException {
     var text = parser.getText();
     var digits = 0;

@@ -23,7 +23,7 @@ class JsonTest {
   }
 
   @Test
-  void readsWhatItWrites() throws Exception {
+  void roundTripsJson() throws Exception {
     var text = "{\"a\":[1,2.5,null,false,\"ü\\n\"],\"b\":{}}";
     assertEquals(text, Json.text(Json.parse(text)));
     assertEquals(Map.of(), Json.parse("{}"));
@@ -31,7 +31,7 @@ class JsonTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "{", "[1,", "nope", "{\"a\":}", "{a:1}"})
-  void refusesWhatIsNoJson(String text) {
+  void rejectsInvalidJson(String text) {
     assertThrows(JsonProcessingException.class, () -> Json.parse(text));
   }
 }

@@ -7,13 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** The command line's arguments as UTF-8. */
+/** Decodes the command-line arguments as UTF-8, regardless of the locale. */
 final class Arguments {
   private Arguments() {}
 
   /*
-   * In the C locale, which containers and cron have, the JVM decodes arguments as ASCII and all else is lost before main is called.
-   * Keys and values must not depend on the locale, so the bytes are read again where the system shows them.
+   * In the C locale, which is common in containers and cron jobs, the JVM decodes arguments as
+   * ASCII, so other characters are lost before main is called. Keys and values must not depend on
+   * the locale, so this method rereads the raw bytes from /proc/self/cmdline.
    */
   static String[] utf8(String[] args) {
     var encoding = System.getProperty("sun.jnu.encoding", "UTF-8");
@@ -21,11 +22,11 @@ final class Arguments {
     try {
       var line =
           new String(Files.readAllBytes(Path.of("/proc/self/cmdline")), StandardCharsets.UTF_8);
-      var all = line.split("\0", -1); // the last one is empty: each argument ends with a zero
+      var all = line.split("\0", -1); // NUL-terminated, so the last element is empty
       var end = all.length - 1;
       return end < args.length ? args : Arrays.copyOfRange(all, end - args.length, end);
     } catch (IOException e) {
-      return args; // not Linux
+      return args; // /proc exists only on Linux
     }
   }
 }

@@ -2,9 +2,14 @@ package io.quorate.cli;
 
 import io.quorate.client.QuorateClient;
 
-/** A verb that talks to the cluster: it is given a client, which is closed afterwards. */
+/**
+ * Base class for commands that connect to the cluster. Opens a client, runs the command, and closes
+ * the client.
+ */
 public abstract class ClientCommand extends Subcommand {
-  /** The work, bounded by {@code --timeout} per call. */
+  /**
+   * Runs the command and returns its exit code. Each client call is limited by {@code --timeout}.
+   */
   protected abstract int run(QuorateClient client) throws Exception;
 
   @Override

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
- * Why a command did not do what it was asked to, with its exit code and what scripts may want to
- * know.
+ * Signals that a command failed. Carries the exit code, the message, and the structured details
+ * that are printed with {@code -o json}.
  */
 public final class CommandFailure extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
@@ -39,12 +39,16 @@ public final class CommandFailure extends RuntimeException {
     this.explanation = explanation;
   }
 
-  /** It did not happen. */
+  /** Returns a generic failure with exit code 1, for a command that had no effect. */
   public static CommandFailure failed(String message) {
     return of(ExitCode.FAILED, "FAILED", message);
   }
 
-  /** A failure of the tool's own; {@code code} is an upper-case word, as in the protocol. */
+  /**
+   * Returns a failure that the CLI detected itself.
+   *
+   * @param code an uppercase error code, in the style of the protocol's error codes
+   */
   public static CommandFailure of(int exitCode, String code, String message) {
     return new CommandFailure(
         exitCode,
@@ -55,12 +59,15 @@ public final class CommandFailure extends RuntimeException {
         List.of());
   }
 
-  /** A failure that the client reports. */
+  /**
+   * Converts an exception from the client library, deriving the exit code from its outcome and
+   * error code.
+   */
   public static CommandFailure of(QuorateException e) {
     return of(exitCode(e), e);
   }
 
-  /** Of the server's own code, called here without a server. */
+  /** Converts an exception from server code that the CLI calls in-process. */
   static CommandFailure of(RequestException e) {
     var error = e.error();
     var code = error.getCode().name();
@@ -78,7 +85,7 @@ public final class CommandFailure extends RuntimeException {
     };
   }
 
-  /** The same, where the verb gives it another exit code. */
+  /** Converts an exception from the client library, using the given exit code. */
   public static CommandFailure of(int exitCode, QuorateException e) {
     var details = Json.fields().add("code", e.code().name()).add("outcome", e.outcome().name());
     var operation = e.operationId().map(OperationId::toString);
@@ -92,7 +99,7 @@ public final class CommandFailure extends RuntimeException {
       details
           .add("index", unmet.index())
           .add("acknowledged_by", unmet.acknowledgedBy())
-          .add("wanted", unmet.wanted());
+          .add("wanted", unmet.requiredMembers());
       if (unmet.result().orElse(null) instanceof OpResult.Transaction transaction) {
         details.add("succeeded", transaction.succeeded());
       }
@@ -108,18 +115,21 @@ public final class CommandFailure extends RuntimeException {
               .filter(id -> e.code() != ErrorCode.SESSION_EXPIRED)
               .map(
                   id ->
-                      "The outcome is not known. Settle it with: "
+                      "The outcome is unknown. To resolve it, run: "
                           + ToolName.NAME
                           + " resolve "
                           + id)
               .map(List::of)
-              .orElse(List.of("The outcome is not known."));
-      case APPLIED -> List.of("The write is committed and stays.");
+              .orElse(List.of("The outcome is unknown."));
+      case APPLIED -> List.of("The write is committed and will not be undone.");
       case NOT_APPLIED -> List.of();
     };
   }
 
-  /** Codes 2, 3 and 5 promise that nothing was applied, so the outcome takes precedence. */
+  /**
+   * Returns the exit code for a client exception. Exit codes 2, 3 and 5 guarantee that nothing was
+   * applied, so the outcome takes precedence over the error code.
+   */
   private static int exitCode(QuorateException e) {
     return e.outcome() == Outcome.NOT_APPLIED ? exitCode(e.code().name()) : ExitCode.UNKNOWN;
   }
@@ -142,7 +152,7 @@ public final class CommandFailure extends RuntimeException {
     };
   }
 
-  /** Returns a failure for a command that a safety check refused before it changed anything. */
+  /** Returns a failure for a command that a safety check rejected before anything was changed. */
   public static CommandFailure refused(String message) {
     return of(ExitCode.REFUSED, "REFUSED", message);
   }
@@ -173,10 +183,13 @@ public final class CommandFailure extends RuntimeException {
     }
   }
 
-  /** The same, told with where it happened before it and what follows from it after it. */
-  public CommandFailure within(String where, String consequence) {
-    var told = Stream.concat(explanation.stream(), Stream.of(consequence)).toList();
-    return new CommandFailure(exitCode, where + getMessage(), details, told);
+  /**
+   * Returns a copy of this failure with a prefix, such as a file position, before the message and
+   * an additional line of explanation after it.
+   */
+  public CommandFailure withContext(String prefix, String hint) {
+    var lines = Stream.concat(explanation.stream(), Stream.of(hint)).toList();
+    return new CommandFailure(exitCode, prefix + getMessage(), details, lines);
   }
 
   @Override
@@ -188,7 +201,7 @@ public final class CommandFailure extends RuntimeException {
     return exitCode;
   }
 
-  /** Tells it on stderr: one JSON object for scripts, sentences for people. */
+  /** Prints this failure to stderr, either as one JSON object or as plain text. */
   void report(Terminal terminal, boolean json) {
     if (json) {
       var error = Json.fields().addAll(details).add("message", getMessage());

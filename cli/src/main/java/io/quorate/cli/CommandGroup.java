@@ -5,8 +5,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * A word that does nothing by itself and needs one of its verbs: {@code kv}, {@code node}, the
- * tool's own name.
+ * Base class for commands that only group subcommands, such as {@code kv}, {@code node} and {@code
+ * quorate} itself. Running one without a subcommand is a usage error.
  */
 public abstract class CommandGroup implements Runnable {
   @Spec
@@ -19,7 +19,7 @@ public abstract class CommandGroup implements Runnable {
         spec.commandLine(),
         "'"
             + spec.qualifiedName()
-            + "' needs a verb: "
+            + "' requires a subcommand: "
             + String.join(", ", spec.subcommands().keySet()));
   }
 }

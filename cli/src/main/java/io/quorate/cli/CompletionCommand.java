@@ -3,15 +3,15 @@ package io.quorate.cli;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 
-/** {@code quorate generate-completion}. */
+/** Implements {@code quorate generate-completion}. */
 @Command(
     name = "generate-completion",
-    description = "Writes the completion script for bash and zsh.",
+    description = "Prints a shell completion script for bash and zsh.",
     footer = {"", "Example:", "  source <(quorate generate-completion)"})
 final class CompletionCommand extends Subcommand {
   @Override
   public Integer call() {
     output().text(AutoComplete.bash("quorate", spec().root().commandLine()));
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

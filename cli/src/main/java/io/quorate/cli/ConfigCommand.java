@@ -8,28 +8,29 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate config}: what a configuration means. */
+/** Groups the {@code quorate config} subcommands, which inspect a node's configuration. */
 @Command(
     name = "config",
-    description = "Shows a node's configuration.",
+    description = "Inspects a node's configuration.",
     subcommands = ConfigCommand.Explain.class)
 final class ConfigCommand extends CommandGroup {
 
   @Command(
       name = "explain",
       description = {
-        "Shows the effective settings, where each came from, and what they mean:",
-        "detection time, failures tolerated, outage the log covers."
+        "Shows the effective settings and the source of each value.",
+        "Also shows the resulting failure detection time, the number of failures tolerated, and the"
+            + " longest outage that the retained log covers."
       },
       footer = {"", "Example:", "  quorate config explain --config quorate.yaml --set preset=wan"})
   static final class Explain extends Subcommand {
-    @Option(names = "--config", paramLabel = "FILE", description = "The configuration, YAML.")
+    @Option(names = "--config", paramLabel = "FILE", description = "YAML configuration file.")
     private @Nullable Path config;
 
     @Option(
         names = "--set",
         paramLabel = "KEY=VALUE",
-        description = "Overrides a key of the file; may be repeated.")
+        description = "Overrides a setting in the configuration file. May be repeated.")
     private Map<String, String> settings = new TreeMap<>();
 
     @Override
@@ -39,7 +40,7 @@ final class ConfigCommand extends CommandGroup {
       } else {
         output().text(ConfigExplain.explain(config, settings).stripTrailing() + "\n");
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 }

@@ -9,11 +9,11 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Durations as people write them: {@code 500ms}, {@code 5s}, {@code 1.5s}, {@code 1m}, {@code 2h},
- * {@code 1d}.
+ * Parses and formats durations such as {@code 500ms}, {@code 5s}, {@code 1.5s}, {@code 1m}, {@code
+ * 2h} and {@code 1d}.
  */
 public final class Durations implements ITypeConverter<Duration> {
-  private static final Pattern FORM = Pattern.compile("(\\d{1,12}(?:\\.\\d{1,9})?)(ms|s|m|h|d)");
+  private static final Pattern PATTERN = Pattern.compile("(\\d{1,12}(?:\\.\\d{1,9})?)(ms|s|m|h|d)");
 
   @Override
   public Duration convert(String text) {
@@ -24,17 +24,20 @@ public final class Durations implements ITypeConverter<Duration> {
                     new TypeConversionException(
                         "'"
                             + text
-                            + "' is not a duration: write a number and its unit, such as 500ms, 5s,"
-                            + " 1m, 2h or 1d"));
+                            + "' is not a valid duration; use a number and a unit, such as 500ms,"
+                            + " 5s, 1m, 2h or 1d"));
     if (duration.isZero()) {
-      throw new TypeConversionException("'" + text + "' is too short: the least is 1ms");
+      throw new TypeConversionException("'" + text + "' is too short; the minimum is 1ms");
     }
     return duration;
   }
 
-  /** Empty when it is none; rounded to a millisecond, perhaps to nothing. */
+  /**
+   * Parses a duration and rounds it to milliseconds, so the result may be zero. Returns empty if
+   * the text is not a duration.
+   */
   static Optional<Duration> parse(String text) {
-    var matcher = FORM.matcher(text.strip().toLowerCase(Locale.ROOT));
+    var matcher = PATTERN.matcher(text.strip().toLowerCase(Locale.ROOT));
     if (!matcher.matches()) return Optional.empty();
     var unitMs =
         switch (matcher.group(2)) {
@@ -48,8 +51,11 @@ public final class Durations implements ITypeConverter<Duration> {
         Duration.ofMillis(Math.round(Double.parseDouble(matcher.group(1)) * unitMs)));
   }
 
-  /** The shortest form that {@link #convert} reads back, to a millisecond: {@code 1.5s}. */
-  public static String text(Duration duration) {
+  /**
+   * Formats a duration in a short form that {@link #convert} accepts, such as {@code 1.5s}.
+   * Fractions of a millisecond are dropped.
+   */
+  public static String format(Duration duration) {
     return DurationFormat.of(duration);
   }
 }

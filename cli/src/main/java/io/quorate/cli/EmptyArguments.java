@@ -13,11 +13,12 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
 /**
- * Refuses empty arguments before a verb runs. Most are shell variables that are not set, and an
- * empty prefix, folder or endpoint would otherwise mean everything or the default.
+ * Rejects empty arguments before a command runs. An empty argument usually comes from an unset
+ * shell variable, and an empty prefix, directory or endpoint would otherwise select all keys or the
+ * default.
  */
 public final class EmptyArguments implements IExecutionStrategy {
-  /** On an argument for which an empty text is as good as any other. */
+  /** Marks an option or parameter for which the empty string is a valid value. */
   @Retention(RetentionPolicy.RUNTIME)
   @Target(ElementType.FIELD)
   public @interface Allowed {}
@@ -26,16 +27,17 @@ public final class EmptyArguments implements IExecutionStrategy {
 
   @Override
   public int execute(ParseResult parsed) {
-    for (ParseResult each = parsed; each != null; each = each.subcommand()) refuse(each);
+    for (ParseResult command = parsed; command != null; command = command.subcommand())
+      rejectEmpty(command);
     return next.execute(parsed);
   }
 
-  private static void refuse(ParseResult parsed) {
+  private static void rejectEmpty(ParseResult parsed) {
     for (var arg : parsed.matchedArgs()) {
       if (arg.originalStringValues().contains("") && !isAllowed(arg)) {
         throw new ParameterException(
             parsed.commandSpec().commandLine(),
-            name(arg) + " is empty; is a shell variable not set?",
+            name(arg) + " is empty; check for an unset shell variable",
             arg,
             "");
       }

@@ -1,16 +1,16 @@
 package io.quorate.cli;
 
-/**
- * What the process' exit status tells a script. The numbers are part of the contract and never
- * change.
- */
+/** The exit codes of the CLI. Scripts depend on these values, so they must never change. */
 public final class ExitCode {
-  public static final int DONE = 0;
+  public static final int OK = 0;
 
-  /** It did not happen, or its answer is no: a failed precondition, an absent key, a bug. */
+  /**
+   * The command failed or its result is negative, for example a failed precondition, a missing key
+   * or an internal error.
+   */
   public static final int FAILED = 1;
 
-  /** The command line, or a file that it names, is wrong; nothing was sent. */
+  /** The command line or an input file is invalid. No request was sent. */
   public static final int USAGE = 2;
 
   /** The cluster is unhealthy or unreachable, and nothing was applied. */
@@ -19,7 +19,9 @@ public final class ExitCode {
   /** The outcome is unknown, or a write was applied without the requested write concern. */
   public static final int UNKNOWN = 4;
 
-  /** A safety check said no; the message says what would be lost or stop. */
+  /**
+   * A safety check rejected the command. The message says what would be lost or become unavailable.
+   */
   public static final int REFUSED = 5;
 
   private ExitCode() {}

@@ -11,17 +11,21 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The everyday forms of {@code kv get}, {@code kv put}, {@code status} and {@code version}, read
- * without picocli: to learn a verb's options by reflection takes longer than to run it. Whatever is
- * written in another way, wrong usage too, is left to picocli, which fills the same verbs.
+ * Parses the most common forms of {@code kv get}, {@code kv put}, {@code status} and {@code
+ * version} without picocli, because discovering a command's options by reflection takes longer than
+ * running the command. Any other command line, including an invalid one, is left to picocli, which
+ * populates the same command classes.
  */
 final class FastPath {
-  /** The verb cannot go on without picocli, and nothing was sent yet. */
-  static final class Unfit extends RuntimeException {
+  /**
+   * Thrown when a command turns out to need picocli. No request has been sent yet, so the command
+   * line can be parsed and run again.
+   */
+  static final class FallbackException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    Unfit() {
-      super("only picocli can tell", null, false, false);
+    FallbackException() {
+      super("the command must be parsed by picocli", null, false, false);
     }
   }
 
@@ -32,23 +36,28 @@ final class FastPath {
 
   private FastPath() {}
 
-  /** The verb that is meant, ready to be called; empty when picocli has to read the line. */
-  static Optional<Subcommand> read(Terminal terminal, String... args) {
-    var form = new FastPath();
+  /** Returns the command, ready to run, or empty if picocli must parse the command line. */
+  static Optional<Subcommand> parse(Terminal terminal, String... args) {
+    var parser = new FastPath();
     for (var i = 0; i < args.length; i++) {
       if (args[i].isEmpty()) return Optional.empty();
-      if (!args[i].startsWith("-")) form.words.add(args[i]);
-      else if (++i == args.length || !form.set(args[i - 1], args[i])) return Optional.empty();
+      if (!args[i].startsWith("-")) parser.words.add(args[i]);
+      else if (++i == args.length || !parser.setOption(args[i - 1], args[i]))
+        return Optional.empty();
     }
-    var verb = form.verb();
-    verb.ifPresent(
-        each ->
-            each.under(new QuorateCommand(terminal, form.format, form.endpoints, form.timeout)));
-    return verb;
+    var command = parser.command();
+    command.ifPresent(
+        subcommand ->
+            subcommand.setRoot(
+                new QuorateCommand(terminal, parser.format, parser.endpoints, parser.timeout)));
+    return command;
   }
 
-  /** False when it is no option that every verb has, is given twice, or has a wrong value. */
-  private boolean set(String option, String value) {
+  /**
+   * Sets a global option. Returns false if the option is not global, is repeated, or has an invalid
+   * value.
+   */
+  private boolean setOption(String option, String value) {
     if (value.isEmpty()) return false;
     return switch (option) {
       case "-o", "--output" -> {
@@ -75,12 +84,12 @@ final class FastPath {
     };
   }
 
-  private Optional<Subcommand> verb() {
-    var noun = words.isEmpty() ? "" : words.getFirst();
-    var kv = noun.equals("kv") && words.size() > 2 ? words.get(1) : "";
+  private Optional<Subcommand> command() {
+    var firstWord = words.isEmpty() ? "" : words.getFirst();
+    var kv = firstWord.equals("kv") && words.size() > 2 ? words.get(1) : "";
     return switch (words.size()) {
       case 1 ->
-          switch (noun) {
+          switch (firstWord) {
             case "status" -> Optional.of(new StatusCommand());
             case "version" -> Optional.of(new VersionCommand());
             default -> Optional.empty();

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Lines typed at a terminal, with a history; Tab completes commands and options. */
+/**
+ * Reads lines from an interactive terminal, with history and tab completion of commands and
+ * options.
+ */
 final class LineEditor implements AutoCloseable {
   private final org.jline.terminal.Terminal terminal;
   private final LineReader reader;
@@ -27,22 +30,25 @@ final class LineEditor implements AutoCloseable {
                 (in, line, candidates) ->
                     completions(commands, line.words(), line.wordIndex())
                         .forEach(word -> candidates.add(new Candidate(word))))
-            .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true) // ! means nothing here
+            .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true) // treat ! literally
             .build();
   }
 
-  /** Null = there are no more. A line that was given up with Ctrl-C is empty. */
-  @Nullable String next(String prompt) {
+  /**
+   * Reads the next line. Returns null at the end of input, and an empty string if the user discards
+   * the line with Ctrl-C.
+   */
+  @Nullable String readLine(String prompt) {
     try {
       return reader.readLine(prompt);
     } catch (UserInterruptException givenUp) {
       return "";
-    } catch (EndOfFileException end) {
+    } catch (EndOfFileException e) {
       return null;
     }
   }
 
-  /** What can stand in the place of that word. */
+  /** Returns the completion candidates for the word at the given index. */
   static List<String> completions(CommandSpec commands, List<String> words, int index) {
     var found = new ArrayList<CharSequence>();
     AutoComplete.complete(commands, words.toArray(String[]::new), index, 0, 0, found);

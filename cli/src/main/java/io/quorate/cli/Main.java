@@ -11,8 +11,8 @@ import java.util.concurrent.ExecutionException;
 import picocli.CommandLine;
 
 /**
- * The process' entry: parses, runs one verb, and turns whatever it throws into a message and an
- * exit code.
+ * The entry point of the CLI. Parses the command line, runs one command, and converts any exception
+ * into an error message and an exit code.
  */
 public final class Main {
   private Main() {}
@@ -21,36 +21,41 @@ public final class Main {
     System.exit(runProcess(Arguments.utf8(args)));
   }
 
-  /** Runs one command line on this process' own streams and answers its {@link ExitCode}. */
+  /**
+   * Runs one command line on the standard streams of this process and returns its {@link ExitCode}.
+   */
   public static int runProcess(String... line) {
-    // Asked in this order, because to know all verbs takes time.
+    // The cheap check comes first, because initializing Subcommands is slow.
     var server = List.of(line).contains("server") && "server".equals(Subcommands.firstWord(line));
-    if (!server) QuietLogging.keep();
+    if (!server) QuietLogging.install();
     return run(Terminal.ofProcess(), line);
   }
 
-  /** Runs one command line and answers its {@link ExitCode}. */
+  /** Runs one command line and returns its {@link ExitCode}. */
   public static int run(Terminal terminal, String... args) {
-    var verb = FastPath.read(terminal, args);
-    var code = verb.isPresent() ? call(verb.get(), terminal, args) : parse(terminal, args);
-    if (terminal.out().checkError() && code == ExitCode.DONE) { // flushes, too
-      terminal.err().println("quorate: the output could not be written to its end");
+    var command = FastPath.parse(terminal, args);
+    var code = command.isPresent() ? call(command.get(), terminal, args) : parse(terminal, args);
+    if (terminal.out().checkError() && code == ExitCode.OK) { // also flushes
+      terminal.err().println("quorate: failed to write all output to stdout");
       return ExitCode.FAILED;
     }
     return code;
   }
 
-  private static int call(Subcommand verb, Terminal terminal, String... args) {
+  private static int call(Subcommand command, Terminal terminal, String... args) {
     try {
-      return verb.call();
-    } catch (FastPath.Unfit e) {
+      return command.call();
+    } catch (FastPath.FallbackException e) {
       return parse(terminal, args);
     } catch (Exception e) {
-      return failed(e, terminal, verb.output().json());
+      return reportFailure(e, terminal, command.output().json());
     }
   }
 
-  /** The same by picocli, which knows all options and tells what is wrong. */
+  /**
+   * Parses and runs a command line with picocli, which supports all options and reports usage
+   * errors.
+   */
   static int parse(Terminal terminal, String... args) {
     return commandLine(terminal, args).execute(args);
   }
@@ -61,24 +66,24 @@ public final class Main {
     Subcommands.addTo(line, args);
     return Numbers.addTo(line)
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExpandAtFiles(false) // or the value @home would be read from a file of that name
+        .setExpandAtFiles(false) // @home is a value, not an argument file
         .setUsageHelpWidth(100)
         .setExecutionStrategy(new EmptyArguments())
         .setOut(new PrintWriter(terminal.out(), true, UTF_8))
         .setErr(new PrintWriter(terminal.err(), true, UTF_8))
         .setParameterExceptionHandler(new UsageErrorHandler(terminal))
         .setExecutionExceptionHandler(
-            (e, command, parsed) -> failed(e, terminal, root.output().json()));
+            (e, command, parsed) -> reportFailure(e, terminal, root.output().json()));
   }
 
-  private static int failed(Throwable thrown, Terminal terminal, boolean json) {
+  private static int reportFailure(Throwable thrown, Terminal terminal, boolean json) {
     var failure =
         switch (cause(thrown)) {
           case CommandFailure known -> known;
           case QuorateException e -> CommandFailure.of(e);
           case HarnessException e -> CommandFailure.of(e);
           case java.nio.file.NoSuchFileException e ->
-              CommandFailure.of(ExitCode.USAGE, "NO_SUCH_FILE", "there is no file " + e.getFile());
+              CommandFailure.of(ExitCode.USAGE, "NO_SUCH_FILE", "no such file: " + e.getFile());
           case io.quorate.server.api.RequestException e -> CommandFailure.of(e);
           case io.quorate.server.api.StartupException e ->
               CommandFailure.of(ExitCode.REFUSED, "REFUSED", String.valueOf(e.getMessage()));
@@ -91,13 +96,13 @@ public final class Main {
           case IllegalArgumentException e ->
               CommandFailure.of(ExitCode.USAGE, "USAGE", String.valueOf(e.getMessage()));
           case java.nio.file.AccessDeniedException e ->
-              CommandFailure.failed("no permission for " + e.getFile());
+              CommandFailure.failed("permission denied: " + e.getFile());
           case java.nio.file.FileSystemException e ->
               CommandFailure.failed(e.getFile() + ": " + e.getReason());
           case java.io.IOException e -> CommandFailure.failed(String.valueOf(e.getMessage()));
           case Throwable bug -> {
             bug.printStackTrace(terminal.err());
-            yield CommandFailure.failed("a bug in the tool, please report it: " + bug);
+            yield CommandFailure.failed("internal error, please report this as a bug: " + bug);
           }
         };
     failure.report(terminal, json);

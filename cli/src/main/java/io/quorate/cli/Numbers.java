@@ -4,7 +4,10 @@ import java.math.BigInteger;
 import picocli.CommandLine;
 import picocli.CommandLine.TypeConversionException;
 
-/** Whole numbers; picocli's own messages name Java's types. */
+/**
+ * Converts integer arguments. Replaces picocli's converters, whose error messages mention Java
+ * types.
+ */
 final class Numbers {
   private Numbers() {}
 
@@ -16,25 +19,25 @@ final class Numbers {
   }
 
   private static int toInt(String text) {
-    return (int) within(text, Integer.MIN_VALUE, Integer.MAX_VALUE);
+    return (int) parseInRange(text, Integer.MIN_VALUE, Integer.MAX_VALUE);
   }
 
   private static long toLong(String text) {
-    return within(text, Long.MIN_VALUE, Long.MAX_VALUE);
+    return parseInRange(text, Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
-  private static long within(String text, long least, long most) {
+  private static long parseInRange(String text, long min, long max) {
     BigInteger number;
     try {
       number = new BigInteger(text.strip());
     } catch (NumberFormatException e) {
-      throw new TypeConversionException("'" + text + "' is not a whole number");
+      throw new TypeConversionException("'" + text + "' is not an integer");
     }
-    if (number.compareTo(BigInteger.valueOf(most)) > 0) {
-      throw new TypeConversionException("'" + text + "' is too large: at most " + most);
+    if (number.compareTo(BigInteger.valueOf(max)) > 0) {
+      throw new TypeConversionException("'" + text + "' is too large; the maximum is " + max);
     }
-    if (number.compareTo(BigInteger.valueOf(least)) < 0) {
-      throw new TypeConversionException("'" + text + "' is too small: at least " + least);
+    if (number.compareTo(BigInteger.valueOf(min)) < 0) {
+      throw new TypeConversionException("'" + text + "' is too small; the minimum is " + min);
     }
     return number.longValueExact();
   }

@@ -12,20 +12,25 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /**
- * The tool itself: its verbs, and the options that every verb accepts, before or after its name.
+ * The root command. Declares the global options, which every subcommand accepts before or after its
+ * name.
  */
 @Command(
     name = "quorate",
-    description = "A replicated key-value store that tells what a failure did and why.",
+    description = "A replicated key-value store that reports the cause and impact of failures.",
     subcommandsRepeatable = false,
-    synopsisSubcommandLabel = "VERB",
-    commandListHeading = "%nVerbs:%n",
+    synopsisSubcommandLabel = "COMMAND",
+    commandListHeading = "%nCommands:%n",
     versionProvider = VersionCommand.class,
     footer = {
       "",
-      "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 unhealthy or unreachable (nothing was"
-          + " applied),",
-      "4 outcome unknown or write concern not met, 5 refused by a safety check.",
+      "Exit codes:",
+      "  0  Success.",
+      "  1  The command failed.",
+      "  2  Invalid usage.",
+      "  3  The cluster is unhealthy or unreachable; nothing was applied.",
+      "  4  The outcome is unknown, or the write concern was not met.",
+      "  5  A safety check rejected the command.",
       "",
       "Example:",
       "  quorate up && quorate kv put user:1 Ada && quorate kv get user:1"
@@ -37,13 +42,13 @@ public final class QuorateCommand extends CommandGroup {
 
   private final Terminal terminal;
 
-  // No default values here: an inherited option that is given before the verb would be reset to its
-  // default after it.
+  // These options have no default values, because picocli would reset an inherited option that
+  // precedes the subcommand to its default.
   @Option(
       names = {"-o", "--output"},
       scope = ScopeType.INHERIT,
       paramLabel = "table|json",
-      description = "For people (table, the default) or for scripts (json).")
+      description = "Output format (default: table).")
   private Output.@Nullable Format format;
 
   @Option(
@@ -51,8 +56,8 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       paramLabel = "HOST:PORT,…",
       description = {
-        "Where to find the cluster; one that answers is enough.",
-        "Default: $" + ENDPOINTS_VARIABLE + ", or else the ports of a local cluster."
+        "Node addresses. One reachable node is enough.",
+        "Default: $" + ENDPOINTS_VARIABLE + " if set, otherwise the ports of a local cluster."
       })
   private @Nullable String endpoints;
 
@@ -61,7 +66,8 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       converter = Durations.class,
       paramLabel = "DURATION",
-      description = "Bounds every call, its retries included: 500ms, 5s (the default), 1m.")
+      description =
+          "Timeout for each request, including retries, such as 500ms or 1m (default: 5s).")
   private @Nullable Duration timeout;
 
   @Option(
@@ -69,21 +75,24 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       usageHelp = true,
       description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // that it is given is all that picocli needs
+  @SuppressWarnings("UnusedVariable") // picocli handles this option itself
   private boolean help;
 
   @Option(
       names = {"-V", "--version"},
       versionHelp = true,
       description = "Shows the version.")
-  @SuppressWarnings("UnusedVariable") // as above
+  @SuppressWarnings("UnusedVariable") // picocli handles this option itself
   private boolean version;
 
   QuorateCommand(Terminal terminal) {
     this(terminal, null, null, null);
   }
 
-  /** With its options as they would be given; null = not. */
+  /**
+   * Creates a root command whose options are already parsed. A null value means that the option was
+   * not specified.
+   */
   QuorateCommand(
       Terminal terminal,
       Output.@Nullable Format format,
@@ -104,11 +113,14 @@ public final class QuorateCommand extends CommandGroup {
   }
 
   public List<String> endpoints() {
-    return givenEndpoints().orElseGet(() -> split(DEFAULT_ENDPOINTS));
+    return explicitEndpoints().orElseGet(() -> split(DEFAULT_ENDPOINTS));
   }
 
-  /** Those that somebody named, by the option or the variable. */
-  public Optional<List<String>> givenEndpoints() {
+  /**
+   * Returns the endpoints from {@code --endpoints} or {@code QUORATE_ENDPOINTS}, or empty if
+   * neither is set.
+   */
+  public Optional<List<String>> explicitEndpoints() {
     var given = endpoints != null ? endpoints : terminal.environment().get(ENDPOINTS_VARIABLE);
     if (given != null && given.isBlank()) {
       throw CommandFailure.of(
@@ -128,8 +140,11 @@ public final class QuorateCommand extends CommandGroup {
     return timeoutOr(DEFAULT_TIMEOUT);
   }
 
-  /** The options for output and time that were given, for {@code words} unless it has its own. */
-  List<String> handDown(List<String> words) {
+  /**
+   * Returns {@code words} prefixed with this command's {@code --output} and {@code --timeout}
+   * options, omitting any option that {@code words} already contains.
+   */
+  List<String> withInheritedOptions(List<String> words) {
     var all = new ArrayList<String>();
     if (format != null && !words.contains("-o") && !words.contains("--output")) {
       all.addAll(List.of("-o", format.name()));
@@ -141,8 +156,11 @@ public final class QuorateCommand extends CommandGroup {
     return all;
   }
 
-  /** For verbs whose work takes longer than a call. */
-  public Duration timeoutOr(Duration other) {
-    return timeout == null ? other : timeout;
+  /**
+   * Returns {@code --timeout}, or the given default if the option was not specified. Used by
+   * long-running commands.
+   */
+  public Duration timeoutOr(Duration defaultTimeout) {
+    return timeout == null ? defaultTimeout : timeout;
   }
 }

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate server}: one node in the foreground. */
+/** Implements {@code quorate server}, which runs one node in the foreground. */
 @Command(
     name = "server",
     description = {
       "Runs one node in the foreground.",
-      "Every key of the file can be overridden by QUORATE_* and by --set. SIGTERM hands over"
-          + " leadership, then stops."
+      "Any setting in the configuration file can be overridden with a QUORATE_* environment"
+          + " variable or with --set. On SIGTERM, the node transfers leadership before it stops."
     },
     footer = {
       "",
@@ -21,13 +21,13 @@ import picocli.CommandLine.Option;
       "  quorate server --config /etc/quorate/node.yaml --set node.name=n1"
     })
 final class ServerCommand extends Subcommand {
-  @Option(names = "--config", paramLabel = "FILE", description = "The configuration, YAML.")
+  @Option(names = "--config", paramLabel = "FILE", description = "YAML configuration file.")
   private @Nullable Path config;
 
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description = "Overrides a key of the file; may be repeated.")
+      description = "Overrides a setting in the configuration file. May be repeated.")
   private Map<String, String> settings = new TreeMap<>();
 
   @Override

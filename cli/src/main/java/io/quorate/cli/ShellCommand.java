@@ -9,15 +9,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code quorate shell}: many commands in one process. */
+/** Implements {@code quorate shell}, which runs many commands in one process. */
 @Command(
     name = "shell",
     description = {
-      "Runs commands that are written without 'quorate', one a line, in one process.",
-      "At a terminal: a prompt with a history, where Tab completes commands and options; exit or"
-          + " Ctrl-D ends it, a failure does not.",
-      "From a pipe: the first failure ends it, with that command's exit code.",
-      "Quotes and \\ keep blanks, as in a shell; # begins a comment. --endpoints is for all"
+      "Runs multiple commands in one process.",
+      "Enter one command per line, without the leading 'quorate'.",
+      "On a terminal, the shell offers history and tab completion, and continues after a failed"
+          + " command. Type exit or press Ctrl-D to quit.",
+      "When reading from a pipe, the shell stops at the first failed command and returns its exit"
+          + " code.",
+      "Use quotes or \\ to preserve spaces, and # to start a comment. --endpoints applies to all"
           + " commands."
     },
     footer = {
@@ -31,54 +33,54 @@ final class ShellCommand extends Subcommand {
 
   @Override
   public Integer call() throws IOException {
-    var inside = inside();
+    var child = childTerminal();
     if (terminal().interactive()) {
-      try (var editor = new LineEditor(Main.commandLine(inside).getCommandSpec())) {
-        for (var line = editor.next(PROMPT); line != null; line = editor.next(PROMPT)) {
-          if (run(inside, line) < 0) break;
+      try (var editor = new LineEditor(Main.commandLine(child).getCommandSpec())) {
+        for (var line = editor.readLine(PROMPT); line != null; line = editor.readLine(PROMPT)) {
+          if (run(child, line) < 0) break;
         }
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
     var number = 0L;
-    for (var line = next(); line != null; line = next()) {
+    for (var line = readLine(); line != null; line = readLine()) {
       number++;
-      var code = run(inside, line);
+      var code = run(child, line);
       if (code < 0) break;
-      if (code != ExitCode.DONE) {
-        output().note("quorate: line " + number + " failed; the lines after it were not run");
+      if (code != ExitCode.OK) {
+        output().note("quorate: line " + number + " failed; the remaining lines were skipped");
         return code;
       }
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
-  private Terminal inside() {
+  private Terminal childTerminal() {
     var environment = new HashMap<>(terminal().environment());
     root()
-        .givenEndpoints()
+        .explicitEndpoints()
         .ifPresent(
             all -> environment.put(QuorateCommand.ENDPOINTS_VARIABLE, String.join(",", all)));
     return new Terminal(
         terminal().in(), terminal().out(), terminal().err(), environment, terminal().interactive());
   }
 
-  /** The command's exit code; negative when there shall be no more commands. */
-  private int run(Terminal inside, String line) {
+  /** Runs one line and returns its exit code, or a negative value if the shell should exit. */
+  private int run(Terminal child, String line) {
     List<String> words;
     try {
       words = words(line);
     } catch (IllegalArgumentException e) {
-      inside.err().println("quorate: " + e.getMessage());
+      child.err().println("quorate: " + e.getMessage());
       return ExitCode.USAGE;
     }
-    if (words.isEmpty()) return ExitCode.DONE;
+    if (words.isEmpty()) return ExitCode.OK;
     if (words.equals(List.of("exit")) || words.equals(List.of("quit"))) return -1;
-    return Main.run(inside, root().handDown(words).toArray(String[]::new));
+    return Main.run(child, root().withInheritedOptions(words).toArray(String[]::new));
   }
 
-  private @Nullable String next() throws IOException {
-    // Byte by byte: what follows the line may be for the command itself, as in a shell.
+  private @Nullable String readLine() throws IOException {
+    // Read byte by byte, because the rest of stdin may be input for the command itself.
     var line = new ByteArrayOutputStream();
     var in = terminal().in();
     var next = in.read();
@@ -87,37 +89,37 @@ final class ShellCommand extends Subcommand {
     return line.toString(StandardCharsets.UTF_8);
   }
 
-  /** Splits a line as a shell does, without its variables and patterns. */
+  /** Splits a line into words like a Unix shell, but without variable or glob expansion. */
   static List<String> words(String line) {
     var words = new ArrayList<String>();
     var word = new StringBuilder();
-    var open = false; // a word has begun, perhaps an empty one
+    var inWord = false; // inside a word, which may be empty
     var quote = '\0';
     for (var i = 0; i < line.length(); i++) {
-      var each = line.charAt(i);
-      if (quote != '\0' && each == quote) {
+      var c = line.charAt(i);
+      if (quote != '\0' && c == quote) {
         quote = '\0';
-      } else if (each == '\\' && quote != '\'' && i + 1 < line.length()) {
+      } else if (c == '\\' && quote != '\'' && i + 1 < line.length()) {
         word.append(line.charAt(++i));
-        open = true;
+        inWord = true;
       } else if (quote != '\0') {
-        word.append(each);
-      } else if (each == '"' || each == '\'') {
-        quote = each;
-        open = true;
-      } else if (Character.isWhitespace(each)) {
-        if (open) words.add(word.toString());
+        word.append(c);
+      } else if (c == '"' || c == '\'') {
+        quote = c;
+        inWord = true;
+      } else if (Character.isWhitespace(c)) {
+        if (inWord) words.add(word.toString());
         word.setLength(0);
-        open = false;
-      } else if (each == '#' && !open) {
+        inWord = false;
+      } else if (c == '#' && !inWord) {
         break;
       } else {
-        word.append(each);
-        open = true;
+        word.append(c);
+        inWord = true;
       }
     }
-    if (quote != '\0') throw new IllegalArgumentException("the line has an open " + quote);
-    if (open) words.add(word.toString());
+    if (quote != '\0') throw new IllegalArgumentException("unterminated quote: " + quote);
+    if (inWord) words.add(word.toString());
     return words;
   }
 }

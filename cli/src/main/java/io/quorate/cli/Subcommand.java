@@ -9,25 +9,29 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * Something the tool does. Answers an {@link ExitCode}, or throws {@link CommandFailure} or {@link
- * ParameterException}.
+ * Base class for executable commands. A command returns an {@link ExitCode}, or throws {@link
+ * CommandFailure} or {@link ParameterException}.
  */
 public abstract class Subcommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec spec;
   private @Nullable QuorateCommand root;
 
-  /** For a verb that is called without picocli. */
-  final void under(QuorateCommand tool) {
-    root = tool;
+  /** Sets the root command of a command that was created without picocli. */
+  final void setRoot(QuorateCommand rootCommand) {
+    root = rootCommand;
   }
 
   protected final QuorateCommand root() {
     return root == null ? (QuorateCommand) spec().root().userObject() : root;
   }
 
-  /** As picocli knows this verb. */
+  /**
+   * Returns picocli's model of this command.
+   *
+   * @throws FastPath.FallbackException if the command was created without picocli
+   */
   protected final CommandSpec spec() {
-    if (spec == null) throw new FastPath.Unfit();
+    if (spec == null) throw new FastPath.FallbackException();
     return spec;
   }
 
@@ -39,7 +43,7 @@ public abstract class Subcommand implements Callable<Integer> {
     return root().output();
   }
 
-  /** To the cluster that the options name. The caller closes it. */
+  /** Creates a client for the configured endpoints. The caller must close the client. */
   protected final QuorateClient connect() {
     try {
       return QuorateClient.builder()
@@ -52,7 +56,7 @@ public abstract class Subcommand implements Callable<Integer> {
     }
   }
 
-  /** Wrong usage that only the verb itself can see. */
+  /** Returns an exception for a usage error that picocli cannot detect during parsing. */
   protected final ParameterException usage(String message) {
     return new ParameterException(spec().commandLine(), message);
   }

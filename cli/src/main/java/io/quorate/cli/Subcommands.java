@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Everything that can stand first on the command line, in the order of the help. Only what a
- * command line names is built: picocli reads annotations by reflection, and all verbs together
- * would take most of the time of a short command.
+ * The registry of top-level commands, in the order in which the help lists them. Only the command
+ * named on the command line is instantiated, because picocli reads annotations by reflection, and
+ * doing so for all commands would dominate the run time of a short command.
  */
 final class Subcommands {
   private static final Map<String, Supplier<Object>> ALL = new LinkedHashMap<>();
@@ -71,22 +71,24 @@ final class Subcommands {
     ALL.put("version", VersionCommand::new);
   }
 
-  /** The options before the verb whose value may be a word of its own. */
-  private static final Set<String> WITH_VALUE =
+  /**
+   * The global options that may precede the command and take their value from the next argument.
+   */
+  private static final Set<String> OPTIONS_WITH_VALUE =
       Set.of("-o", "--output", "--endpoints", "--timeout");
 
   private Subcommands() {}
 
   /**
-   * Adds what these arguments need: the verb that stands first, or else all, to be listed or to
-   * find the nearest.
+   * Registers the command that the arguments name. If they name no known command, registers all
+   * commands so that they can be listed or suggested.
    */
   static void addTo(CommandLine root, String... args) {
     var word = firstWord(args);
     if (word != null && ALL.containsKey(word)) {
       root.addSubcommand(ALL.get(word).get());
     } else {
-      ALL.values().forEach(verb -> root.addSubcommand(verb.get()));
+      ALL.values().forEach(factory -> root.addSubcommand(factory.get()));
       root.addSubcommand(new CompletionCommand());
     }
   }
@@ -96,7 +98,7 @@ final class Subcommands {
     while (words.hasNext()) {
       var word = words.next();
       if (!word.startsWith("-")) return word;
-      if (WITH_VALUE.contains(word) && words.hasNext()) words.next();
+      if (OPTIONS_WITH_VALUE.contains(word) && words.hasNext()) words.next();
     }
     return null;
   }

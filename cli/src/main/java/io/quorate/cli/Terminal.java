@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import java.io.OutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.InputStream;
@@ -9,16 +10,17 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a command is connected to: the three streams and the environment. Tests pass their own.
+ * The standard streams and environment variables of a command. Tests supply their own.
  *
- * @param watched whether somebody watches; asked only when it matters, since to learn it takes time
+ * @param interactiveCheck a check for whether the terminal is interactive, evaluated lazily because
+ *     it is slow
  */
 public record Terminal(
     InputStream in,
     PrintStream out,
     PrintStream err,
     Map<String, String> environment,
-    BooleanSupplier watched) {
+    BooleanSupplier interactiveCheck) {
 
   public Terminal(
       InputStream in,
@@ -29,14 +31,26 @@ public record Terminal(
     this(in, out, err, environment, () -> interactive);
   }
 
-  /** Whether somebody watches, so that progress is worth drawing and a question may be asked. */
+  /**
+   * Returns whether a user is at the terminal, so that the command may show progress and prompt for
+   * confirmation.
+   */
   public boolean interactive() {
-    return watched.getAsBoolean();
+    return interactiveCheck.getAsBoolean();
   }
 
   /**
-   * The process' own. Text is UTF-8 whatever the locale says: values are, and must come out as they
-   * went in.
+   * Returns a non-interactive terminal with empty input and discarded output, for programs that use
+   * CLI code as a library.
+   */
+  public static Terminal headless(Map<String, String> environment) {
+    var discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    return new Terminal(InputStream.nullInputStream(), discard, discard, environment, false);
+  }
+
+  /**
+   * Returns the terminal of this process. Output is UTF-8 regardless of the locale, so that values
+   * are printed exactly as they were stored.
    */
   static Terminal ofProcess() {
     return new Terminal(
@@ -47,8 +61,7 @@ public record Terminal(
         Terminal::hasConsole);
   }
 
-  @SuppressWarnings(
-      "SystemConsoleNull") // it does again since JDK 25, whose default console is the plain one
+  @SuppressWarnings("SystemConsoleNull") // System.console() can return null again since JDK 25
   private static boolean hasConsole() {
     var console = System.console();
     return console != null && console.isTerminal();

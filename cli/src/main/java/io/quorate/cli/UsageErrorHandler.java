@@ -10,18 +10,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/**
- * Tells on stderr what is wrong with a command line, what was probably meant, and how it is used.
- */
+/** Reports a usage error on stderr, with a spelling suggestion and the command's synopsis. */
 record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandler {
   @Override
   public int handleParseException(ParameterException e, String[] args) {
     var command = e.getCommandLine();
     var message =
         e instanceof UnmatchedArgumentException unmatched
-            ? unknown(unmatched)
+            ? describeUnmatched(unmatched)
             : String.valueOf(e.getMessage());
-    if (asksForJson(args)) {
+    if (requestsJson(args)) {
       CommandFailure.of(ExitCode.USAGE, "USAGE", message).report(terminal, true);
       return ExitCode.USAGE;
     }
@@ -30,30 +28,36 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
       command.usage(command.getErr());
     } else {
       command.getErr().print(command.getHelp().fullSynopsis());
-      command.getErr().println("More: " + command.getCommandSpec().qualifiedName() + " --help");
+      command
+          .getErr()
+          .println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for details.");
     }
     return ExitCode.USAGE;
   }
 
-  /** Names the first word that nobody knows, and the one that was probably meant. */
-  private static String unknown(UnmatchedArgumentException e) {
+  /** Returns a message that names the first unrecognized argument and suggests a correction. */
+  private static String describeUnmatched(UnmatchedArgumentException e) {
     var spec = e.getCommandLine().getCommandSpec();
     var word = e.getUnmatched().getFirst();
     if (word.startsWith("-")) {
       var names = spec.options().stream().flatMap(option -> Arrays.stream(option.names())).toList();
-      return "there is no option " + word + Suggestions.hint(word, names);
+      return "unknown option " + word + Suggestions.hint(word, names);
     }
-    if (spec.subcommands().isEmpty()) return "'" + word + "' is one word too many";
+    if (spec.subcommands().isEmpty()) return "unexpected argument '" + word + "'";
     return "'"
         + spec.qualifiedName()
-        + "' has no verb '"
+        + "' has no subcommand '"
         + word
         + "'"
-        + below(spec, word).orElseGet(() -> Suggestions.hint(word, spec.subcommands().keySet()));
+        + suggestNested(spec, word)
+            .orElseGet(() -> Suggestions.hint(word, spec.subcommands().keySet()));
   }
 
-  /** {@code ; did you mean 'quorate kv put'?}: a verb that stands one level deeper. */
-  private static Optional<String> below(CommandSpec spec, String word) {
+  /**
+   * Returns a hint such as {@code ; did you mean 'quorate kv put'?} if the word names a command one
+   * level deeper.
+   */
+  private static Optional<String> suggestNested(CommandSpec spec, String word) {
     return spec.subcommands().values().stream()
         .map(CommandLine::getCommandSpec)
         .filter(group -> group.subcommands().containsKey(word))
@@ -61,12 +65,12 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
         .findFirst();
   }
 
-  // The command line could not be parsed, so what was parsed of it may lack the option.
-  private static boolean asksForJson(String[] args) {
+  // Scans the raw arguments, because parsing may have failed before it reached --output.
+  private static boolean requestsJson(String[] args) {
     var words = Arrays.asList(args);
     for (var name : List.of("-o", "--output")) {
-      var at = words.indexOf(name);
-      if (at >= 0 && at + 1 < args.length && words.get(at + 1).equalsIgnoreCase("json"))
+      var index = words.indexOf(name);
+      if (index >= 0 && index + 1 < args.length && words.get(index + 1).equalsIgnoreCase("json"))
         return true;
       if (words.contains(name + "=json")) return true;
     }

@@ -6,10 +6,10 @@ import java.util.Properties;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 
-/** {@code quorate version}. */
+/** Implements {@code quorate version}. */
 @Command(
     name = "version",
-    description = "Shows the version, the commit it was built from, and the Java it runs on.",
+    description = "Shows the Quorate version, Git commit and Java version.",
     footer = {"", "Example:", "  quorate version -o json"})
 final class VersionCommand extends Subcommand implements IVersionProvider {
   @Override
@@ -25,7 +25,7 @@ final class VersionCommand extends Subcommand implements IVersionProvider {
     } else {
       output().line(line(build));
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   @Override
@@ -42,7 +42,7 @@ final class VersionCommand extends Subcommand implements IVersionProvider {
         + Runtime.version().feature();
   }
 
-  // Written into the server's jar by the build.
+  // The build writes git.properties into the server jar.
   private static Properties build() throws IOException {
     var properties = new Properties();
     try (var file = Main.class.getResourceAsStream("/git.properties")) {

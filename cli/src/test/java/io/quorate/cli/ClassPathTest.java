@@ -6,15 +6,18 @@ import io.quorate.server.Main;
 import java.net.URL;
 import org.junit.jupiter.api.Test;
 
-/** The order of the class path here is that of the runnable jar: both follow the dependencies. */
+/**
+ * Checks the class path order. The test class path has the same order as the runnable jar, because
+ * both follow the dependency order.
+ */
 class ClassPathTest {
   @Test
-  void theServersClassStandsBeforeThatOfRatis() throws ClassNotFoundException {
+  void patchedRatisClassPrecedesTheOriginal() throws ClassNotFoundException {
     assertEquals(
-        placeOf(Main.class), placeOf(Class.forName("org.apache.ratis.util.AwaitForSignal")));
+        locationOf(Main.class), locationOf(Class.forName("org.apache.ratis.util.AwaitForSignal")));
   }
 
-  private static URL placeOf(Class<?> type) {
+  private static URL locationOf(Class<?> type) {
     return type.getProtectionDomain().getCodeSource().getLocation();
   }
 }

@@ -21,25 +21,25 @@ class DurationsTest {
     "1d,86400000",
     "5S,5000"
   })
-  void readsANumberAndItsUnit(String text, long ms) {
+  void parsesANumberWithAUnit(String text, long ms) {
     assertEquals(Duration.ofMillis(ms), new Durations().convert(text));
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"", "5", "s", "-5s", "5 s", "5sec", "0s", "0.1ms", "1e3s", "99999999999999s"})
-  void refusesAllElse(String text) {
+  void rejectsInvalidDurations(String text) {
     assertThrows(TypeConversionException.class, () -> new Durations().convert(text));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"500ms", "5s", "1.5s", "90s", "1m", "2h"})
-  void writesWhatItReads(String text) {
-    assertEquals(text, Durations.text(new Durations().convert(text)));
+  void roundTripsThroughText(String text) {
+    assertEquals(text, Durations.format(new Durations().convert(text)));
   }
 
   @Test
-  void daysAreWrittenAsHours() {
-    assertEquals("48h", Durations.text(Duration.ofDays(2)));
+  void formatsDaysAsHours() {
+    assertEquals("48h", Durations.format(Duration.ofDays(2)));
   }
 }

@@ -3,7 +3,7 @@ package io.quorate.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,9 +22,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** An empty argument is most likely a shell variable that is not set. */
+/** Checks that commands reject empty arguments, which usually come from an unset shell variable. */
 class EmptyArgumentTest {
-  /** Where nothing is lost by it: an empty value is a value, and to read everything is harmless. */
+  /**
+   * The arguments that may safely be empty: an empty value is valid, and reading all keys is
+   * harmless.
+   */
   private static final Set<String> MAY_BE_EMPTY =
       Set.of("kv put VALUE", "kv scan PREFIX", "kv export --prefix");
 
@@ -45,7 +48,9 @@ class EmptyArgumentTest {
     return cluster.run("kv", "scan").out().lines().filter(line -> !line.startsWith("x\t")).count();
   }
 
-  /** Each argument of each verb that takes a value. */
+  /**
+   * An option or parameter that takes a value, with a command line in which that value is empty.
+   */
   record Argument(String name, List<String> line) {
     @Override
     public String toString() {
@@ -54,28 +59,31 @@ class EmptyArgumentTest {
   }
 
   static Stream<Argument> arguments() {
-    return MainTest.verbs()
+    return MainTest.commands()
         .flatMap(
-            verb -> {
-              var spec = verb.getCommandSpec();
+            command -> {
+              var spec = command.getCommandSpec();
               return spec.args().stream()
                   .filter(arg -> arg.arity().max() > 0)
                   .map(arg -> new Argument(name(spec, arg), line(spec, arg)));
             });
   }
 
-  private static String name(CommandSpec verb, ArgSpec arg) {
+  private static String name(CommandSpec command, ArgSpec arg) {
     var last = arg instanceof OptionSpec option ? option.longestName() : arg.paramLabel();
-    return verb.qualifiedName().substring("quorate ".length()) + " " + last;
+    return command.qualifiedName().substring("quorate ".length()) + " " + last;
   }
 
-  /** Every position that is needed is filled, and the argument itself is empty. */
-  private static List<String> line(CommandSpec verb, ArgSpec empty) {
-    var line = new ArrayList<>(List.of(verb.qualifiedName().split(" ", -1)));
+  /**
+   * Returns a command line in which the given argument is empty and every required positional
+   * parameter has a sample value.
+   */
+  private static List<String> line(CommandSpec command, ArgSpec empty) {
+    var line = new ArrayList<>(List.of(command.qualifiedName().split(" ", -1)));
     line.removeFirst();
     if (empty instanceof OptionSpec option) line.addAll(List.of(option.longestName(), ""));
     var last = empty instanceof PositionalParamSpec position ? position.index().min() : -1;
-    for (var position : verb.positionalParameters()) {
+    for (var position : command.positionalParameters()) {
       if (position.equals(empty)) line.add("");
       else if (position.required() || position.index().min() < last) line.add(sample(position));
     }
@@ -90,22 +98,22 @@ class EmptyArgumentTest {
 
   @ParameterizedTest
   @MethodSource("arguments")
-  void anEmptyArgumentIsWrongUsage(Argument argument) {
-    var ran = cluster.run(argument.line().toArray(String[]::new));
+  void rejectsAnEmptyArgument(Argument argument) {
+    var result = cluster.run(argument.line().toArray(String[]::new));
     if (MAY_BE_EMPTY.contains(argument.name())) {
-      assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+      assertEquals(ExitCode.OK, result.code(), result::toString);
     } else {
-      assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-      assertEquals("", ran.out());
+      assertEquals(ExitCode.USAGE, result.code(), result::toString);
+      assertEquals("", result.out());
     }
     assertEquals(3, keys());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"kv delete", "kv delete-range a", "kv delete --prefix", "node remove"})
-  void anArgumentThatTheShellDroppedIsMissed(String line) {
-    var ran = cluster.run(line.split(" ", -1));
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
+  void rejectsAMissingArgument(String line) {
+    var result = cluster.run(line.split(" ", -1));
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
     assertEquals(3, keys());
   }
 
@@ -117,36 +125,36 @@ class EmptyArgumentTest {
         "{\"start\":\"\"}",
         "{\"start\":\"a\",\"end\":\"\"}"
       })
-  void aTransactionDoesNotDeleteAnEmptyRange(String range) {
+  void rejectsEmptyRangeBoundsInATransaction(String range) {
     var text = "{\"then\":[{\"delete_range\":%s}]}".formatted(range);
-    var ran = cluster.run(text.getBytes(StandardCharsets.UTF_8), "txn", "-");
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("empty"), ran::toString);
+    var result = cluster.run(text.getBytes(StandardCharsets.UTF_8), "txn", "-");
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains("empty"), result::toString);
     assertEquals(3, keys());
   }
 
   @Test
-  void anEmptyVariableIsNotTheDefaultCluster() {
-    var ran = Ran.of(Map.of("QUORATE_ENDPOINTS", ""), new byte[0], "kv", "get", "a");
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("QUORATE_ENDPOINTS is empty"), ran::toString);
+  void rejectsAnEmptyEndpointsVariable() {
+    var result = CliResult.of(Map.of("QUORATE_ENDPOINTS", ""), new byte[0], "kv", "get", "a");
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains("QUORATE_ENDPOINTS is empty"), result::toString);
     assertEquals(
-        ExitCode.DONE, Ran.of(Map.of("QUORATE_ENDPOINTS", ""), new byte[0], "version").code());
+        ExitCode.OK, CliResult.of(Map.of("QUORATE_ENDPOINTS", ""), new byte[0], "version").code());
   }
 
   @Test
-  void everythingIsDeletedByNameAndWithConsentOnly() {
+  void deletingAllKeysRequiresAnExplicitOptionAndConfirmation() {
     try (var other = new FakeCluster()) {
       for (var key : List.of("a", "b", "c")) other.run("kv", "put", key, "v");
-      var refused = other.run("kv", "delete", "--all");
-      assertEquals(ExitCode.REFUSED, refused.code(), refused::toString);
-      assertTrue(refused.err().contains("--yes"), refused::toString);
+      var rejected = other.run("kv", "delete", "--all");
+      assertEquals(ExitCode.REFUSED, rejected.code(), rejected::toString);
+      assertTrue(rejected.err().contains("--yes"), rejected::toString);
       assertEquals(3, other.run("kv", "scan").out().lines().count());
       assertEquals(ExitCode.USAGE, other.run("kv", "delete", "a", "--all", "--yes").code());
       assertEquals(
-          ExitCode.DONE, other.run("kv", "delete-range", "b", "--to-last", "-o", "json").code());
+          ExitCode.OK, other.run("kv", "delete-range", "b", "--to-last", "-o", "json").code());
       assertEquals("a\tv\n", other.run("kv", "scan").out());
-      assertEquals(ExitCode.DONE, other.run("kv", "delete", "--all", "--yes").code());
+      assertEquals(ExitCode.OK, other.run("kv", "delete", "--all", "--yes").code());
       assertEquals("", other.run("kv", "scan").out());
     }
   }

@@ -37,7 +37,10 @@ import io.quorate.proto.v1.TransferRequest;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The fake cluster's own affairs. */
+/**
+ * The cluster administration service of a {@link FakeCluster}. Tests use it to simulate failures
+ * and leader changes.
+ */
 public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private static final Metadata.Key<Error> ERROR =
       Metadata.Key.of(
@@ -51,11 +54,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private long term = 3;
   private boolean writable = true;
   private String down = "";
-  private String flickering = "";
+  private String flapping = "";
   private String lagging = "";
   private boolean unknownRisk;
-  private int asked;
-  private int coming;
+  private int statusRequests;
+  private int okToStopRejections;
   private final List<Election> elections = new ArrayList<>();
 
   FakeAdmin(FakeCluster cluster) {
@@ -78,7 +81,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .build());
   }
 
-  /** Returns this service as the named node offers it. */
+  /** Returns this service as served by the given node. */
   ServerServiceDefinition servedBy(String node) {
     return ServerInterceptors.intercept(
         this,
@@ -115,27 +118,33 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     unknownRisk = true;
   }
 
-  /** As if a follower were gone. */
-  public synchronized void lose(String node) {
+  /** Simulates an unreachable follower. */
+  public synchronized void disconnect(String node) {
     down = node;
   }
 
-  /** As if a node had just come back, and every second one that is asked did not know it yet. */
-  public synchronized void flicker(String node) {
-    flickering = node;
+  /**
+   * Simulates a node that has just rejoined: every other status response still reports it as
+   * unreachable.
+   */
+  public synchronized void flap(String node) {
+    flapping = node;
   }
 
-  /** As if a node had just come back: this many times the others do not hear of it yet. */
-  public synchronized void comeBackAfter(int questions) {
-    coming = questions;
+  /**
+   * Simulates a node that has just rejoined: the given number of ok-to-stop requests are rejected
+   * before one succeeds.
+   */
+  public synchronized void rejectOkToStop(int times) {
+    okToStopRejections = times;
   }
 
-  /** As if a follower were far behind. */
+  /** Simulates a follower that lags far behind. */
   public synchronized void lag(String node) {
     lagging = node;
   }
 
-  /** As if a majority were gone. */
+  /** Simulates the loss of a majority of the voters. */
   public synchronized void loseQuorum() {
     writable = false;
     leader = "";
@@ -143,7 +152,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public synchronized void status(StatusRequest request, StreamObserver<ClusterStatus> reply) {
-    var away = asked++ % 2 == 1 && !flickering.isEmpty() ? flickering : down;
+    var unreachable = statusRequests++ % 2 == 1 && !flapping.isEmpty() ? flapping : down;
     var status =
         ClusterStatus.newBuilder()
             .setCluster("quorate")
@@ -152,7 +161,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setTerm(term)
             .setLeader(isVisible(leader) || leader.isEmpty() ? leader : "")
             .setCommitIndex(cluster.store().index())
-            .setFailureTolerance(writable && away.isEmpty() ? 1 : 0)
+            .setFailureTolerance(writable && unreachable.isEmpty() ? 1 : 0)
             .setWritable(writable && isVisible(leader))
             .setReason(writable ? "" : "no leader: 2 of 3 voters do not answer");
     if (unknownRisk) status.getAtRiskBuilder().setAgeMs(-1);
@@ -165,26 +174,26 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setRole(name.equals(leader) ? "leader" : "follower")
               .setVoter(true)
               .setState("running")
-              .setReachable((writable || i == 0) && !name.equals(away) && isVisible(name))
+              .setReachable((writable || i == 0) && !name.equals(unreachable) && isVisible(name))
               .setTerm(term)
               .setNodeId("id-" + (i + 1))
-              .setReplicaState(name.equals(leader) ? "" : replicaState(name, away))
+              .setReplicaState(name.equals(leader) ? "" : replicaState(name, unreachable))
               .setLagEntries(i)
               .setLagMs(i == 0 ? 0 : 12)
               .setVersion("0.1.0"));
     }
-    answer(reply, status.build());
+    respond(reply, status.build());
   }
 
-  private String replicaState(String node, String away) {
-    if (node.equals(away) || !isVisible(node)) return "disconnected";
+  private String replicaState(String node, String unreachable) {
+    if (node.equals(unreachable) || !isVisible(node)) return "disconnected";
     return lagging.equals(node) ? "lagging" : "connected";
   }
 
   @Override
   public void transferLeadership(TransferRequest request, StreamObserver<LeaderChange> reply) {
     if (!request.getTarget().matches("n[123]")) {
-      refuse(reply, ErrorCode.NOT_FOUND, "there is no voter " + request.getTarget());
+      reject(reply, ErrorCode.NOT_FOUND, "there is no voter " + request.getTarget());
       return;
     }
     change(request.getTarget(), reply);
@@ -211,7 +220,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setElectedMs(7)
             .setUnavailableMs(20)
             .build());
-    answer(
+    respond(
         reply,
         LeaderChange.newBuilder()
             .setLeader(next)
@@ -223,12 +232,12 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public synchronized void elections(ElectionsRequest request, StreamObserver<ElectionList> reply) {
-    answer(reply, ElectionList.newBuilder().addAllElections(elections).build());
+    respond(reply, ElectionList.newBuilder().addAllElections(elections).build());
   }
 
   @Override
   public void addNode(AddNodeRequest request, StreamObserver<MembershipReply> reply) {
-    answer(
+    respond(
         reply,
         MembershipReply.newBuilder()
             .setNode("n4")
@@ -241,16 +250,16 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   @Override
   public void removeNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
     if (!request.getForce()) {
-      refuse(reply, ErrorCode.REFUSED, "removing " + request.getNode() + " leaves no quorum");
+      reject(reply, ErrorCode.REFUSED, "removing " + request.getNode() + " leaves no quorum");
       return;
     }
-    answer(reply, MembershipReply.newBuilder().setNode(request.getNode()).addVoters("n1").build());
+    respond(reply, MembershipReply.newBuilder().setNode(request.getNode()).addVoters("n1").build());
   }
 
   @Override
   public synchronized void okToStop(NodeRequest request, StreamObserver<OkToStopReply> reply) {
-    var ok = request.getNode().equals("n3") && coming-- <= 0;
-    answer(
+    var ok = request.getNode().equals("n3") && okToStopRejections-- <= 0;
+    respond(
         reply,
         OkToStopReply.newBuilder()
             .setOk(ok)
@@ -259,13 +268,13 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .build());
   }
 
-  private static <T> void answer(StreamObserver<T> reply, T value) {
+  private static <T> void respond(StreamObserver<T> reply, T value) {
     reply.onNext(value);
     reply.onCompleted();
   }
 
-  private static void refuse(StreamObserver<?> reply, ErrorCode code, String message) {
-    refuse(
+  private static void reject(StreamObserver<?> reply, ErrorCode code, String message) {
+    reject(
         reply,
         Error.newBuilder()
             .setCode(code)
@@ -274,19 +283,19 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .build());
   }
 
-  /** Fails a unary call as nodes do. */
-  static void refuse(StreamObserver<?> reply, Error error) {
+  /** Fails a unary call the way a real node does, with the error in the trailers. */
+  static void reject(StreamObserver<?> reply, Error error) {
     var trailers = new Metadata();
     trailers.put(ERROR, error);
     reply.onError(
         Status.FAILED_PRECONDITION.withDescription(error.getMessage()).asException(trailers));
   }
 
-  /** It has found one key that n2 has not as the others have it. */
+  /** Reports a scrub that found one key missing on n2. */
   @Override
   public void scrub(ScrubRequest request, StreamObserver<ScrubReport> reply) {
     if (request.getBegin()) {
-      answer(reply, ScrubReport.newBuilder().setResult("running").build());
+      respond(reply, ScrubReport.newBuilder().setResult("running").build());
       return;
     }
     var difference =
@@ -296,7 +305,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .addWrong("n2")
             .addAbsent("n2")
             .setParties("n1, n3 | n2");
-    answer(
+    respond(
         reply,
         ScrubReport.newBuilder()
             .setResult("differ")

@@ -25,13 +25,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Three nodes that speak the protocol on real sockets and share one {@link FakeStore}; n1 leads.
+ * Three fake nodes that serve the client protocol on real sockets and share one {@link FakeStore}.
+ * The initial leader is n1.
  */
 public final class FakeCluster implements AutoCloseable {
   private final FakeStore store = new FakeStore();
   private final FakeAdmin admin = new FakeAdmin(this);
   private final List<Server> servers = new ArrayList<>();
-  private final Map<String, ByteString> lies = new ConcurrentHashMap<>();
+  private final Map<String, ByteString> corruptValues = new ConcurrentHashMap<>();
   private volatile Function<Request, Optional<Error>> failure = request -> Optional.empty();
 
   public FakeCluster() {
@@ -55,37 +56,40 @@ public final class FakeCluster implements AutoCloseable {
     return store;
   }
 
-  /** What the cluster says of itself, to be changed by tests. */
+  /** Returns the administration service, through which tests change the reported cluster status. */
   public FakeAdmin admin() {
     return admin;
   }
 
-  /** Lets requests fail. */
-  public void failWith(Function<Request, Optional<Error>> answer) {
-    failure = answer;
+  /** Installs a function that returns the error for each request that should fail. */
+  public void failWith(Function<Request, Optional<Error>> injector) {
+    failure = injector;
   }
 
   Optional<Error> failure(Request request) {
     return failure.apply(request);
   }
 
-  /** Applies a write whose client is told something else. */
+  /**
+   * Applies a write directly to the store, to simulate a write that took effect although its client
+   * received an error.
+   */
   public void apply(WriteRequest write) {
     store.write(write.getSessionId(), write.getSequence(), write.getOperation());
   }
 
-  /** From now on one node answers this value for the key. */
+  /** Makes one node return the given value for a key from now on. */
   public void corrupt(String node, String key, String value) {
-    lies.put(node + "/" + key, ByteString.copyFromUtf8(value));
+    corruptValues.put(node + "/" + key, ByteString.copyFromUtf8(value));
   }
 
   GetResult get(String node, ByteString key) {
-    var honest = store.get(key);
-    var lie = lies.get(node + "/" + key.toStringUtf8());
-    if (lie == null) return honest;
+    var stored = store.get(key);
+    var corruptValue = corruptValues.get(node + "/" + key.toStringUtf8());
+    if (corruptValue == null) return stored;
     return GetResult.newBuilder()
         .setFound(true)
-        .setKv(honest.getKv().toBuilder().setValue(lie))
+        .setKv(stored.getKv().toBuilder().setValue(corruptValue))
         .build();
   }
 
@@ -112,13 +116,13 @@ public final class FakeCluster implements AutoCloseable {
   }
 
   /** Runs one command line against this cluster. */
-  public Ran run(String... args) {
+  public CliResult run(String... args) {
     return run(new byte[0], args);
   }
 
-  /** The same with something on stdin. */
-  public Ran run(byte[] in, String... args) {
-    return Ran.of(Map.of("QUORATE_ENDPOINTS", endpoints()), in, args);
+  /** Runs one command line against this cluster, with the given bytes on stdin. */
+  public CliResult run(byte[] in, String... args) {
+    return CliResult.of(Map.of("QUORATE_ENDPOINTS", endpoints()), in, args);
   }
 
   @Override
@@ -127,10 +131,10 @@ public final class FakeCluster implements AutoCloseable {
     store.close();
   }
 
-  /** A command line that was run: its exit code and what it wrote. */
-  public record Ran(int code, String out, String err) {
-    /** Runs one without a cluster. */
-    public static Ran of(Map<String, String> environment, byte[] in, String... args) {
+  /** The exit code, stdout and stderr of a command. */
+  public record CliResult(int code, String out, String err) {
+    /** Runs one command line with the given environment and stdin. Does not require a cluster. */
+    public static CliResult of(Map<String, String> environment, byte[] in, String... args) {
       var out = new ByteArrayOutputStream();
       var err = new ByteArrayOutputStream();
       var terminal =
@@ -141,11 +145,11 @@ public final class FakeCluster implements AutoCloseable {
               environment,
               false);
       var code = Main.run(terminal, args);
-      return new Ran(
+      return new CliResult(
           code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
-    public static Ran of(String... args) {
+    public static CliResult of(String... args) {
       return of(Map.of(), new byte[0], args);
     }
 

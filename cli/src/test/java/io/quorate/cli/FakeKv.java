@@ -27,10 +27,10 @@ import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 
-/** One fake node's keys and values. */
+/** The key-value service of one fake node. */
 final class FakeKv extends KvGrpc.KvImplBase {
-  /** Small, so that tests see several pages. */
-  private static final int PAGE = 7;
+  /** The maximum number of keys per scan page. It is small so that tests exercise paging. */
+  private static final int PAGE_SIZE = 7;
 
   private final FakeCluster cluster;
   private final String node;
@@ -46,9 +46,9 @@ final class FakeKv extends KvGrpc.KvImplBase {
     return new StreamObserver<>() {
       @Override
       public void onNext(ClientFrame frame) {
-        var answer = ServerFrame.newBuilder();
-        for (var request : frame.getRequestsList()) answer.addReplies(answer(request));
-        replies.onNext(answer.build());
+        var response = ServerFrame.newBuilder();
+        for (var request : frame.getRequestsList()) response.addReplies(handle(request));
+        replies.onNext(response.build());
       }
 
       @Override
@@ -61,7 +61,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
     };
   }
 
-  private Reply answer(Request request) {
+  private Reply handle(Request request) {
     var reply = Reply.newBuilder().setId(request.getId());
     var failure = cluster.failure(request);
     if (failure.isPresent()) return reply.setError(failure.get()).build();
@@ -114,7 +114,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
   }
 
   private ReadReply read(ReadRequest request) {
-    var reply = ReadReply.newBuilder().setEvidence(evidence());
+    var reply = ReadReply.newBuilder().setEvidence(responseHeader());
     return switch (request.getKindCase()) {
       case GET -> reply.setGet(cluster.get(node, request.getGet().getKey())).build();
       case MULTI_GET -> {
@@ -138,7 +138,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
           cluster.store().read(view -> documents(view, request, reply)).build();
       case LEASE_GET, LIST_CHANGES, KIND_NOT_SET ->
-          throw new IllegalArgumentException("no test needs this");
+          throw new IllegalArgumentException("this read type is not implemented by the fake");
     };
   }
 
@@ -169,7 +169,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
   public void read(ReadRequest request, StreamObserver<ReadReply> reply) {
     var failure = cluster.failure(Request.newBuilder().setRead(request).build());
     if (failure.isPresent()) {
-      FakeAdmin.refuse(reply, failure.get());
+      FakeAdmin.reject(reply, failure.get());
       return;
     }
     reply.onNext(read(request));
@@ -187,12 +187,12 @@ final class FakeKv extends KvGrpc.KvImplBase {
     pages.onCompleted();
   }
 
-  // The page token is the first key that has not been shown.
+  // The page token is the first key of the next page.
   private ScanPage page(ScanRequest request) {
     var start = request.getPage().isEmpty() ? request.getStart() : request.getPage();
     var all = cluster.store().range(start, request.getEnd());
-    var limit = request.getLimit() == 0 ? PAGE : Math.min(PAGE, request.getLimit());
-    var page = ScanPage.newBuilder().setEvidence(evidence());
+    var limit = request.getLimit() == 0 ? PAGE_SIZE : Math.min(PAGE_SIZE, request.getLimit());
+    var page = ScanPage.newBuilder().setEvidence(responseHeader());
     all.stream()
         .limit(limit)
         .map(kv -> request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv)
@@ -203,7 +203,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
     return page.build();
   }
 
-  private Evidence evidence() {
+  private Evidence responseHeader() {
     return Evidence.newBuilder()
         .setNode(node)
         .setRole(node.equals("n1") ? "leader" : "follower")

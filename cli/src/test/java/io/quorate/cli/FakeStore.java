@@ -22,13 +22,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 
-/** What a cluster would hold, without the cluster: one engine whose log nobody keeps. */
+/** The data of a {@link FakeCluster}: a single real engine, without replication or a log. */
 final class FakeStore implements AutoCloseable {
-  private final Path folder = folder();
-  private final Engine engine = Engine.open(folder.resolve("state"), StoreOptions.SMALL);
+  private final Path directory = createDirectory();
+  private final Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
   private long index = 100;
 
-  private static Path folder() {
+  private static Path createDirectory() {
     try {
       return Files.createTempDirectory("quorate-fake");
     } catch (IOException e) {
@@ -40,7 +40,10 @@ final class FakeStore implements AutoCloseable {
     return index;
   }
 
-  /** Throws InvalidCommandException. */
+  /**
+   * Applies an operation and returns its result. Throws {@code InvalidCommandException} if the
+   * operation is invalid.
+   */
   synchronized OperationResult write(long session, long sequence, Operation operation) {
     var proposed = new ProposedCommand(session, sequence, 0, OperationCodec.decode(operation));
     index++;
@@ -48,9 +51,9 @@ final class FakeStore implements AutoCloseable {
     return ResultCodec.encode(applied.getFirst().result());
   }
 
-  <T> T read(Function<View, T> reading) {
+  <T> T read(Function<View, T> reader) {
     try (var view = engine.view()) {
-      return reading.apply(view);
+      return reader.apply(view);
     }
   }
 
@@ -60,7 +63,7 @@ final class FakeStore implements AutoCloseable {
         .orElseGet(GetResult::getDefaultInstance);
   }
 
-  /** All of [start, end) in order. */
+  /** Returns all key-value pairs in [start, end), in key order. */
   List<KeyValue> range(ByteString start, ByteString end) {
     return read(
         view ->
@@ -81,7 +84,7 @@ final class FakeStore implements AutoCloseable {
   public void close() {
     engine.close();
     try {
-      DurableFiles.deleteTree(folder);
+      DurableFiles.deleteTree(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lines that are read without picocli do what they do with it. */
+/** Checks that command lines parsed by {@link FastPath} behave exactly as they do with picocli. */
 class FastPathTest {
   private static FakeCluster cluster;
 
@@ -30,7 +30,7 @@ class FastPathTest {
     cluster.close();
   }
 
-  private static Ran run(ToIntBiFunction<Terminal, String[]> way, String line) {
+  private static CliResult run(ToIntBiFunction<Terminal, String[]> runner, String line) {
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
     var terminal =
@@ -40,21 +40,21 @@ class FastPathTest {
             new PrintStream(err, true, StandardCharsets.UTF_8),
             Map.of("QUORATE_ENDPOINTS", cluster.endpoints()),
             false);
-    var code = way.applyAsInt(terminal, line.split(" ", -1));
-    return new Ran(code, lasting(out), lasting(err));
+    var code = runner.applyAsInt(terminal, line.split(" ", -1));
+    return new CliResult(code, normalize(out), normalize(err));
   }
 
-  /** Without what is another time another. */
-  private static String lasting(ByteArrayOutputStream text) {
+  /** Returns the output with the parts that vary between runs masked: tokens, roles and numbers. */
+  private static String normalize(ByteArrayOutputStream text) {
     return text.toString(StandardCharsets.UTF_8)
         .replaceAll("\"token\":\"[^\"]*\"", "")
         .replaceAll("leader|follower", "role")
         .replaceAll("\\d+", "0");
   }
 
-  private static boolean isShort(String line) {
+  private static boolean usesFastPath(String line) {
     var terminal = new Terminal(System.in, System.out, System.err, Map.of(), false);
-    return FastPath.read(terminal, line.split(" ", -1)).isPresent();
+    return FastPath.parse(terminal, line.split(" ", -1)).isPresent();
   }
 
   @ParameterizedTest
@@ -74,8 +74,8 @@ class FastPathTest {
         "kv get nobody",
         "kv get nobody -o json"
       })
-  void aShortLineDoesTheSame(String line) {
-    assertTrue(isShort(line));
+  void fastPathMatchesPicocli(String line) {
+    assertTrue(usesFastPath(line));
     var expected = run(Main::parse, line);
     assertEquals(expected, run(Main::run, line));
   }
@@ -101,7 +101,7 @@ class FastPathTest {
         "version now",
         "leader show"
       })
-  void otherLinesAreLeftToPicocli(String line) {
-    assertFalse(isShort(line));
+  void otherCommandLinesFallBackToPicocli(String line) {
+    assertFalse(usesFastPath(line));
   }
 }

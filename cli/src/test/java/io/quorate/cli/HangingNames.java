@@ -7,14 +7,17 @@ import java.net.spi.InetAddressResolverProvider;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 
-/** The usual resolver of names, but for one name that it never answers. */
+/**
+ * A name resolver that blocks on one host name and delegates all other lookups to the built-in
+ * resolver.
+ */
 public final class HangingNames extends InetAddressResolverProvider {
   static final String NAME = "hangs.invalid";
   static final CountDownLatch RELEASED = new CountDownLatch(1);
 
   @Override
   public InetAddressResolver get(Configuration configuration) {
-    var usual = configuration.builtinResolver();
+    var builtin = configuration.builtinResolver();
     return new InetAddressResolver() {
       @Override
       public Stream<InetAddress> lookupByName(String host, LookupPolicy policy)
@@ -22,17 +25,17 @@ public final class HangingNames extends InetAddressResolverProvider {
         if (host.equals(NAME)) {
           try {
             RELEASED.await();
-          } catch (InterruptedException ended) {
+          } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
           throw new UnknownHostException(host);
         }
-        return usual.lookupByName(host, policy);
+        return builtin.lookupByName(host, policy);
       }
 
       @Override
       public String lookupByAddress(byte[] address) throws UnknownHostException {
-        return usual.lookupByAddress(address);
+        return builtin.lookupByAddress(address);
       }
     };
   }

@@ -20,7 +20,7 @@ class HangingNamesTest {
 
   @Test
   @Timeout(30)
-  void aNodesOwnStatusIsGivenUpInTimeThoughItsNameIsNeverResolved() {
+  void localStatusTimesOutWhenNameResolutionHangs() {
     try (var client = QuorateClient.connect("quorate://127.0.0.1:1/")) {
       var admin = client.admin().withTimeout(Duration.ofMillis(100));
       var failure =

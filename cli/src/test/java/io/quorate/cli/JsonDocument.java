@@ -6,29 +6,32 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A JSON document that a command printed, looked into by paths such as {@code nodes.0.id}. */
+/** A command's JSON output, with values accessible by paths such as {@code nodes.0.id}. */
 public record JsonDocument(@Nullable Object root) {
   public static JsonDocument of(String text) {
     try {
       return new JsonDocument(Json.parse(text));
     } catch (IOException e) {
-      throw new AssertionError("no JSON: " + text, e);
+      throw new AssertionError("invalid JSON: " + text, e);
     }
   }
 
-  /** What stands at the path, null as the text "null"; fails when nothing does. */
+  /**
+   * Returns the value at a path, or the string "null" for a JSON null. Fails the test if the path
+   * does not exist.
+   */
   public Object get(String path) {
-    @Nullable Object at = root;
+    @Nullable Object current = root;
     for (var part : path.split("\\.", -1)) {
-      if (at instanceof List<?> list) {
-        at = list.get(Integer.parseInt(part));
-      } else if (at instanceof Map<?, ?> map && map.containsKey(part)) {
-        at = map.get(part);
+      if (current instanceof List<?> list) {
+        current = list.get(Integer.parseInt(part));
+      } else if (current instanceof Map<?, ?> map && map.containsKey(part)) {
+        current = map.get(part);
       } else {
         throw new AssertionError("no " + path + " in " + Json.text(root));
       }
     }
-    return at == null ? "null" : at;
+    return current == null ? "null" : current;
   }
 
   public String text(String path) {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -18,9 +18,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** What holds for every verb: help, wrong usage, exit codes. */
+/** Tests the behavior that all commands share: help, usage errors and exit codes. */
 class MainTest {
-  static Stream<CommandLine> verbs() {
+  static Stream<CommandLine> commands() {
     var terminal = new Terminal(System.in, System.out, System.err, Map.of(), false);
     return all(Main.commandLine(terminal)).filter(command -> command.getSubcommands().isEmpty());
   }
@@ -31,28 +31,28 @@ class MainTest {
   }
 
   @ParameterizedTest
-  @MethodSource("verbs")
-  void everyVerbHasHelpWithAnExample(CommandLine verb) {
-    var words = verb.getCommandSpec().qualifiedName().split(" ", -1);
+  @MethodSource("commands")
+  void everyCommandHasHelpWithAnExample(CommandLine command) {
+    var words = command.getCommandSpec().qualifiedName().split(" ", -1);
     var args = Arrays.copyOfRange(words, 1, words.length + 1);
     args[args.length - 1] = "--help";
-    var ran = Ran.of(args);
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
-    assertTrue(ran.out().contains("Example"), ran::toString);
-    assertTrue(ran.out().contains("quorate " + args[0]), ran::toString);
+    var result = CliResult.of(args);
+    assertEquals(ExitCode.OK, result.code(), result::toString);
+    assertTrue(result.out().contains("Example"), result::toString);
+    assertTrue(result.out().contains("quorate " + args[0]), result::toString);
   }
 
   @Test
-  void onlyWhatThisReleaseDoesIsThere() {
+  void unimplementedCommandsAreNotRegistered() {
     var terminal = new Terminal(System.in, System.out, System.err, Map.of(), false);
-    var nouns = Main.commandLine(terminal);
-    for (var later : new String[] {"feed"}) {
-      assertTrue(!nouns.getSubcommands().containsKey(later), later);
+    var root = Main.commandLine(terminal);
+    for (var planned : new String[] {"feed"}) {
+      assertTrue(!root.getSubcommands().containsKey(planned), planned);
     }
   }
 
   @Test
-  void outputThatCannotBeWrittenIsAFailure() {
+  void failsIfStdoutCannotBeWritten() {
     var full =
         new OutputStream() {
           @Override
@@ -65,17 +65,18 @@ class MainTest {
   }
 
   @Test
-  void versionSaysWhatItIs() {
+  void printsTheVersion() {
     assertTrue(
-        Ran.of("version").out().startsWith("quorate 0."), () -> Ran.of("version").toString());
-    assertTrue(Ran.of("--version").out().startsWith("quorate 0."));
-    assertTrue(Ran.of("version", "-o", "json").out().contains("\"version\":\"0."));
+        CliResult.of("version").out().startsWith("quorate 0."),
+        () -> CliResult.of("version").toString());
+    assertTrue(CliResult.of("--version").out().startsWith("quorate 0."));
+    assertTrue(CliResult.of("version", "-o", "json").out().contains("\"version\":\"0."));
   }
 
   @Test
-  void completionNamesTheVerbs() {
-    var ran = Ran.of("generate-completion");
-    assertTrue(ran.out().contains("step-down"), ran::toString);
+  void completionScriptListsSubcommands() {
+    var result = CliResult.of("generate-completion");
+    assertTrue(result.out().contains("step-down"), result::toString);
   }
 
   @ParameterizedTest
@@ -116,53 +117,57 @@ class MainTest {
         "stats",
         "-o yaml status"
       })
-  void wrongUsageIsExitCode2AndSaysWhy(String line) {
-    var ran = Ran.of(line.isEmpty() ? new String[0] : line.split(" ", -1));
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.out().isEmpty(), ran::toString);
-    assertTrue(ran.err().startsWith("quorate: "), ran::toString);
+  void usageErrorExitsWith2AndPrintsAMessage(String line) {
+    var result = CliResult.of(line.isEmpty() ? new String[0] : line.split(" ", -1));
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.out().isEmpty(), result::toString);
+    assertTrue(result.err().startsWith("quorate: "), result::toString);
   }
 
   @Test
-  void aWrongConfigurationIsToldProblemByProblem() {
+  void reportsEveryConfigurationError() {
     var line = "config explain --set node.name=n1 --set preset=fast --set insecure=maybe";
-    var ran = Ran.of(line.split(" ", -1));
-    assertTrue(ran.err().contains("preset: expected one of"), ran::toString);
-    assertTrue(ran.err().contains("node.data_dir: required"), ran::toString);
-    assertFalse(ran.err().contains("a bug"), ran::toString);
-    var json = Ran.of((line + " -o json").split(" ", -1));
+    var result = CliResult.of(line.split(" ", -1));
+    assertTrue(result.err().contains("preset: expected one of"), result::toString);
+    assertTrue(result.err().contains("node.data_dir: required"), result::toString);
+    assertFalse(result.err().contains("internal error"), result::toString);
+    var json = CliResult.of((line + " -o json").split(" ", -1));
     assertEquals("CONFIG", JsonDocument.of(json.err()).get("error.code"));
   }
 
   @Test
-  void aMisspeltWordIsAnsweredWithTheNearest() {
-    assertTrue(Ran.of("statis").err().contains("did you mean 'status'?"));
-    assertTrue(Ran.of("put", "k", "v").err().contains("did you mean 'quorate kv put'?"));
-    var far = Ran.of("kv", "put", "k", "v", "--concern", "most").err(); // not the weakest, "local"
+  void suggestsTheClosestNameForATypo() {
+    assertTrue(CliResult.of("statis").err().contains("did you mean 'status'?"));
+    assertTrue(CliResult.of("put", "k", "v").err().contains("did you mean 'quorate kv put'?"));
+    var far =
+        CliResult.of("kv", "put", "k", "v", "--concern", "most").err(); // must not suggest "local"
     assertTrue(far.contains("unknown concern \"most\"; valid: "), far);
-    assertTrue(Ran.of("kv", "pot").err().contains("did you mean 'put'?"));
+    assertTrue(CliResult.of("kv", "pot").err().contains("did you mean 'put'?"));
     assertTrue(
-        Ran.of("kv", "put", "--concrn", "2", "k", "v").err().contains("did you mean '--concern'?"));
+        CliResult.of("kv", "put", "--concrn", "2", "k", "v")
+            .err()
+            .contains("did you mean '--concern'?"));
   }
 
   @ParameterizedTest
   @CsvSource({
-    "up --nodes many, is not a whole number",
-    "up --nodes 99999999999, is too large: at most 2147483647",
-    "up --nodes -99999999999, is too small: at least -2147483648",
-    "kv put k v --if-version 99999999999999999999, at most 9223372036854775807",
+    "up --nodes many, is not an integer",
+    "up --nodes 99999999999, is too large; the maximum is 2147483647",
+    "up --nodes -99999999999, is too small; the minimum is -2147483648",
+    "kv put k v --if-version 99999999999999999999, the maximum is 9223372036854775807",
   })
-  void aNumberIsNamedWithItsBounds(String line, String message) {
-    var ran = Ran.of(line.split(" ", -1));
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains(message), ran::toString);
+  void invalidNumberErrorsIncludeTheBounds(String line, String message) {
+    var result = CliResult.of(line.split(" ", -1));
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains(message), result::toString);
   }
 
   @Test
-  void wrongUsageIsJsonToo() {
-    var ran = Ran.of("kv", "pot", "-o", "json");
-    assertEquals(ExitCode.USAGE, ran.code());
-    assertTrue(JsonDocument.of(ran.err()).text("error.message").contains("'put'"), ran::toString);
+  void reportsUsageErrorsAsJson() {
+    var result = CliResult.of("kv", "pot", "-o", "json");
+    assertEquals(ExitCode.USAGE, result.code());
+    assertTrue(
+        JsonDocument.of(result.err()).text("error.message").contains("'put'"), result::toString);
   }
 
   @ParameterizedTest
@@ -190,15 +195,15 @@ class MainTest {
         "scrub",
         "recover verify"
       })
-  void anUnreachableClusterIsExitCode3(String line) {
-    var ran = Ran.of((line + " --endpoints=127.0.0.1:1 --timeout=50ms").split(" ", -1));
-    assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
+  void exitsWith3IfTheClusterIsUnreachable(String line) {
+    var result = CliResult.of((line + " --endpoints=127.0.0.1:1 --timeout=50ms").split(" ", -1));
+    assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
   }
 
   @Test
   void onlyCloseNamesAreSuggested() {
-    assertFalse(Ran.of("kv", "cat", "a").err().contains("did you mean"));
-    assertFalse(Ran.of("kv", "get", "-x", "a").err().contains("did you mean"));
-    assertTrue(Ran.of("repl", "status").err().contains("did you mean 'replication'?"));
+    assertFalse(CliResult.of("kv", "cat", "a").err().contains("did you mean"));
+    assertFalse(CliResult.of("kv", "get", "-x", "a").err().contains("did you mean"));
+    assertTrue(CliResult.of("repl", "status").err().contains("did you mean 'replication'?"));
   }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.io.IOException;
@@ -20,60 +20,62 @@ class RestoreMessagesTest {
   @TempDir Path directory;
 
   @Test
-  void restoreRefusesWithExitCode5AndNamesTheCommandThatStartsTheNode() throws Exception {
+  void unconfirmedRestoreExitsWith5AndRestorePrintsTheStartCommand() throws Exception {
     var repository = directory.resolve("backups").toString();
     var file = writeConfig();
     var config = NodeConfig.load(file, Map.of(), Map.of());
     var endpoints = "--endpoints=" + config.grpcAddress();
-    Ran refused;
+    CliResult rejected;
     try (var node = new Node(config)) {
       node.start();
       await().until(() -> node.notReadyReason().isEmpty());
-      var created = Ran.of("backup", "create", repository, endpoints);
-      assertEquals(ExitCode.DONE, created.code(), created::toString);
-      refused = Ran.of("backup", "restore", repository, "--in-place", endpoints);
+      var created = CliResult.of("backup", "create", repository, endpoints);
+      assertEquals(ExitCode.OK, created.code(), created::toString);
+      rejected = CliResult.of("backup", "restore", repository, "--in-place", endpoints);
     }
     var setting = "node.data_dir=" + directory.resolve("restored");
     var restored =
-        Ran.of("backup", "restore", repository, "--config", file.toString(), "--set", setting);
+        CliResult.of(
+            "backup", "restore", repository, "--config", file.toString(), "--set", setting);
     var command = "quorate server --config %s --set %s`".formatted(file, setting);
     assertAll(
-        () -> assertEquals(ExitCode.REFUSED, refused.code(), refused::toString),
+        () -> assertEquals(ExitCode.REFUSED, rejected.code(), rejected::toString),
         () -> assertTrue(restored.out().contains(command), restored::toString));
   }
 
   @Test
-  void formerKeysAreNoFaultAndKeyErrorsSayWhatToChange() throws Exception {
+  void toleratesPreviousKeysAndExplainsKeyErrors() throws Exception {
     var repository = directory.resolve("backups").toString();
     var former = "--key-file=" + Files.writeString(directory.resolve("former"), "a".repeat(64));
     var current = "--key-file=" + Files.writeString(directory.resolve("current"), "b".repeat(64));
     var config = NodeConfig.load(writeConfig(), Map.of(), Map.of());
     var endpoints = "--endpoints=" + config.grpcAddress();
-    Ran created;
-    Ran forgotten;
-    Ran restored;
+    CliResult created;
+    CliResult withoutKey;
+    CliResult restored;
     try (var node = new Node(config)) {
       node.start();
       await().until(() -> node.notReadyReason().isEmpty());
-      Ran.of("kv", "put", "k", "1", endpoints);
-      created = Ran.of("backup", "create", repository, former, endpoints);
-      forgotten = Ran.of("backup", "create", repository, endpoints);
-      Ran.of("kv", "put", "k", "2", endpoints);
-      Ran.of("backup", "create", repository, current, "--change-key", endpoints);
+      CliResult.of("kv", "put", "k", "1", endpoints);
+      created = CliResult.of("backup", "create", repository, former, endpoints);
+      withoutKey = CliResult.of("backup", "create", repository, endpoints);
+      CliResult.of("kv", "put", "k", "2", endpoints);
+      CliResult.of("backup", "create", repository, current, "--change-key", endpoints);
       restored =
-          Ran.of(
+          CliResult.of(
               "backup", "restore", repository, "--in-place", "--accept-loss", current, endpoints);
     }
-    var listed = Ran.of("backup", "list", repository, current);
+    var listed = CliResult.of("backup", "list", repository, current);
     assertAll(
         () -> assertTrue(created.out().contains("1 key and 0 documents"), created::toString),
-        () -> assertTrue(forgotten.err().contains("turns encryption off"), forgotten::toString),
+        () -> assertTrue(withoutKey.err().contains("turns encryption off"), withoutKey::toString),
         () -> assertTrue(restored.err().contains("n1 has no backup.key_file"), restored::toString),
-        () -> assertEquals(ExitCode.DONE, listed.code(), listed::toString),
+        () -> assertEquals(ExitCode.OK, listed.code(), listed::toString),
         () -> assertTrue(listed.out().strip().endsWith("  other key"), listed::toString),
-        () -> assertEquals(ExitCode.UNHEALTHY, Ran.of("backup", "list", repository).code()),
+        () -> assertEquals(ExitCode.UNHEALTHY, CliResult.of("backup", "list", repository).code()),
         () ->
-            assertEquals(ExitCode.UNHEALTHY, Ran.of("backup", "list", repository, former).code()));
+            assertEquals(
+                ExitCode.UNHEALTHY, CliResult.of("backup", "list", repository, former).code()));
   }
 
   private Path writeConfig() throws IOException {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -12,44 +12,45 @@ import org.junit.jupiter.api.Test;
 
 class ShellCommandTest {
   @Test
-  void commandsComeFromAPipe() {
+  void readsCommandsFromAPipe() {
     try (var cluster = new FakeCluster()) {
       var text = "# two keys\nkv put a 1\n\nkv put 'b c' \"2 \\\" 3\"\nkv get \"b c\"\nkv get a";
-      var ran =
-          Ran.of(
+      var result =
+          CliResult.of(
               Map.of(),
               text.getBytes(StandardCharsets.UTF_8),
               "shell",
               "--endpoints",
               cluster.endpoints());
-      assertEquals(ExitCode.DONE, ran.code(), ran::toString);
-      assertTrue(ran.out().endsWith("2 \" 3\n1\n"), ran::toString);
+      assertEquals(ExitCode.OK, result.code(), result::toString);
+      assertTrue(result.out().endsWith("2 \" 3\n1\n"), result::toString);
     }
   }
 
   @Test
-  void theFirstFailureEndsAPipeWithItsCode() {
+  void stopsAtTheFirstFailureAndReturnsItsExitCode() {
     try (var cluster = new FakeCluster()) {
       var text = "kv put a 1\nkv pot a 2\nkv put a 3\n";
-      var ran = cluster.run(text.getBytes(StandardCharsets.UTF_8), "shell");
-      assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-      assertTrue(ran.err().contains("line 2 failed"), ran::toString);
+      var result = cluster.run(text.getBytes(StandardCharsets.UTF_8), "shell");
+      assertEquals(ExitCode.USAGE, result.code(), result::toString);
+      assertTrue(result.err().contains("line 2 failed"), result::toString);
       assertEquals("1\n", cluster.run("kv", "get", "a").out());
       assertEquals(
-          ExitCode.DONE,
+          ExitCode.OK,
           cluster.run("exit\nkv pot".getBytes(StandardCharsets.UTF_8), "shell").code());
     }
   }
 
   @Test
-  void itsOptionsHoldForItsCommands() {
+  void commandsInheritTheShellOptions() {
     try (var cluster = new FakeCluster()) {
       var text = "kv put a 1\nkv get a\nkv get a -o table\n";
-      var ran =
+      var result =
           cluster.run(
               text.getBytes(StandardCharsets.UTF_8), "shell", "-o", "json", "--timeout", "20s");
-      assertEquals(ExitCode.DONE, ran.code(), ran::toString);
-      assertTrue(ran.out().contains("\"found\"") && ran.out().endsWith("1\n"), ran::toString);
+      assertEquals(ExitCode.OK, result.code(), result::toString);
+      assertTrue(
+          result.out().contains("\"found\"") && result.out().endsWith("1\n"), result::toString);
     }
   }
 
@@ -62,7 +63,7 @@ class ShellCommandTest {
   }
 
   @Test
-  void wordsAreThoseOfAShell() {
+  void splitsWordsLikeAUnixShell() {
     assertEquals(
         List.of("a", "b c", "", "d#e", "\\f"), ShellCommand.words(" a 'b c' \"\" d#e '\\f' # g"));
     assertThrows(IllegalArgumentException.class, () -> ShellCommand.words("a 'b"));

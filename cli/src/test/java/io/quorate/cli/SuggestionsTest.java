@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Test;
 
 class SuggestionsTest {
   @Test
-  void isTheOneWithTheFewestEdits() {
+  void suggestsTheNameWithTheSmallestEditDistance() {
     assertEquals(Optional.of("put"), Suggestions.closest("pot", List.of("get", "put", "export")));
     assertEquals(
         Optional.of("step-down"), Suggestions.closest("stepdown", List.of("show", "step-down")));
   }
 
   @Test
-  void isEmptyWhenAllAreFar() {
+  void suggestsNothingIfNoNameIsClose() {
     assertEquals(Optional.empty(), Suggestions.closest("collection", List.of("get", "put", "kv")));
     assertEquals("", Suggestions.hint("collection", List.of()));
   }

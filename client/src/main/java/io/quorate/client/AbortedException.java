@@ -1,13 +1,18 @@
 package io.quorate.client;
 
 /**
- * The operation was resolved as not applied and can never be applied; or a promotion has ended with
- * another primary than the one that was wanted.
+ * Indicates that an operation was resolved as not applied and can never be applied, or that a
+ * promotion ended with a primary other than the requested one.
  */
 public final class AbortedException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public AbortedException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public AbortedException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -6,125 +6,263 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Status, membership and leadership. For all threads; every method blocks until done and throws
- * {@link QuorateException}. Calls that change something are sent once: after an UNKNOWN outcome
- * look at {@link #status}.
+ * Reports the cluster's status, and manages its membership and leadership. Obtain an instance from
+ * {@link QuorateClient#admin()}.
+ *
+ * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
+ * complete or time out, and report failures as {@link QuorateException}. Calls that change the
+ * cluster are sent only once; after an {@link Outcome#UNKNOWN} outcome, check {@link #status}
+ * before retrying.
+ *
+ * <pre>{@code
+ * Admin admin = client.admin();
+ * if (admin.okToStop("n2").ok()) {
+ *   admin.drainNode("n2", false);
+ * }
+ * }</pre>
  */
 public interface Admin {
+  /**
+   * Returns a view whose calls use the given timeout.
+   *
+   * @param timeout the time limit for each call, including retries; must be positive
+   * @return the new view
+   */
   Admin withTimeout(Duration timeout);
 
-  /** As the cluster sees itself, asked of any node that answers. */
+  /**
+   * Returns the cluster's status, as reported by any reachable node.
+   *
+   * @return the status of the cluster and of each member
+   * @throws QuorateException if the call fails or times out
+   */
   ClusterStatus status();
 
   /**
-   * Asks every endpoint and every member for the cluster's status, and compares the answers.
+   * Queries every endpoint and every member for the cluster's status, and compares the responses.
    *
-   * <p>Unlike {@link #status}, this detects a partition between nodes that the client can all
-   * reach. An endpoint that does not answer delays the call by up to about two seconds.
+   * <p>Unlike {@link #status}, this method detects a partition between nodes that the client can
+   * all reach. An unresponsive endpoint delays the call by up to about two seconds.
    *
    * @return the view of the most recent leader, or of the best-informed node if there is no leader,
    *     with a {@linkplain ClusterStatus#warnings warning} for each disagreement
-   * @throws QuorateException if no node answers within the timeout
+   * @throws QuorateException if no node responds within the timeout
    */
   ClusterStatus statusFromAllEndpoints();
 
-  /** Of the node at {@code endpoint} ({@code host:port}), without asking any other. */
+  /**
+   * Returns the status of a single node, without contacting any other node.
+   *
+   * @param endpoint the node's gRPC address, {@code host:port}
+   * @return the status that the node reports for itself
+   * @throws QuorateException if the call fails or times out
+   */
   NodeStatus localStatus(String endpoint);
 
-  /** What {@link #recover} would cost, with {@link PromotionResult#pending}; changes nothing. */
+  /**
+   * Reports what {@link #recover} would do, without changing anything.
+   *
+   * @return the plan, including the {@linkplain PromotionResult#uncommittedWrites uncommitted
+   *     writes} that the recovery would commit
+   * @throws QuorateException if the call fails or times out
+   */
   PromotionResult planRecovery();
 
   /**
-   * Goes on with the members that answer, where most of the voters are gone for good. Those follow
-   * when they are back, and get their votes again.
+   * Recovers from the permanent loss of a majority of the voters by continuing with the reachable
+   * members. Missing members that return later follow the new leader and regain their votes.
    *
-   * @param acceptLoss writes that only the missing members had may be lost
-   * @throws UnsafeOperationException with nothing changed, when that is not accepted, the members
-   *     that answer have a leader, or the cluster has one primary: see {@link Replication#promote}
+   * @param acceptLoss whether to proceed although writes that only the missing members stored may
+   *     be lost
+   * @return the new epoch and its leader
+   * @throws UnsafeOperationException if a possible loss is not accepted, the reachable members have
+   *     a leader, or the cluster has a single primary (use {@link Replication#promote} instead);
+   *     nothing has changed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
   PromotionResult recover(boolean acceptLoss);
 
-  /** Hands leadership to the named node; {@code timeout} bounds the transfer and the call. */
+  /**
+   * Transfers leadership to the given node.
+   *
+   * @param node the name or ID of the voter that should become the leader
+   * @param timeout the time limit for both the transfer and the call
+   * @return the previous and the new leader
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
   LeaderChange transferLeadership(String node, Duration timeout);
 
-  /** Hands leadership to whichever voter is best placed. */
+  /**
+   * Makes the leader transfer leadership to the most suitable voter.
+   *
+   * @return the previous and the new leader
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
   LeaderChange stepDown();
 
-  /** The last {@code limit} leader changes, newest first; 0 = as many as the server keeps. */
+  /**
+   * Lists recent leader changes.
+   *
+   * @param limit the maximum number of changes; 0 means all that the server retains
+   * @return the changes, newest first
+   * @throws QuorateException if the call fails or times out
+   */
   List<Election> elections(int limit);
 
   /**
-   * Adds the running, empty node at {@code address} ({@code host:port}, gRPC).
+   * Adds a running node with an empty data directory to the cluster.
    *
-   * @param as "voter" or "learner"
+   * @param address the new node's gRPC address, {@code host:port}
+   * @param role the node's role, {@code "voter"} or {@code "learner"}
+   * @return the resulting membership
+   * @throws InvalidArgumentException if the role is neither of these
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
-  MembershipChange addNode(String address, String as);
+  MembershipChange addNode(String address, String role);
 
+  /**
+   * Removes a node from the cluster permanently. A leader transfers leadership before it is
+   * removed.
+   *
+   * @param node the name or ID of the node
+   * @return the resulting membership
+   * @throws UnsafeOperationException if a safety check rejects the change
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
   MembershipChange removeNode(String node);
 
   /**
-   * As {@link #removeNode(String)}; {@code force} overrides the check that the node is reachable or
-   * the rest enough.
+   * Removes a node from the cluster permanently, optionally overriding the safety checks.
+   *
+   * @param node the name or ID of the node
+   * @param force whether to skip the checks that enough members remain and are reachable
+   * @return the resulting membership
+   * @throws UnsafeOperationException if a safety check rejects the change
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
   MembershipChange removeNode(String node, boolean force);
 
-  /** Learner to voter. */
+  /**
+   * Promotes a learner to a voter.
+   *
+   * @param node the name or ID of the node
+   * @return the resulting membership
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
   MembershipChange promoteNode(String node);
 
-  /** Voter to learner. */
+  /**
+   * Demotes a voter to a learner. A leader transfers leadership before it is demoted.
+   *
+   * @param node the name or ID of the node
+   * @return the resulting membership
+   * @throws UnsafeOperationException if a safety check rejects the change
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
   MembershipChange demoteNode(String node);
 
-  /** Hands leadership over and keeps the node from leading; {@code undo} ends that. */
+  /**
+   * Drains a node, or cancels a drain. A drained node transfers leadership away and does not become
+   * the leader while another node can, until the drain is canceled or the node restarts.
+   *
+   * @param node the name or ID of the node
+   * @param undo true to cancel the drain, false to start it
+   * @return the current membership
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
   MembershipChange drainNode(String node, boolean undo);
 
-  /** Whether the node may be stopped now, and what would follow. */
+  /**
+   * Checks whether a node can be stopped safely now.
+   *
+   * @param node the name or ID of the node
+   * @return the verdict, and the consequences of stopping the node
+   * @throws QuorateException if the call fails or times out
+   */
   OkToStopResult okToStop(String node);
 
   /**
-   * Begins to replace the data of a node by the leader's, unless that is under way; {@link #resync}
-   * tells how it goes on. The node serves what it has until the copy is there.
+   * Starts replacing a node's data with a copy of the leader's, unless a resync is already in
+   * progress. The node serves its old data until the copy is complete. Use {@link #resyncStatus} to
+   * follow the progress.
    *
-   * @throws UnsafeOperationException the node leads, or has the only copy
+   * @param node the name or ID of the node
+   * @return the status of the resync
+   * @throws UnsafeOperationException if the node is the leader or has the only copy of the data
+   * @throws IllegalArgumentException if the cluster has no such node
+   * @throws QuorateException if the call fails or times out
    */
-  ResyncStatus beginResync(String node);
-
-  /** The one that is under way on the node, or the last one since its start. */
-  ResyncStatus resync(String node);
+  ResyncStatus startResync(String node);
 
   /**
-   * What {@link #restore} would lose; changes nothing.
+   * Reports the progress of a node's resync.
    *
-   * @return index of the last entry of the cluster's log that would stay. Less than the backup's
-   *     own: the cluster has left the history that the backup is of
-   * @throws UnsafeOperationException the cluster does not know that history
+   * @param node the name or ID of the node
+   * @return the status of the resync in progress, or of the last one since the node started
+   * @throws IllegalArgumentException if the cluster has no such node
+   * @throws QuorateException if the call fails or times out
+   */
+  ResyncStatus resyncStatus(String node);
+
+  /**
+   * Reports how much of the log {@link #restore} would keep, without changing anything.
+   *
+   * @param backup the backup to restore
+   * @return the index of the last log entry that would be kept. An index below the backup's own
+   *     means that the cluster's history has diverged from the backup's.
+   * @throws UnsafeOperationException if the backup is from a history that the cluster does not know
+   * @throws QuorateException if the call fails or times out
    */
   long planRestore(RestorePoint backup);
 
   /**
-   * Takes the running cluster back to one of its backups, with the same nodes. First each copies
-   * the backup for itself, while the cluster goes on; when this call ends then, nothing has
-   * changed. Then nobody serves anything until they have gone over. What was written after the
-   * backup is lost: clients whose last write is among that are told so ({@link
-   * WriteLostException}).
+   * Restores the running cluster from one of its backups, keeping the same nodes.
+   *
+   * <p>First, each node copies the backup while the cluster continues to serve requests. If the
+   * call stops during this phase, nothing has changed. The cluster is then unavailable while the
+   * nodes switch over. Writes made after the backup are lost, and a client whose last write was
+   * lost gets a {@link WriteLostException}.
    *
    * <p>Unlike {@code quorate backup restore}, this method does not write to the repository. The
    * repository learns of the restore with the cluster's next backup.
    *
-   * @param progress given how far each node is with copying, by name, some times a second; those
-   *     that fail copy the state from the others later
-   * @throws UnsafeOperationException with nothing changed, when fewer have copied it than a write
-   *     needs
+   * @param backup the backup to restore
+   * @param progress a callback that receives each node's copy progress, by node name, several times
+   *     per second. Nodes whose copy fails fetch the state from other members later.
+   * @return the new epoch and its leader
+   * @throws UnsafeOperationException if fewer nodes than a write quorum have copied the backup;
+   *     nothing has changed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
   PromotionResult restore(RestorePoint backup, Consumer<Map<String, ResyncStatus>> progress);
 
   /**
-   * Begins to compare what the nodes have on their disks, unless that is under way; {@link #scrub}
-   * tells how it goes on.
+   * Starts a scrub, which compares the data on the nodes' disks, unless one is already in progress.
+   * Use {@link #scrubReport} to follow the progress.
    *
-   * @param node only this one is compared with the leader; empty = all
+   * @param node the name or ID of a single node to compare with the leader; empty to compare all
+   *     nodes
+   * @return the report of the scrub so far
+   * @throws QuorateException if the call fails or times out
    */
-  ScrubReport beginScrub(String node);
+  ScrubReport startScrub(String node);
 
-  /** The comparison that is under way, or the last one of this leader. */
-  ScrubReport scrub();
+  /**
+   * Reports the progress or the result of a scrub.
+   *
+   * @return the report of the scrub in progress, or of the last one that the current leader knows
+   *     of
+   * @throws QuorateException if the call fails or times out
+   */
+  ScrubReport scrubReport();
 }

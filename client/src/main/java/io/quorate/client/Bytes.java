@@ -8,8 +8,12 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable byte string, ordered byte by byte as unsigned numbers: the order of keys. */
+/**
+ * Holds an immutable byte string. Byte strings are ordered lexicographically as unsigned bytes,
+ * which is the order of keys. Thread-safe.
+ */
 public final class Bytes implements Comparable<Bytes> {
+  /** The byte string of length zero. */
   public static final Bytes EMPTY = new Bytes(new byte[0]);
 
   private final byte[] array;
@@ -18,52 +22,81 @@ public final class Bytes implements Comparable<Bytes> {
     this.array = array;
   }
 
-  /** A copy of {@code array}. */
+  /**
+   * Creates a byte string from a copy of an array.
+   *
+   * @param array the bytes to copy
+   * @return the byte string
+   */
   public static Bytes of(byte[] array) {
     return array.length == 0 ? EMPTY : new Bytes(array.clone());
   }
 
-  /** A copy of what remains in {@code buffer}, whose position does not move. */
+  /**
+   * Creates a byte string from a copy of a buffer's remaining bytes.
+   *
+   * @param buffer the buffer to copy from; its position does not change
+   * @return the byte string
+   */
   public static Bytes copyOf(ByteBuffer buffer) {
     var copy = new byte[buffer.remaining()];
     buffer.duplicate().get(copy);
     return copy.length == 0 ? EMPTY : new Bytes(copy);
   }
 
+  /**
+   * Encodes a string as UTF-8.
+   *
+   * @param text the string to encode
+   * @return the byte string
+   */
   public static Bytes utf8(String text) {
     return text.isEmpty() ? EMPTY : new Bytes(text.getBytes(StandardCharsets.UTF_8));
   }
 
+  /** {@return the length in bytes} */
   public int size() {
     return array.length;
   }
 
+  /** {@return whether the length is zero} */
   public boolean isEmpty() {
     return array.length == 0;
   }
 
+  /** {@return a copy of the bytes} */
   public byte[] toByteArray() {
     return array.clone();
   }
 
-  /** A read-only view, without a copy. */
+  /** {@return a read-only view of the bytes, without copying them} */
   public ByteBuffer asByteBuffer() {
     return ByteBuffer.wrap(array).asReadOnlyBuffer();
   }
 
-  /** As UTF-8 text; what is not UTF-8 becomes the replacement character. */
+  /**
+   * {@return the bytes decoded as UTF-8} Malformed input becomes the Unicode replacement character.
+   */
   public String utf8() {
     return new String(array, StandardCharsets.UTF_8);
   }
 
+  /**
+   * Tests whether this byte string starts with a prefix.
+   *
+   * @param prefix the prefix to look for
+   * @return true if the prefix matches, which an empty prefix always does
+   */
   public boolean startsWith(Bytes prefix) {
     return array.length >= prefix.array.length
         && Arrays.equals(array, 0, prefix.array.length, prefix.array, 0, prefix.array.length);
   }
 
   /**
-   * The first byte string after all that start with this one; empty, which means "to the last key",
-   * when there is none.
+   * Returns the exclusive end of the key range that has this byte string as its prefix.
+   *
+   * @return the smallest byte string that is greater than every string with this prefix, or {@link
+   *     #EMPTY} if there is none. As the end of a range, an empty byte string means no upper bound.
    */
   public Bytes prefixEnd() {
     for (var i = array.length - 1; i >= 0; i--) {
@@ -91,7 +124,10 @@ public final class Bytes implements Comparable<Bytes> {
     return Arrays.hashCode(array);
   }
 
-  /** Printable UTF-8 as it is, anything else as {@code 0x…}. */
+  /**
+   * Returns the bytes as text if they are printable UTF-8, and otherwise as {@code 0x} followed by
+   * hexadecimal digits.
+   */
   @Override
   public String toString() {
     try {
@@ -99,8 +135,8 @@ public final class Bytes implements Comparable<Bytes> {
       if (text.chars().noneMatch(Character::isISOControl)) {
         return text.toString();
       }
-    } catch (CharacterCodingException notText) {
-      // Shown as hexadecimal below.
+    } catch (CharacterCodingException e) {
+      // Not UTF-8: fall through to hexadecimal.
     }
     return "0x" + HexFormat.of().formatHex(array);
   }

@@ -1,13 +1,18 @@
 package io.quorate.client;
 
 /**
- * The caller gave up: its thread was interrupted. {@link #outcome} tells whether a write may take
- * effect.
+ * Indicates that a call was abandoned because the calling thread was interrupted. {@link #outcome}
+ * says whether a write may still take effect.
  */
 public final class CancelledException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public CancelledException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public CancelledException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -4,16 +4,21 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Everything that a client was built with.
+ * Holds the settings of a client. See {@link QuorateClientBuilder} for their defaults and limits.
+ * Immutable.
  *
- * @param endpoints seeds, {@code host:port}
- * @param discover whether further members are learned and used; else only the endpoints are
- * @param timeout end-to-end bound of a call, retries included
- * @param clientName shown in the server's list of sessions
- * @param region whose nodes are preferred for reads; empty = none
- * @param maxInFlight most calls in flight; beyond, asynchronous calls fail with {@link
- *     OverloadedException}, blocking ones wait
- * @param maxInFlightBytes most bytes of keys and values in flight; beyond, the same
+ * @param endpoints the seed endpoints, each as {@code host:port}
+ * @param discover whether the client discovers and uses members other than the endpoints
+ * @param timeout the time limit for each call, including retries
+ * @param clientName the name shown in the server's list of sessions
+ * @param consistency the default consistency level of reads
+ * @param readPreference the default read preference
+ * @param writeConcern the default write concern
+ * @param region the region whose nodes are preferred for reads; empty for none
+ * @param maxInFlight the maximum number of calls in flight; at the limit, blocking calls wait and
+ *     asynchronous calls fail with {@link OverloadedException}
+ * @param maxInFlightBytes the maximum size of the keys and values in flight, in bytes; it is
+ *     enforced like the limit on calls
  */
 public record ClientSettings(
     List<String> endpoints,
@@ -21,11 +26,25 @@ public record ClientSettings(
     Duration timeout,
     String clientName,
     Consistency consistency,
-    ReadPreference preference,
-    WriteConcern concern,
+    ReadPreference readPreference,
+    WriteConcern writeConcern,
     String region,
     int maxInFlight,
     long maxInFlightBytes) {
+  /**
+   * Creates the settings, copying the list of endpoints.
+   *
+   * @param endpoints the seed endpoints, each as {@code host:port}
+   * @param discover whether the client discovers and uses members other than the endpoints
+   * @param timeout the time limit for each call, including retries
+   * @param clientName the name shown in the server's list of sessions
+   * @param consistency the default consistency level of reads
+   * @param readPreference the default read preference
+   * @param writeConcern the default write concern
+   * @param region the region whose nodes are preferred for reads
+   * @param maxInFlight the maximum number of calls in flight
+   * @param maxInFlightBytes the maximum size of the keys and values in flight, in bytes
+   */
   public ClientSettings {
     endpoints = List.copyOf(endpoints);
   }

@@ -4,12 +4,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A collection that exists, or did until now.
+ * Describes a collection that exists or was just dropped. Immutable.
  *
- * @param analyzer the version of its text analyzer, fixed at creation; 0 without text fields
- * @param createIndex log index at which it was created
- * @param documents how many it has
- * @param indexing the indexes that the node which answered has of it
+ * @param name the name of the collection
+ * @param options the options that the collection was created with
+ * @param analyzer the version of the text analyzer; it is fixed at creation, and is 0 without text
+ *     fields
+ * @param createIndex the index of the log entry that created the collection
+ * @param documents the number of documents
+ * @param indexing the progress of the collection's search indexes on the responding node
  */
 public record CollectionInfo(
     String name,
@@ -18,16 +21,27 @@ public record CollectionInfo(
     long createIndex,
     long documents,
     List<IndexProgress> indexing) {
+  /**
+   * Creates a description, copying the list of indexes.
+   *
+   * @param name the name of the collection
+   * @param options the options that the collection was created with
+   * @param analyzer the version of the text analyzer
+   * @param createIndex the index of the log entry that created the collection
+   * @param documents the number of documents
+   * @param indexing the progress of the collection's search indexes on the responding node
+   */
   public CollectionInfo {
     indexing = List.copyOf(indexing);
   }
 
   /**
-   * How far an index is.
+   * Reports the progress of a search index on one node. Immutable.
    *
-   * @param content vectors or words
-   * @param documents that are in it
-   * @param remaining until all are, roughly; zero = not known, or they are
+   * @param content the kind of index: {@code "vectors"}, or {@code "words"} for the full-text index
+   * @param documents the number of documents indexed so far
+   * @param remaining the estimated time until all documents are indexed; zero if unknown or if the
+   *     index is complete
    */
   public record IndexProgress(String content, long documents, Duration remaining) {}
 }

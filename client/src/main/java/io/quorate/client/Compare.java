@@ -3,118 +3,274 @@ package io.quorate.client;
 import java.util.function.LongFunction;
 
 /**
- * A condition of a {@link Transaction} on one key or document. An absent one has version, indexes
- * and lease 0, and no value.
+ * Specifies a condition on one key or document in a {@link Transaction}. Immutable.
  *
- * @param collection empty = of a key; else {@code key} is the id of a document in it, which has
- *     neither lease nor value
+ * <p>An absent key has no value, and its version, create index, modify index and lease ID are 0.
+ * Documents have neither a lease nor a value.
+ *
+ * <pre>{@code
+ * Transaction.when(Compare.version("stock").equalTo(3), Compare.absent("order/17"))
+ * }</pre>
+ *
+ * @param collection the collection of the document, or an empty string for a condition on a key
+ * @param key the key, or the document ID in UTF-8
+ * @param relation the comparison operator
+ * @param operand the attribute to compare and the value to compare it with
  */
 public record Compare(String collection, Bytes key, Relation relation, Operand operand) {
-  /** Of a key. */
+  /**
+   * Creates a condition on a key.
+   *
+   * @param key the key
+   * @param relation the comparison operator
+   * @param operand the attribute to compare and the value to compare it with
+   */
   public Compare(Bytes key, Relation relation, Operand operand) {
     this("", key, relation, operand);
   }
 
+  /** Specifies how the stored attribute must relate to the operand. */
   public enum Relation {
+    /** The attribute equals the operand. */
     EQUAL,
+    /** The attribute differs from the operand. */
     NOT_EQUAL,
+    /** The attribute is less than the operand. */
     LESS,
+    /** The attribute is greater than the operand. */
     GREATER
   }
 
-  /** What of the key is compared, and with what. */
+  /** Selects the attribute to compare, and holds the value to compare it with. Immutable. */
   public sealed interface Operand {
+    /**
+     * Compares the version.
+     *
+     * @param version the version to compare with; an absent key has version 0
+     */
     record Version(long version) implements Operand {}
 
+    /**
+     * Compares the index of the log entry that created the key or document.
+     *
+     * @param index the log index to compare with
+     */
     record CreateIndex(long index) implements Operand {}
 
+    /**
+     * Compares the index of the log entry that last modified the key or document.
+     *
+     * @param index the log index to compare with
+     */
     record ModifyIndex(long index) implements Operand {}
 
+    /**
+     * Compares the ID of the lease that the key is attached to.
+     *
+     * @param id the lease ID to compare with; 0 means no lease
+     */
     record LeaseId(long id) implements Operand {}
 
+    /**
+     * Compares the key's value. The comparison fails if the key is absent.
+     *
+     * @param value the value to compare with
+     */
     record Value(Bytes value) implements Operand {}
 
+    /**
+     * Compares whether the key or document exists.
+     *
+     * @param exists true for present, false for absent
+     */
     record Exists(boolean exists) implements Operand {}
   }
 
+  /**
+   * Starts a condition on the version of a string key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber version(String key) {
     return version(Bytes.utf8(key));
   }
 
+  /**
+   * Starts a condition on the version of a key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber version(Bytes key) {
     return new OfNumber(key, Operand.Version::new);
   }
 
-  /** Of a document. */
+  /**
+   * Starts a condition on the version of a document.
+   *
+   * @param collection the name of the collection
+   * @param id the document ID
+   * @return a builder that completes the condition
+   */
   public static OfNumber version(String collection, String id) {
     return new OfNumber(collection, Bytes.utf8(id), Operand.Version::new);
   }
 
+  /**
+   * Starts a condition on the index of the log entry that created a string key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber createIndex(String key) {
     return createIndex(Bytes.utf8(key));
   }
 
+  /**
+   * Starts a condition on the index of the log entry that created a key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber createIndex(Bytes key) {
     return new OfNumber(key, Operand.CreateIndex::new);
   }
 
+  /**
+   * Starts a condition on the index of the log entry that last modified a string key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber modifyIndex(String key) {
     return modifyIndex(Bytes.utf8(key));
   }
 
+  /**
+   * Starts a condition on the index of the log entry that last modified a key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber modifyIndex(Bytes key) {
     return new OfNumber(key, Operand.ModifyIndex::new);
   }
 
-  /** Of a document. */
+  /**
+   * Starts a condition on the index of the log entry that last modified a document.
+   *
+   * @param collection the name of the collection
+   * @param id the document ID
+   * @return a builder that completes the condition
+   */
   public static OfNumber modifyIndex(String collection, String id) {
     return new OfNumber(collection, Bytes.utf8(id), Operand.ModifyIndex::new);
   }
 
+  /**
+   * Starts a condition on the lease ID of a string key, which is 0 without a lease.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber leaseId(String key) {
     return leaseId(Bytes.utf8(key));
   }
 
+  /**
+   * Starts a condition on the lease ID of a key, which is 0 without a lease.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfNumber leaseId(Bytes key) {
     return new OfNumber(key, Operand.LeaseId::new);
   }
 
+  /**
+   * Starts a condition on the value of a string key. The condition fails if the key is absent.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfValue value(String key) {
     return value(Bytes.utf8(key));
   }
 
-  /** A comparison with the value; it fails when the key is absent. */
+  /**
+   * Starts a condition on the value of a key. The condition fails if the key is absent.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
   public static OfValue value(Bytes key) {
     return new OfValue(key);
   }
 
+  /**
+   * Requires that a string key exists.
+   *
+   * @param key the key
+   * @return the condition
+   */
   public static Compare exists(String key) {
     return exists(Bytes.utf8(key));
   }
 
+  /**
+   * Requires that a key exists.
+   *
+   * @param key the key
+   * @return the condition
+   */
   public static Compare exists(Bytes key) {
     return new Compare(key, Relation.EQUAL, new Operand.Exists(true));
   }
 
-  /** Of a document. */
+  /**
+   * Requires that a document exists.
+   *
+   * @param collection the name of the collection
+   * @param id the document ID
+   * @return the condition
+   */
   public static Compare exists(String collection, String id) {
     return new Compare(collection, Bytes.utf8(id), Relation.EQUAL, new Operand.Exists(true));
   }
 
-  /** Of a document. */
+  /**
+   * Requires that a document does not exist.
+   *
+   * @param collection the name of the collection
+   * @param id the document ID
+   * @return the condition
+   */
   public static Compare absent(String collection, String id) {
     return new Compare(collection, Bytes.utf8(id), Relation.EQUAL, new Operand.Exists(false));
   }
 
+  /**
+   * Requires that a string key does not exist.
+   *
+   * @param key the key
+   * @return the condition
+   */
   public static Compare absent(String key) {
     return absent(Bytes.utf8(key));
   }
 
+  /**
+   * Requires that a key does not exist.
+   *
+   * @param key the key
+   * @return the condition
+   */
   public static Compare absent(Bytes key) {
     return new Compare(key, Relation.EQUAL, new Operand.Exists(false));
   }
 
-  /** A comparison that still lacks its number. */
+  /** Completes a condition on a version, a log index or a lease ID. Immutable. */
   public static final class OfNumber {
     private final String collection;
     private final Bytes key;
@@ -130,24 +286,48 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
       this.operand = operand;
     }
 
+    /**
+     * Requires that the attribute equals a number.
+     *
+     * @param number the number to compare with; must not be negative
+     * @return the condition
+     */
     public Compare equalTo(long number) {
       return new Compare(collection, key, Relation.EQUAL, operand.apply(number));
     }
 
+    /**
+     * Requires that the attribute differs from a number.
+     *
+     * @param number the number to compare with; must not be negative
+     * @return the condition
+     */
     public Compare notEqualTo(long number) {
       return new Compare(collection, key, Relation.NOT_EQUAL, operand.apply(number));
     }
 
+    /**
+     * Requires that the attribute is less than a number.
+     *
+     * @param number the number to compare with; must not be negative
+     * @return the condition
+     */
     public Compare lessThan(long number) {
       return new Compare(collection, key, Relation.LESS, operand.apply(number));
     }
 
+    /**
+     * Requires that the attribute is greater than a number.
+     *
+     * @param number the number to compare with; must not be negative
+     * @return the condition
+     */
     public Compare greaterThan(long number) {
       return new Compare(collection, key, Relation.GREATER, operand.apply(number));
     }
   }
 
-  /** A comparison that still lacks its value. */
+  /** Completes a condition on the value of a key. Immutable. */
   public static final class OfValue {
     private final Bytes key;
 
@@ -155,26 +335,62 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
       this.key = key;
     }
 
+    /**
+     * Requires that the stored value equals the given bytes.
+     *
+     * @param value the bytes to compare with
+     * @return the condition
+     */
     public Compare equalTo(Bytes value) {
       return compare(Relation.EQUAL, value);
     }
 
+    /**
+     * Requires that the stored value equals the given string.
+     *
+     * @param value the string to compare with, encoded as UTF-8
+     * @return the condition
+     */
     public Compare equalTo(String value) {
       return equalTo(Bytes.utf8(value));
     }
 
+    /**
+     * Requires that the key exists and its value differs from the given bytes.
+     *
+     * @param value the bytes to compare with
+     * @return the condition
+     */
     public Compare notEqualTo(Bytes value) {
       return compare(Relation.NOT_EQUAL, value);
     }
 
+    /**
+     * Requires that the key exists and its value differs from the given string.
+     *
+     * @param value the string to compare with, encoded as UTF-8
+     * @return the condition
+     */
     public Compare notEqualTo(String value) {
       return notEqualTo(Bytes.utf8(value));
     }
 
+    /**
+     * Requires that the stored value sorts before the given bytes.
+     *
+     * @param value the bytes to compare with
+     * @return the condition
+     */
     public Compare lessThan(Bytes value) {
       return compare(Relation.LESS, value);
     }
 
+    /**
+     * Requires that the stored value sorts after the given bytes.
+     *
+     * @param value the bytes to compare with
+     * @return the condition
+     */
     public Compare greaterThan(Bytes value) {
       return compare(Relation.GREATER, value);
     }

@@ -4,58 +4,78 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The write is committed and stays, but fewer members than wanted were known to hold it when the
- * time was up. A write that was refused, because its precondition did not hold for instance, never
- * ends so: it changed nothing that members could hold.
+ * Indicates that a write was committed, but that fewer members than its write concern requires had
+ * confirmed it when the timeout expired. The write is not undone.
+ *
+ * <p>A rejected write, such as one whose precondition did not hold, never fails with this
+ * exception, because it has no changes to replicate.
  */
 public final class ConcernNotMetException extends QuorateException {
   private static final long serialVersionUID = 1;
 
+  /** The log index of the write. */
   private final long index;
+
   private final transient List<String> acknowledgedBy;
-  private final int wanted;
+
+  /** The number of members that the write concern required. */
+  private final int requiredMembers;
+
   private final transient Optional<OpResult> result;
   private final transient Optional<WriteInfo> write;
 
+  /**
+   * Creates an exception for a committed write.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   * @param index the log index of the write
+   * @param acknowledgedBy the names of the nodes that have stored the write
+   * @param requiredMembers the number of members that the write concern required
+   * @param result the result of the write, if the leader reported it
+   * @param write the acknowledgment of the write, if the leader reported it
+   */
   public ConcernNotMetException(
-      ErrorDetails failure,
+      ErrorDetails details,
       long index,
       List<String> acknowledgedBy,
-      int wanted,
+      int requiredMembers,
       Optional<OpResult> result,
       Optional<WriteInfo> write) {
-    super(failure);
+    super(details);
     this.index = index;
     this.acknowledgedBy = List.copyOf(acknowledgedBy);
-    this.wanted = wanted;
+    this.requiredMembers = requiredMembers;
     this.result = result;
     this.write = write;
   }
 
-  /** Log index of the write. */
+  /** {@return the log index of the write} */
   public long index() {
     return index;
   }
 
-  /** Names of the nodes that hold it. */
+  /** {@return the names of the nodes that have stored the write} */
   public List<String> acknowledgedBy() {
     return acknowledgedBy;
   }
 
-  /** How many members the concern asked for. */
-  public int wanted() {
-    return wanted;
+  /** {@return the number of members that the write concern required} */
+  public int requiredMembers() {
+    return requiredMembers;
   }
 
   /**
-   * What the write did; of a transaction also which branch it took. Empty when the leader is of
-   * version 0.1, which does not tell.
+   * {@return the result of the write} For a transaction, the result includes the branch that ran.
+   * The optional is empty if the leader runs version 0.1, which does not report the result.
    */
   public Optional<OpResult> result() {
     return result;
   }
 
-  /** As of an acknowledged write; present with {@link #result}. */
+  /**
+   * {@return the acknowledgment that a successful call would have returned} It is present whenever
+   * {@link #result} is.
+   */
   public Optional<WriteInfo> write() {
     return write;
   }

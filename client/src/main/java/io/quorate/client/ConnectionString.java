@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code quorate://host:port,host:port/?option=value&option=value}, taken apart. The options are
- * those of {@link QuorateClientBuilder#connectionString}.
+ * A parsed connection string of the form {@code
+ * quorate://host:port,host:port/?option=value&option=value}. {@link
+ * QuorateClientBuilder#connectionString} lists the options.
  */
 record ConnectionString(List<String> endpoints, Map<String, String> options) {
   private static final String SCHEME = "quorate://";
@@ -20,16 +21,18 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
   static ConnectionString parse(String text) {
     if (!text.startsWith(SCHEME)) {
       throw new IllegalArgumentException(
-          "a connection string is quorate://HOST:PORT,…/?OPTION=VALUE; found \"" + text + "\"");
+          "connection string must have the form quorate://HOST:PORT,…/?OPTION=VALUE; found \""
+              + text
+              + "\"");
     }
     var rest = text.substring(SCHEME.length());
-    var question = rest.indexOf('?');
-    var hosts = question < 0 ? rest : rest.substring(0, question);
+    var queryStart = rest.indexOf('?');
+    var hosts = queryStart < 0 ? rest : rest.substring(0, queryStart);
     if (hosts.endsWith("/")) {
       hosts = hosts.substring(0, hosts.length() - 1);
     }
     return new ConnectionString(
-        endpoints(hosts), question < 0 ? Map.of() : options(rest.substring(question + 1)));
+        endpoints(hosts), queryStart < 0 ? Map.of() : options(rest.substring(queryStart + 1)));
   }
 
   private static List<String> endpoints(String hosts) {
@@ -40,12 +43,15 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
     return endpoints;
   }
 
-  /** Checks {@code host:port}, an IPv6 host in brackets. */
+  /**
+   * Validates a {@code host:port} endpoint, and appends the default port if the port is optional
+   * and missing. An IPv6 host must be in brackets.
+   */
   static String endpoint(String text, boolean portOptional) {
     var hasPort = text.indexOf(':', Math.max(0, text.lastIndexOf(']'))) >= 0;
     var endpoint = portOptional && !hasPort ? text + ":" + DEFAULT_PORT : text;
     try {
-      // As gRPC will read it.
+      // Parse the endpoint the same way as gRPC does.
       var uri = new URI("//" + endpoint);
       if (uri.getHost() != null
           && uri.getUserInfo() == null
@@ -54,11 +60,11 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
           && endpoint.equals(uri.getRawAuthority())) {
         return endpoint;
       }
-    } catch (URISyntaxException invalid) {
-      // Told below, with the whole text.
+    } catch (URISyntaxException e) {
+      // Reported below, with the complete input.
     }
     throw new IllegalArgumentException(
-        "an endpoint is HOST:PORT, the host of letters, digits, '-' and '.', or an IPv6 address in brackets; found \"%s\""
+        "endpoint must be HOST:PORT, where HOST consists of letters, digits, '-' and '.', or is an IPv6 address in brackets; found \"%s\""
             .formatted(text));
   }
 
@@ -70,12 +76,12 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
       }
       var equals = pair.indexOf('=');
       if (equals < 0) {
-        throw new IllegalArgumentException("an option is NAME=VALUE; found \"" + pair + "\"");
+        throw new IllegalArgumentException("option must be NAME=VALUE; found \"" + pair + "\"");
       }
       var name = pair.substring(0, equals);
       var value = URLDecoder.decode(pair.substring(equals + 1), StandardCharsets.UTF_8);
       if (options.put(name, value) != null) {
-        throw new IllegalArgumentException("option \"" + name + "\" is given twice");
+        throw new IllegalArgumentException("option \"" + name + "\" is specified twice");
       }
     }
     return options;

@@ -5,34 +5,57 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What a read may see. Which node serves it is {@link ReadPreference}; the two combine freely. */
+/**
+ * Specifies how fresh the data of a read must be. {@link ReadPreference} selects the node that
+ * serves the read, and can be combined with any consistency level. Immutable.
+ */
 public sealed interface Consistency {
-  /** Everything acknowledged at majority or stronger before the read began, on any node. */
+  /**
+   * Guarantees that a read on any node sees every write that was acknowledged with a majority or
+   * stronger write concern before the read started.
+   */
   Consistency LINEARIZABLE = new Plain("linearizable");
 
   /**
-   * As linearizable, but possibly stale for up to one election time-out round a leader change or a
-   * pause.
+   * Behaves like {@link #LINEARIZABLE}, except that a read may be stale for up to one election
+   * timeout around a leader change or a process pause.
    */
   Consistency LEASE = new Plain("lease");
 
-  /** Your own writes, and never backwards, within this client. */
+  /** Guarantees read-your-writes and monotonic reads within this client. */
   Consistency SESSION = new Plain("session");
 
-  /** Whatever the node has, at once. */
+  /** Returns the node's local data immediately, however stale it is. */
   Consistency EVENTUAL = new Plain("eventual");
 
-  /** At least what {@code token} stands for. */
+  /**
+   * Returns a level at which reads see at least the state that a token identifies.
+   *
+   * @param token a token from an earlier write or read
+   * @return the consistency level
+   */
   static Consistency atLeast(ConsistencyToken token) {
     return new AtLeast(token);
   }
 
-  /** At most {@code staleness} old, proven, or refused. At least 1 ms. */
+  /**
+   * Returns a level at which reads see data of a bounded age. If no node can guarantee the bound,
+   * the read fails with {@link StalenessNotMetException}.
+   *
+   * @param staleness the maximum age of the data, from 1 millisecond to 24 days
+   * @return the consistency level
+   * @throws IllegalArgumentException if the bound is out of range
+   */
   static Consistency bounded(Duration staleness) {
     return new Bounded(staleness);
   }
 
-  /** One of the constants. */
+  /**
+   * Represents a consistency level without parameters. Use the constants of {@link Consistency}
+   * instead of creating instances.
+   *
+   * @param name the name of the level, as accepted by {@link Consistency#parse}
+   */
   record Plain(String name) implements Consistency {
     @Override
     public String toString() {
@@ -40,7 +63,11 @@ public sealed interface Consistency {
     }
   }
 
-  /** See {@link #atLeast}. */
+  /**
+   * Represents the level that {@link Consistency#atLeast} returns.
+   *
+   * @param token the oldest state that a read may see
+   */
   record AtLeast(ConsistencyToken token) implements Consistency {
     @Override
     public String toString() {
@@ -48,12 +75,23 @@ public sealed interface Consistency {
     }
   }
 
-  /** See {@link #bounded}. */
+  /**
+   * Represents the level that {@link Consistency#bounded} returns.
+   *
+   * @param staleness the maximum age of the data, from 1 millisecond to 24 days
+   */
   record Bounded(Duration staleness) implements Consistency {
+    /**
+     * Validates the staleness bound.
+     *
+     * @param staleness the maximum age of the data, from 1 millisecond to 24 days
+     * @throws IllegalArgumentException if the bound is out of range
+     */
     public Bounded {
       if (staleness.toMillis() < 1 || staleness.toMillis() > Integer.MAX_VALUE) {
         throw new IllegalArgumentException(
-            "a staleness bound is 1 ms to 24 days; found " + DurationText.format(staleness));
+            "staleness bound must be between 1 ms and 24 days; found "
+                + DurationText.format(staleness));
       }
     }
 
@@ -64,10 +102,13 @@ public sealed interface Consistency {
   }
 
   /**
-   * Reads {@code linearizable}, {@code lease}, {@code session}, {@code eventual}, {@code
-   * bounded:500ms} or {@code at-least:TOKEN}.
+   * Parses a consistency level.
    *
-   * @throws IllegalArgumentException when it is none of these; the message names the nearest
+   * @param text {@code "linearizable"}, {@code "lease"}, {@code "session"}, {@code "eventual"}, a
+   *     bound such as {@code "bounded:500ms"}, or {@code "at-least:TOKEN"}
+   * @return the consistency level
+   * @throws IllegalArgumentException if the input is not a valid level; the message suggests the
+   *     closest one
    */
   static Consistency parse(String text) {
     var colon = text.indexOf(':');
@@ -76,10 +117,13 @@ public sealed interface Consistency {
         colon < 0 ? Optional.empty() : Optional.of(text.substring(colon + 1));
     return switch (name) {
       case "bounded" ->
-          bounded(DurationText.parse(argument.orElseThrow(() -> missing("bounded:500ms", text))));
+          bounded(
+              DurationText.parse(
+                  argument.orElseThrow(() -> missingArgument("bounded:500ms", text))));
       case "at-least" ->
           atLeast(
-              ConsistencyToken.parse(argument.orElseThrow(() -> missing("at-least:TOKEN", text))));
+              ConsistencyToken.parse(
+                  argument.orElseThrow(() -> missingArgument("at-least:TOKEN", text))));
       default -> parsePlain(text);
     };
   }
@@ -90,13 +134,13 @@ public sealed interface Consistency {
         return plain;
       }
     }
-    throw Spelling.unknown(
+    throw UnknownNames.exception(
         "consistency",
         text,
         List.of("linearizable", "lease", "session", "eventual", "bounded:500ms", "at-least:TOKEN"));
   }
 
-  private static IllegalArgumentException missing(String wanted, String found) {
-    return new IllegalArgumentException("expected " + wanted + "; found \"" + found + "\"");
+  private static IllegalArgumentException missingArgument(String expected, String found) {
+    return new IllegalArgumentException("expected " + expected + "; found \"" + found + "\"");
   }
 }

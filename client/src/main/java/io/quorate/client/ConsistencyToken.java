@@ -3,15 +3,25 @@ package io.quorate.client;
 import io.quorate.client.internal.TokenText;
 
 /**
- * "At least this fresh": a position in the cluster's history, handed out by every write and every
- * read. Pass it on, between threads, processes and languages, and read with {@link
- * Consistency#atLeast}. Its parts are for diagnosis.
+ * Identifies a position in the cluster's history. Immutable.
  *
- * @param group the replication group, opaque
+ * <p>Every write and every read returns a token. Pass it to {@link Consistency#atLeast} to read
+ * data that is at least as fresh, even from another thread, process or programming language. The
+ * components are exposed for diagnostics only.
+ *
+ * @param group the opaque ID of the replication group
+ * @param epoch the epoch of the position
+ * @param term the Raft term of the position
+ * @param index the log index of the position
  */
 public record ConsistencyToken(Bytes group, long epoch, long term, long index) {
 
-  /** The higher of the two by (epoch, term, index): the one a session must not fall behind. */
+  /**
+   * Returns the later of two tokens, ordered by epoch, term and index.
+   *
+   * @param other a token from the same cluster
+   * @return the later token, or this token if both have the same position
+   */
   public ConsistencyToken max(ConsistencyToken other) {
     var order = Long.compareUnsigned(epoch, other.epoch);
     if (order == 0) {
@@ -24,15 +34,17 @@ public record ConsistencyToken(Bytes group, long epoch, long term, long index) {
   }
 
   /**
-   * Reads what {@link #toString} wrote.
+   * Parses a token in the format of {@link #toString}.
    *
-   * @throws IllegalArgumentException when it is no token
+   * @param text the encoded token
+   * @return the token
+   * @throws IllegalArgumentException if the input is not a valid token
    */
   public static ConsistencyToken parse(String text) {
     return TokenText.parse(text);
   }
 
-  /** base64url of the protocol's {@code ConsistencyToken} message, without padding. */
+  /** Returns the protocol's {@code Token} message, encoded as base64url without padding. */
   @Override
   public String toString() {
     return TokenText.format(this);

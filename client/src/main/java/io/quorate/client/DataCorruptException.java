@@ -1,10 +1,15 @@
 package io.quorate.client;
 
-/** The node knows its data to be wrong and serves none of it. */
+/** Indicates that a node has detected that its data is corrupt, and refuses to serve it. */
 public final class DataCorruptException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public DataCorruptException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public DataCorruptException(ErrorDetails details) {
+    super(details);
   }
 }

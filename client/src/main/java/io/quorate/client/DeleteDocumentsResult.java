@@ -3,8 +3,10 @@ package io.quorate.client;
 import java.util.Optional;
 
 /**
- * Documents that were deleted.
+ * Reports the result of deleting documents. Immutable.
  *
- * @param write of the last ones; empty = nothing was written, because nothing matched
+ * @param deleted the number of deleted documents
+ * @param write the acknowledgment of the last write; empty if nothing was written because no
+ *     document matched
  */
 public record DeleteDocumentsResult(long deleted, Optional<WriteInfo> write) {}

@@ -1,34 +1,48 @@
 package io.quorate.client;
 
 /**
- * How to delete.
+ * Specifies the options of a delete. Start from {@link #defaults}. Immutable.
  *
- * @param returnPrevious answer what was deleted
+ * @param precondition the condition that the key must meet
+ * @param returnPrevious whether the result includes the deleted record
  */
 public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
   private static final DeleteOptions DEFAULTS = new DeleteOptions(Precondition.NONE, false);
 
-  /** Unconditional, previous value not returned. */
+  /** {@return options for an unconditional delete that does not return the deleted record} */
   public static DeleteOptions defaults() {
     return DEFAULTS;
   }
 
-  /** Only if the key has this version, 1 or more. */
+  /**
+   * Returns a copy that deletes the key only if it has the given version.
+   *
+   * @param version the expected version, at least 1
+   * @return the new options
+   * @throws IllegalArgumentException if the version is less than 1
+   */
   public DeleteOptions ifVersion(long version) {
     if (version < 1) {
-      throw new IllegalArgumentException(
-          "a key that exists has version 1 or more; found " + version);
+      throw new IllegalArgumentException("version must be at least 1; found " + version);
     }
     return new DeleteOptions(
         new Precondition(false, version, precondition.createIndex()), returnPrevious);
   }
 
-  /** Only if the key was created at this index, which tells a deleted and re-created key apart. */
+  /**
+   * Returns a copy that deletes the key only if it was created at the given log index. This detects
+   * a key that was deleted and created again.
+   *
+   * @param index the expected {@link KeyValue#createIndex}; 0 means any
+   * @return the new options
+   * @throws IllegalArgumentException if the index is negative
+   */
   public DeleteOptions ifCreateIndex(long index) {
     return new DeleteOptions(
         new Precondition(false, precondition.version(), index), returnPrevious);
   }
 
+  /** {@return a copy that requests the deleted record in the result} */
   public DeleteOptions withPrevious() {
     return new DeleteOptions(precondition, true);
   }

@@ -1,9 +1,10 @@
 package io.quorate.client;
 
 /**
- * A range that was deleted, at most 1,000 keys atomically at a time.
+ * Reports the result of a range delete, which runs in atomic chunks of at most 1,000 keys.
+ * Immutable.
  *
- * @param deleted how many keys
- * @param write of the last chunk
+ * @param deleted the total number of deleted keys
+ * @param write the acknowledgment of the last chunk
  */
 public record DeleteRangeResult(long deleted, WriteInfo write) {}

@@ -3,9 +3,10 @@ package io.quorate.client;
 import java.util.Optional;
 
 /**
- * A delete that was done.
+ * Reports the result of deleting a key. Immutable.
  *
- * @param deleted false when there was no such key
- * @param previous what was deleted, when it was asked for
+ * @param deleted whether the key existed
+ * @param previous the deleted record, if it was requested and the key existed
+ * @param write the acknowledgment of the write
  */
 public record DeleteResult(boolean deleted, Optional<KeyValue> previous, WriteInfo write) {}

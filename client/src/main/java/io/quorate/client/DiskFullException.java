@@ -1,10 +1,17 @@
 package io.quorate.client;
 
-/** No node that could take the write has space. */
+/**
+ * Indicates that a write was rejected because the nodes that could accept it are out of disk space.
+ */
 public final class DiskFullException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public DiskFullException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public DiskFullException(ErrorDetails details) {
+    super(details);
   }
 }

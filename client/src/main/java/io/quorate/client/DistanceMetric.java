@@ -1,11 +1,17 @@
 package io.quorate.client;
 
-/** How near two vectors are. */
+/**
+ * Specifies how a vector search measures similarity. A higher score and a lower distance both mean
+ * more similar.
+ */
 public enum DistanceMetric {
-  /** By the angle between them: score = its cosine, distance = 1 - score. No vector may be zero. */
+  /**
+   * Uses the cosine of the angle between the vectors as the score, and 1 minus the score as the
+   * distance. Zero vectors are not allowed.
+   */
   COSINE,
-  /** Score = their inner product, distance = -score. */
+  /** Uses the inner product as the score, and the negated score as the distance. */
   DOT,
-  /** Distance = the Euclidean one, score = -distance. */
+  /** Uses the Euclidean distance as the distance, and the negated distance as the score. */
   EUCLIDEAN
 }

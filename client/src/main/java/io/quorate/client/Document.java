@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ID with metadata and an optional vector, as stored in a {@link DocumentCollection}. Immutable.
+ * Holds an ID, metadata and an optional vector in a {@link DocumentCollection}. Immutable.
  *
  * <p>Metadata values are stored and returned as String, Long, Double, Boolean, null, or a list of
  * these. Other types are converted, in documents and in {@link Filter filters} alike:
@@ -59,7 +59,12 @@ public final class Document {
     this.metadataOmitted = metadataOmitted;
   }
 
-  /** Creates a document without metadata or vector. */
+  /**
+   * Creates a document without metadata or a vector.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @return the document
+   */
   public static Document of(String id) {
     return of(id, new float[0], Map.of());
   }
@@ -67,14 +72,30 @@ public final class Document {
   /**
    * Creates a document with a vector and metadata.
    *
-   * @param vector empty for a document without a vector
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param vector a vector of the collection's dimension, or an empty array for none; the array is
+   *     copied
+   * @param metadata the metadata fields, with names of 1 to 256 bytes
+   * @return the document
    * @throws IllegalArgumentException if a metadata value cannot be converted
    */
   public static Document of(String id, float[] vector, Map<String, ?> metadata) {
     return stored(id, vector, metadata, 0, 0, 0);
   }
 
-  /** Creates a document as a read returns it. Intended for the client library and for fakes. */
+  /**
+   * Creates a document as a read returns it. Intended for the client library and for fakes.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param vector a vector of the collection's dimension, or an empty array for none; the array is
+   *     copied
+   * @param metadata the metadata fields, with names of 1 to 256 bytes
+   * @param version the version of the stored document
+   * @param createIndex the index of the log entry that created the document
+   * @param modifyIndex the index of the log entry that last modified the document
+   * @return the document
+   * @throws IllegalArgumentException if a metadata value cannot be converted
+   */
   public static Document stored(
       String id,
       float[] vector,
@@ -90,6 +111,10 @@ public final class Document {
   /**
    * Returns a copy that is marked as lacking parts of the stored document. Intended for the client
    * library and for fakes.
+   *
+   * @param vectorOmitted whether the read left out the stored vector
+   * @param metadataOmitted whether the read left out the stored metadata
+   * @return the new document
    */
   public Document withOmitted(boolean vectorOmitted, boolean metadataOmitted) {
     return new Document(
@@ -97,8 +122,11 @@ public final class Document {
   }
 
   /**
-   * Returns a copy with this field added or replaced. The copy's version is 0.
+   * Returns a copy with a metadata field added or replaced. The copy's version is 0.
    *
+   * @param field the field name, 1 to 256 bytes in UTF-8
+   * @param value the field value, which may be null
+   * @return the new document
    * @throws IllegalArgumentException if the value cannot be converted
    */
   public Document with(String field, @Nullable Object value) {
@@ -108,59 +136,79 @@ public final class Document {
         id, Collections.unmodifiableMap(fields), vector, 0, 0, 0, vectorOmitted, metadataOmitted);
   }
 
-  /** Returns a copy with this vector, or with none if it is empty. The copy's version is 0. */
-  public Document withVector(float... numbers) {
-    return new Document(id, metadata, numbers.clone(), 0, 0, 0, false, metadataOmitted);
+  /**
+   * Returns a copy with the given vector. The copy's version is 0.
+   *
+   * @param components the components of the vector, or none to remove the vector
+   * @return the new document
+   */
+  public Document withVector(float... components) {
+    return new Document(id, metadata, components.clone(), 0, 0, 0, false, metadataOmitted);
   }
 
-  /** Returns whether the stored document has a vector that the read did not request. */
+  /** {@return whether the stored document has a vector that the read did not request} */
   public boolean vectorOmitted() {
     return vectorOmitted;
   }
 
-  /** Returns whether the stored document has metadata that the read did not request. */
+  /** {@return whether the stored document has metadata that the read did not request} */
   public boolean metadataOmitted() {
     return metadataOmitted;
   }
 
-  /** 1 to 512 bytes. */
+  /** {@return the document ID, which has 1 to 512 bytes in UTF-8} */
   public String id() {
     return id;
   }
 
-  /** By name; unmodifiable. */
+  /** {@return an unmodifiable map of the metadata fields, sorted by name} */
   public Map<String, @Nullable Object> metadata() {
     return metadata;
   }
 
-  /** A field of the metadata; null = it is null, or there is none. */
+  /**
+   * Returns the value of a metadata field.
+   *
+   * @param field the field name
+   * @return the value, or null if the field is null or absent
+   */
   public @Nullable Object get(String field) {
     return metadata.get(field);
   }
 
   /**
-   * Returns a copy of the vector; empty if there is none or it was {@link #vectorOmitted omitted}.
+   * {@return a copy of the vector} The array is empty if the document has no vector or the read
+   * {@linkplain #vectorOmitted omitted} it.
    */
   public float[] vector() {
     return vector.clone();
   }
 
-  /** 1 when created, one more with every write; 0 = it does not come from the cluster. */
+  /**
+   * {@return the version, which starts at 1 and increases with every write} The version is 0 if
+   * this document was not read from the cluster.
+   */
   public long version() {
     return version;
   }
 
-  /** Log index of the entry that created it; 0 as above. */
+  /**
+   * {@return the index of the log entry that created the document} The index is 0 if this document
+   * was not read from the cluster.
+   */
   public long createIndex() {
     return createIndex;
   }
 
-  /** Log index of the entry that wrote it last; 0 as above. */
+  /**
+   * {@return the index of the log entry that last modified the document} The index is 0 if this
+   * document was not read from the cluster.
+   */
   public long modifyIndex() {
     return modifyIndex;
   }
 
-  /** Whether all is equal, the version and the indexes included. */
+  /** Compares all properties, including the version and the log indexes. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof Document document
@@ -179,16 +227,16 @@ public final class Document {
     return Objects.hash(id, version, createIndex, modifyIndex);
   }
 
-  /** With the first numbers of its vector. */
+  /** Returns a description that includes at most the first four components of the vector. */
   @Override
   public String toString() {
-    var numbers = Arrays.toString(Arrays.copyOf(vector, Math.min(vector.length, 4)));
+    var components = Arrays.toString(Arrays.copyOf(vector, Math.min(vector.length, 4)));
     return "Document[id=%s, version=%d, metadata=%s, vector=%s%s]"
         .formatted(
             id,
             version,
             metadata,
-            numbers,
+            components,
             vector.length > 4 ? " and " + (vector.length - 4) + " more" : "");
   }
 }

@@ -6,62 +6,150 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Documents under one name, found by id, metadata and vector. An immutable view, for all threads;
- * every method blocks until done and throws {@link QuorateException}: {@link NotFoundException}
- * when there is no such collection.
+ * Reads, writes and searches the documents of one collection, by ID, metadata, vector or text.
+ * Obtain an instance from {@link QuorateClient#collection}.
+ *
+ * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
+ * complete or time out, and report failures as {@link QuorateException}. Operations on documents
+ * throw {@link NotFoundException} if the collection does not exist.
  *
  * <pre>{@code
  * var docs = client.collection("documents");
- * docs.create(CollectionOptions.vectors(3, Metric.COSINE));
+ * docs.create(CollectionOptions.vectors(3, DistanceMetric.COSINE));
  * docs.insert("doc1", new float[] {1, 0, 0}, Map.of("lang", "en"));
  * docs.search(new float[] {1, 0.1f, 0}, 10).hits();
  * }</pre>
  */
 public interface DocumentCollection {
+  /** {@return the name of the collection} */
   String name();
 
-  /** The same view with another consistency of its reads. */
+  /**
+   * Returns a view whose reads use the given consistency level.
+   *
+   * @param consistency the consistency level of reads
+   * @return the new view
+   */
   DocumentCollection withConsistency(Consistency consistency);
 
-  /** See {@link Kv#withToken}. */
+  /**
+   * Returns a view whose reads see at least the state that the token identifies. The token combines
+   * with the consistency level as in {@link Kv#withToken}.
+   *
+   * @param token a token from an earlier write or read
+   * @return the new view
+   */
   DocumentCollection withToken(ConsistencyToken token);
 
-  DocumentCollection withPreference(ReadPreference preference);
+  /**
+   * Returns a view whose reads use the given read preference.
+   *
+   * @param preference the policy that selects the node for each read
+   * @return the new view
+   */
+  DocumentCollection withReadPreference(ReadPreference preference);
 
-  DocumentCollection withConcern(WriteConcern concern);
+  /**
+   * Returns a view whose writes use the given write concern.
+   *
+   * @param concern the condition that a write must meet before it is acknowledged
+   * @return the new view
+   */
+  DocumentCollection withWriteConcern(WriteConcern concern);
 
-  /** Bounds each call, its retries included. */
+  /**
+   * Returns a view whose calls use the given timeout.
+   *
+   * @param timeout the time limit for each call, including retries; must be positive
+   * @return the new view
+   * @throws IllegalArgumentException if the timeout is zero or negative
+   */
   DocumentCollection withTimeout(Duration timeout);
 
+  /** {@return an asynchronous view with the same settings} */
   AsyncDocumentCollection async();
 
-  /** {@link PreconditionFailedException} when it exists already. */
+  /**
+   * Creates the collection.
+   *
+   * @param options the dimension, the metric, the indexes and the text fields, which cannot be
+   *     changed later
+   * @return the new collection
+   * @throws PreconditionFailedException if the collection already exists
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   CollectionInfo create(CollectionOptions options);
 
   /**
-   * Creates the collection unless it exists. Several clients may call this concurrently.
+   * Creates the collection unless it exists. Several clients may call this method concurrently.
    *
+   * @param options the dimension, the metric, the indexes and the text fields, which cannot be
+   *     changed later
    * @return the new or existing collection
    * @throws PreconditionFailedException if the collection exists with a different dimension,
    *     metric, set of indexes or set of text fields
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   CollectionInfo createIfAbsent(CollectionOptions options);
 
-  /** Empty when there is no such collection. */
+  /**
+   * Reads the collection's options and statistics.
+   *
+   * @return the description, or an empty optional if the collection does not exist
+   * @throws QuorateException if the call fails or times out
+   */
   Optional<CollectionInfo> describe();
 
-  /** Deletes it with all its documents; answers what it was. */
+  /**
+   * Deletes the collection and all of its documents.
+   *
+   * @return a description of the dropped collection
+   * @throws NotFoundException if the collection does not exist
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   CollectionInfo drop();
 
   /**
-   * Writes new documents, all or none: {@link PreconditionFailedException} when one of them exists.
+   * Inserts new documents atomically.
+   *
+   * @param documents at most 1,000 documents and 2 MiB
+   * @return the versions of the documents, and the acknowledgment of the write
+   * @throws PreconditionFailedException if any of the documents already exists; nothing was written
+   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   WriteDocumentsResult insert(List<Document> documents);
 
+  /**
+   * Inserts a new document.
+   *
+   * @param document the document to write
+   * @return the document's new version, and the acknowledgment of the write
+   * @throws PreconditionFailedException if a document with this ID already exists
+   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default WriteDocumentsResult insert(Document document) {
     return insert(List.of(document));
   }
 
+  /**
+   * Inserts a new document with the given ID, vector and metadata.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param vector a vector of the collection's dimension, or an empty array for none
+   * @param metadata the metadata fields; see {@link Document} for the supported types
+   * @return the document's new version, and the acknowledgment of the write
+   * @throws PreconditionFailedException if a document with this ID already exists
+   * @throws IllegalArgumentException if a metadata value cannot be converted
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default WriteDocumentsResult insert(String id, float[] vector, Map<String, ?> metadata) {
     return insert(Document.of(id, vector, metadata));
   }
@@ -71,7 +159,10 @@ public interface DocumentCollection {
    * given ID wins. An empty list changes nothing.
    *
    * @param documents at most 1,000 documents and 2 MiB
+   * @return the versions of the documents, and the acknowledgment of the write
    * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   WriteDocumentsResult upsert(List<Document> documents);
 
@@ -79,17 +170,40 @@ public interface DocumentCollection {
    * Creates or replaces any number of documents, in order. The list is split by count, by size and
    * by the work limit of a log entry. Each request is atomic and has its own timeout.
    *
+   * @param documents the documents to write
    * @return the versions of all documents, and the last request's acknowledgment
    * @throws TooLargeException if a single document exceeds a limit
    * @throws OutcomeUnknownException if a request fails after others succeeded; the message says how
    *     many documents were written, and the call may be repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   WriteDocumentsResult upsertAll(List<Document> documents);
 
+  /**
+   * Creates or replaces a document.
+   *
+   * @param document the document to write
+   * @return the document's new version, and the acknowledgment of the write
+   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default WriteDocumentsResult upsert(Document document) {
     return upsert(List.of(document));
   }
 
+  /**
+   * Creates or replaces a document with the given ID, vector and metadata.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param vector a vector of the collection's dimension, or an empty array for none
+   * @param metadata the metadata fields; see {@link Document} for the supported types
+   * @return the document's new version, and the acknowledgment of the write
+   * @throws IllegalArgumentException if a metadata value cannot be converted
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default WriteDocumentsResult upsert(String id, float[] vector, Map<String, ?> metadata) {
     return upsert(Document.of(id, vector, metadata));
   }
@@ -97,9 +211,14 @@ public interface DocumentCollection {
   /**
    * Replaces a document if it has the given version.
    *
+   * @param document the document to write
    * @param version the expected version, at least 1
+   * @return the document's new version, and the acknowledgment of the write
    * @throws PreconditionFailedException if the document is absent or has another version
-   * @throws IllegalArgumentException if the document was read without its vector or metadata
+   * @throws IllegalArgumentException if the version is less than 1, or the document was read
+   *     without its vector or metadata
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   WriteDocumentsResult replace(Document document, long version);
 
@@ -109,101 +228,216 @@ public interface DocumentCollection {
    * <p>Reads the document and writes it back with a version check. If another write comes in
    * between, both steps are retried until the timeout expires, so no concurrent change is lost.
    *
-   * @param set fields to add or overwrite; a null value is stored as null
-   * @param remove names of fields to remove; absent fields are ignored
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param set the fields to add or overwrite; a null value is stored as null
+   * @param remove the names of the fields to remove; absent fields are ignored
+   * @return the document's new version, and the acknowledgment of the write
    * @throws NotFoundException if the document does not exist
    * @throws IllegalArgumentException if a value cannot be converted (see {@link Document}), or a
    *     field is both set and removed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove);
 
-  /** Adds or overwrites metadata fields; see {@link #updateMetadata(String, Map, List)}. */
+  /**
+   * Adds or overwrites metadata fields of a document atomically. See {@link #updateMetadata(String,
+   * Map, List)} for details.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param set the fields to add or overwrite; a null value is stored as null
+   * @return the document's new version, and the acknowledgment of the write
+   * @throws NotFoundException if the document does not exist
+   * @throws IllegalArgumentException if a metadata value cannot be converted
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default WriteDocumentsResult updateMetadata(String id, Map<String, ?> set) {
     return updateMetadata(id, set, List.of());
   }
 
-  /** With its vector. */
+  /**
+   * Reads a document, including its vector.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @return the document, or an empty optional if it does not exist
+   * @throws QuorateException if the call fails or times out
+   */
   Optional<Document> get(String id);
 
   /**
    * Reads documents with their vectors, in the order of the IDs. Absent documents are left out.
    *
    * <p>Up to 1,000 documents, 3 MiB and 300,000 metadata values are read from one snapshot. More
-   * are read in several requests, which may see different snapshots; the timeout applies to each,
-   * and the evidence is that of the last.
+   * are read in several requests, which may see different snapshots. The timeout applies to each
+   * request, and the response header is that of the last one.
+   *
+   * @param ids any number of document IDs
+   * @return the documents that exist
+   * @throws QuorateException if the call fails or times out
    */
   DocumentPage getAll(List<String> ids);
 
   /**
-   * Deletes documents. Absent documents are not counted, and an empty list changes nothing.
+   * Deletes documents by ID. Absent documents are not counted, and an empty list changes nothing.
    *
    * <p>The delete is atomic if it fits the work limit of one log entry. Otherwise it continues in
    * chunks, each with its own timeout. Use a {@link Transaction} to require atomicity.
    *
-   * @param ids at most 1,000; see {@link #deleteAll} for more
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; repeat the call
+   * @param ids at most 1,000 document IDs; use {@link #deleteAll} for more
+   * @return the number of deleted documents, and the acknowledgment of the last write
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   DeleteDocumentsResult delete(List<String> ids);
 
   /**
-   * Deletes any number of documents, in as many requests as necessary. Not atomic; the timeout
-   * applies to each request.
+   * Deletes any number of documents, in as many requests as necessary. The call is not atomic, and
+   * the timeout applies to each request.
    *
-   * @throws OutcomeUnknownException if a request fails after others succeeded; repeat the call
+   * @param ids any number of document IDs
+   * @return the number of deleted documents, and the acknowledgment of the last write
+   * @throws OutcomeUnknownException if a request fails after others succeeded; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   DeleteDocumentsResult deleteAll(List<String> ids);
 
+  /**
+   * Deletes documents by ID, as {@link #delete(List)} does.
+   *
+   * @param ids at most 1,000 document IDs
+   * @return the number of deleted documents, and the acknowledgment of the last write
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteDocumentsResult delete(String... ids) {
     return delete(List.of(ids));
   }
 
   /**
-   * Deletes every document that matches, at most 1,000 atomically at a time. When some were deleted
-   * before a failure the outcome is UNKNOWN, and the call may be repeated.
+   * Deletes every document that matches a filter. The documents are deleted in atomic chunks of at
+   * most 1,000.
    *
-   * @param filter {@link Filter#all()} to delete every document
+   * @param filter the documents to delete; use {@link Filter#all()} to delete every document
+   * @return the number of deleted documents, and the acknowledgment of the last write
    * @throws IllegalArgumentException if empty input makes the filter match every document, as in
    *     {@code Filter.of(Map.of())} or {@code Filter.notIn("id", List.of())}, or if it contains an
    *     empty {@link Filter#hasAll}; nothing was deleted
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   DeleteDocumentsResult deleteWhere(Filter filter);
 
+  /**
+   * Reads one page of the documents that match a query.
+   *
+   * @param query the filter, the sort order, the page size and the page token
+   * @return the page, with a token for the next page if there is one
+   * @throws QuorateException if the call fails or times out
+   */
   DocumentPage query(DocumentQuery query);
 
-  /** The first 100 that match, by id. */
+  /**
+   * Reads the first 100 documents that match a filter, ordered by ID and without their vectors.
+   *
+   * @param filter the filter that documents must match
+   * @return the page, with a token for the next page if there is one
+   * @throws QuorateException if the call fails or times out
+   */
   default DocumentPage query(Filter filter) {
     return query(DocumentQuery.where(filter));
   }
 
+  /**
+   * Finds the documents whose vectors are nearest to a query vector. The search may be approximate
+   * in a large collection; see {@link SearchResult#exact}.
+   *
+   * @param vector the query vector, of the collection's dimension
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
   SearchResult search(float[] vector, SearchOptions options);
 
+  /**
+   * Finds the k documents whose vectors are nearest to a query vector.
+   *
+   * @param vector the query vector, of the collection's dimension
+   * @param k the maximum number of hits, 1 to 1,000
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
   default SearchResult search(float[] vector, int k) {
     return search(vector, SearchOptions.nearest(k));
   }
 
+  /**
+   * Finds the k nearest documents among those that match a filter.
+   *
+   * @param vector the query vector, of the collection's dimension
+   * @param k the maximum number of hits, 1 to 1,000
+   * @param filter the filter that documents must match
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
   default SearchResult search(float[] vector, int k, Filter filter) {
     return search(vector, SearchOptions.nearest(k).where(filter));
   }
 
   /**
-   * Documents with these words, and with phrases in quotes, in the text fields that the collection
-   * was created with.
+   * Runs a full-text search over the text fields that the collection was created with. Hits are
+   * ranked by BM25.
+   *
+   * @param text the search terms, with phrases in double quotes; at most 4,096 characters and 256
+   *     terms
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
    */
   SearchResult search(String text, SearchOptions options);
 
+  /**
+   * Runs a full-text search and returns the k best documents.
+   *
+   * @param text the search terms, with phrases in double quotes; at most 4,096 characters and 256
+   *     terms
+   * @param k the maximum number of hits, 1 to 1,000
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
   default SearchResult search(String text, int k) {
     return search(text, SearchOptions.nearest(k));
   }
 
-  /** Documents that are near, have the words, or both: their ranks in the two lists are joined. */
+  /**
+   * Runs a hybrid search, which fuses the ranks of a vector search and a full-text search. A hit
+   * may come from either search or from both.
+   *
+   * @param vector the query vector, of the collection's dimension
+   * @param text the search terms, with phrases in double quotes; at most 4,096 characters and 256
+   *     terms
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
   SearchResult search(float[] vector, String text, SearchOptions options);
 
   /**
-   * The same collection, with vectors that are made of texts.
+   * Returns a view of this collection that computes vectors from text.
    *
-   * @param field metadata field in which the texts are kept
+   * @param embedder the embedder, whose vectors must have the collection's dimension
+   * @param field the metadata field that stores each document's text
+   * @return the new view
    */
-  default TextCollection withTexts(Embedder embedder, String field) {
+  default TextCollection withEmbeddings(Embedder embedder, String field) {
     return new TextCollection(this, embedder, field);
   }
 }

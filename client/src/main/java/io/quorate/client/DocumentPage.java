@@ -4,17 +4,28 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Documents, and how fresh they are.
+ * Holds one page of documents. Immutable.
  *
- * @param next leads to further ones, on any node, in the state of then; empty = these were the last
+ * @param documents the documents of this page
+ * @param next the token for the next page; empty on the last page. Any node accepts the token, and
+ *     reads the next page from its current state rather than from a snapshot.
+ * @param header the response header, which identifies the node that served the read and how fresh
+ *     its data was
  */
-public record DocumentPage(
-    List<Document> documents, Optional<String> next, ResponseHeader evidence) {
+public record DocumentPage(List<Document> documents, Optional<String> next, ResponseHeader header) {
+  /**
+   * Creates a page, copying the list of documents.
+   *
+   * @param documents the documents of this page
+   * @param next the token for the next page
+   * @param header the response header, which identifies the node that served the read and how fresh
+   *     its data was
+   */
   public DocumentPage {
     documents = List.copyOf(documents);
   }
 
-  /** The first one; empty = there is none. */
+  /** {@return the first document, or an empty optional if the page is empty} */
   public Optional<Document> first() {
     return documents.stream().findFirst();
   }

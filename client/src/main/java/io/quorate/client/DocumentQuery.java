@@ -1,48 +1,89 @@
 package io.quorate.client;
 
 /**
- * Which documents are wanted, and in which order.
+ * Specifies which documents to read and in which order. Start from {@link #where}. Immutable.
  *
- * @param orderBy a metadata field; empty = their ids
- * @param limit 1 to 1000; a page may be shorter than that, and others follow all the same
- * @param page {@link DocumentPage#next} of an earlier answer; empty = the first
- * @param vectors answer them, too
+ * @param filter the filter that documents must match
+ * @param orderBy the metadata field to sort by; empty to sort by ID
+ * @param descending whether to sort in descending order
+ * @param limit the maximum number of documents per page, 1 to 1,000; a shorter page is not
+ *     necessarily the last
+ * @param page the {@link DocumentPage#next} token of the previous page; empty for the first page
+ * @param vectors whether to return the documents' vectors
  */
 public record DocumentQuery(
     Filter filter, String orderBy, boolean descending, int limit, String page, boolean vectors) {
+  /**
+   * Validates the query.
+   *
+   * @param filter the filter that documents must match
+   * @param orderBy the metadata field to sort by
+   * @param descending whether to sort in descending order
+   * @param limit the maximum number of documents per page, 1 to 1,000
+   * @param page the {@link DocumentPage#next} token of the previous page
+   * @param vectors whether to return the documents' vectors
+   * @throws IllegalArgumentException if the limit is less than 1
+   */
   public DocumentQuery {
     if (limit < 1) {
-      throw new IllegalArgumentException("the limit is 1 to 1000; found " + limit);
+      throw new IllegalArgumentException("limit must be between 1 and 1000; found " + limit);
     }
   }
 
-  /** Those that match, by id, in pages of 100, without their vectors. */
+  /**
+   * Returns a query for the documents that match a filter, ordered by ID, in pages of 100 and
+   * without vectors.
+   *
+   * @param filter the filter that documents must match
+   * @return the new query
+   */
   public static DocumentQuery where(Filter filter) {
     return new DocumentQuery(filter, "", false, 100, "", false);
   }
 
   /**
-   * The lowest first. Documents without the field come before null, false, true, numbers and texts;
-   * a list counts as its first value.
+   * Returns a copy that sorts by a field in ascending order. Documents without the field come
+   * first, followed by null, false, true, numbers and strings. A list sorts by its first element.
+   *
+   * @param field the metadata field to sort by
+   * @return the new query
    */
   public DocumentQuery ascending(String field) {
     return new DocumentQuery(filter, field, false, limit, page, vectors);
   }
 
-  /** The highest first. */
+  /**
+   * Returns a copy that sorts by a field in descending order.
+   *
+   * @param field the metadata field to sort by
+   * @return the new query
+   */
   public DocumentQuery descending(String field) {
     return new DocumentQuery(filter, field, true, limit, page, vectors);
   }
 
-  public DocumentQuery withLimit(int most) {
-    return new DocumentQuery(filter, orderBy, descending, most, page, vectors);
+  /**
+   * Returns a copy with the given page size.
+   *
+   * @param maxDocuments the maximum number of documents per page, 1 to 1,000
+   * @return the new query
+   * @throws IllegalArgumentException if the page size is less than 1
+   */
+  public DocumentQuery withLimit(int maxDocuments) {
+    return new DocumentQuery(filter, orderBy, descending, maxDocuments, page, vectors);
   }
 
-  /** Goes on after an earlier page of the same query. */
-  public DocumentQuery after(String earlier) {
-    return new DocumentQuery(filter, orderBy, descending, limit, earlier, vectors);
+  /**
+   * Returns a copy that continues after an earlier page of the same query.
+   *
+   * @param pageToken the {@link DocumentPage#next} token of that page
+   * @return the new query
+   */
+  public DocumentQuery after(String pageToken) {
+    return new DocumentQuery(filter, orderBy, descending, limit, pageToken, vectors);
   }
 
+  /** {@return a copy that also returns the documents' vectors} */
   public DocumentQuery withVectors() {
     return new DocumentQuery(filter, orderBy, descending, limit, page, true);
   }

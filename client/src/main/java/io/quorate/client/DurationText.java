@@ -6,15 +6,16 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Durations as people write them: {@code 500ms}, {@code 5s}, {@code 2m}, {@code 1h}, or ISO 8601.
+ * Parses and formats durations such as {@code 500ms}, {@code 5s}, {@code 2m} and {@code 1h}. The
+ * parser also accepts ISO 8601.
  */
 final class DurationText {
-  private static final Pattern SHORT = Pattern.compile("(\\d{1,15})(ms|s|m|h|d)");
+  private static final Pattern SHORT_FORM = Pattern.compile("(\\d{1,15})(ms|s|m|h|d)");
 
   private DurationText() {}
 
   static Duration parse(String text) {
-    var match = SHORT.matcher(text.toLowerCase(Locale.ROOT));
+    var match = SHORT_FORM.matcher(text.toLowerCase(Locale.ROOT));
     if (match.matches()) {
       var amount = Long.parseLong(match.group(1));
       return switch (match.group(2)) {
@@ -27,10 +28,12 @@ final class DurationText {
     }
     try {
       return Duration.parse(text);
-    } catch (DateTimeParseException invalid) {
+    } catch (DateTimeParseException e) {
       throw new IllegalArgumentException(
-          "a duration is a number with ms, s, m, h or d, for example 500ms; found \"" + text + "\"",
-          invalid);
+          "duration must be an integer followed by ms, s, m, h or d, such as 500ms; found \""
+              + text
+              + "\"",
+          e);
     }
   }
 

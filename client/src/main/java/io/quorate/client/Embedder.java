@@ -6,23 +6,42 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 
-/** Turns texts into vectors, which are near each other when the texts are alike. Any thread. */
+/**
+ * Converts texts to vectors, so that similar texts have nearby vectors. Implementations must be
+ * thread-safe.
+ */
 public interface Embedder {
-  /** One for each text, in their order, all with as many numbers; may take as long as it must. */
+  /**
+   * Computes the vectors of several texts. This method may block indefinitely; the client's timeout
+   * does not apply.
+   *
+   * @param texts the texts to embed
+   * @return one vector for each text, in the same order and all of the same dimension
+   */
   List<float[]> embed(List<String> texts);
 
+  /**
+   * Computes the vector of one text.
+   *
+   * @param text the text to embed
+   * @return the vector
+   */
   default float[] embed(String text) {
     return embed(List.of(text)).get(0);
   }
 
   /**
-   * A modest one that needs no model: it compares how texts are spelt, word by word and by parts of
-   * words. So it finds "connections" for "connection", not "car" for "vehicle". The same text gives
-   * the same vector everywhere and always.
+   * Returns a simple embedder that needs no model. It applies feature hashing to words and parts of
+   * words, so it matches spelling rather than meaning: "connection" is close to "connections", but
+   * "car" is not close to "vehicle". A given text always produces the same vector, on every
+   * machine.
    *
-   * @param dimension of the vectors; with fewer than 256 words get in each other's way
+   * @param dimension the vector dimension, 1 to 4,096; below 256, hash collisions degrade the
+   *     results
+   * @return the embedder
+   * @throws IllegalArgumentException if the dimension is less than 1
    */
-  static Embedder spelling(int dimension) {
+  static Embedder hashing(int dimension) {
     return new HashingEmbedder(dimension);
   }
 
@@ -36,7 +55,9 @@ public interface Embedder {
    *
    * @param endpoint the full URL, such as {@code http://localhost:11434/v1/embeddings}, or a base
    *     URL that ends in {@code /v1}
-   * @param headers sent with every request, for example {@code Authorization}
+   * @param model the name of the embedding model
+   * @param headers the HTTP headers to send with every request, for example {@code Authorization}
+   * @return the embedder
    */
   static Embedder http(URI endpoint, String model, Map<String, String> headers) {
     return new HttpEmbedder(endpoint, model, headers);

@@ -7,15 +7,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which documents are meant, by their metadata:
+ * Selects documents by their metadata. Immutable and thread-safe.
  *
  * <pre>{@code
  * Filter.eq("lang", "en").and(Filter.gte("year", 2020))
  * }</pre>
  *
- * <p>A list fulfils what one of its values fulfils. A field that is missing equals nothing, null
- * included. Numbers compare as numbers, whatever their type; values of different kinds are neither
- * equal, nor less or greater.
+ * <p>A list field matches if any of its elements matches. A missing field is not equal to any
+ * value, not even null. Numbers are compared numerically, regardless of their type. Values of
+ * different kinds, such as a string and a number, are never equal, less or greater.
+ *
+ * <p>Values are converted as described for {@link Document}; an unsupported value causes an {@link
+ * IllegalArgumentException}. A filter may be at most 8 levels deep, with at most 256 comparisons
+ * and 1,000 values in lists.
  */
 public final class Filter {
   private static final Filter ALL = new Filter(Map.of(), true);
@@ -33,7 +37,7 @@ public final class Filter {
   }
 
   /**
-   * Returns the filter that matches every document. It is the only such filter that {@link
+   * {@return the filter that matches every document} It is the only such filter that {@link
    * DocumentCollection#deleteWhere} accepts, and is not equal to {@code Filter.of(Map.of())}.
    */
   public static Filter all() {
@@ -41,14 +45,18 @@ public final class Filter {
   }
 
   /**
-   * As other languages write it: {@code {"lang": "en", "year": {"$gte": 2020}}}, with maps and
-   * lists for JSON's objects and arrays. The cluster checks it.
+   * Creates a filter from its JSON form, such as {@code {"lang": "en", "year": {"$gte": 2020}}}.
+   * The cluster validates the operators when the filter is used.
+   *
+   * @param json the filter, with maps for JSON objects and lists for JSON arrays
+   * @return the filter
+   * @throws IllegalArgumentException if a value cannot be converted
    */
   public static Filter of(Map<String, ?> json) {
     return new Filter(MetadataValues.filter(json));
   }
 
-  private static Filter ask(String field, String operator, @Nullable Object value) {
+  private static Filter comparison(String field, String operator, @Nullable Object value) {
     return new Filter(
         Map.of(field, Collections.singletonMap(operator, MetadataValues.value(field, value))));
   }
@@ -59,57 +67,131 @@ public final class Filter {
         : values;
   }
 
+  /**
+   * Matches documents whose field equals a value.
+   *
+   * @param field the name of the metadata field
+   * @param value the value to compare with, which may be null
+   * @return the filter
+   */
   public static Filter eq(String field, @Nullable Object value) {
-    return ask(field, "$eq", value);
+    return comparison(field, "$eq", value);
   }
 
-  /** The opposite of {@link #eq}: also documents that have no such field. */
+  /**
+   * Matches the documents that {@link #eq} does not match, including those without the field.
+   *
+   * @param field the name of the metadata field
+   * @param value the value to compare with, which may be null
+   * @return the filter
+   */
   public static Filter ne(String field, @Nullable Object value) {
-    return ask(field, "$ne", value);
+    return comparison(field, "$ne", value);
   }
 
-  /** Equals one of them, or of the values of one list. */
+  /**
+   * Matches documents whose field equals any of the values.
+   *
+   * @param field the name of the metadata field
+   * @param values the values to compare with, or a single collection or array of them
+   * @return the filter
+   */
   public static Filter in(String field, Object... values) {
-    return ask(field, "$in", list(values));
+    return comparison(field, "$in", list(values));
   }
 
-  /** The opposite of {@link #in}: also documents that have no such field. */
+  /**
+   * Matches the documents that {@link #in} does not match, including those without the field.
+   *
+   * @param field the name of the metadata field
+   * @param values the values to compare with, or a single collection or array of them
+   * @return the filter
+   */
   public static Filter notIn(String field, Object... values) {
-    return ask(field, "$nin", list(values));
+    return comparison(field, "$nin", list(values));
   }
 
+  /**
+   * Matches documents whose field is greater than a value.
+   *
+   * @param field the name of the metadata field
+   * @param value the value to compare with
+   * @return the filter
+   */
   public static Filter gt(String field, Object value) {
-    return ask(field, "$gt", value);
+    return comparison(field, "$gt", value);
   }
 
+  /**
+   * Matches documents whose field is greater than or equal to a value.
+   *
+   * @param field the name of the metadata field
+   * @param value the value to compare with
+   * @return the filter
+   */
   public static Filter gte(String field, Object value) {
-    return ask(field, "$gte", value);
+    return comparison(field, "$gte", value);
   }
 
+  /**
+   * Matches documents whose field is less than a value.
+   *
+   * @param field the name of the metadata field
+   * @param value the value to compare with
+   * @return the filter
+   */
   public static Filter lt(String field, Object value) {
-    return ask(field, "$lt", value);
+    return comparison(field, "$lt", value);
   }
 
+  /**
+   * Matches documents whose field is less than or equal to a value.
+   *
+   * @param field the name of the metadata field
+   * @param value the value to compare with
+   * @return the filter
+   */
   public static Filter lte(String field, Object value) {
-    return ask(field, "$lte", value);
+    return comparison(field, "$lte", value);
   }
 
-  /** There is such a field, null included. */
+  /**
+   * Matches documents that have the field, even if its value is null.
+   *
+   * @param field the name of the metadata field
+   * @return the filter
+   */
   public static Filter exists(String field) {
-    return ask(field, "$exists", true);
+    return comparison(field, "$exists", true);
   }
 
-  /** There is no such field. */
+  /**
+   * Matches documents that do not have the field.
+   *
+   * @param field the name of the metadata field
+   * @return the filter
+   */
   public static Filter missing(String field) {
-    return ask(field, "$exists", false);
+    return comparison(field, "$exists", false);
   }
 
-  /** A list that has all of them. */
+  /**
+   * Matches documents whose field is a list that contains all of the values.
+   *
+   * @param field the name of the metadata field
+   * @param values the values to compare with, or a single collection or array of them
+   * @return the filter
+   */
   public static Filter hasAll(String field, Object... values) {
-    return ask(field, "$all", list(values));
+    return comparison(field, "$all", list(values));
   }
 
-  /** Both hold. */
+  /**
+   * Matches documents that match both this filter and another.
+   *
+   * @param other the second filter
+   * @return the filter
+   */
   public Filter and(Filter other) {
     // The result is the explicit all() only if both operands are.
     if (other.explicitAll) {
@@ -118,29 +200,39 @@ public final class Filter {
     return json.isEmpty() ? other : other.json.isEmpty() ? this : join("$and", other);
   }
 
-  /** One of them holds, or both do. */
+  /**
+   * Matches documents that match this filter, another filter, or both.
+   *
+   * @param other the second filter
+   * @return the filter
+   */
   public Filter or(Filter other) {
     return json.isEmpty() ? this : other.json.isEmpty() ? other : join("$or", other);
   }
 
-  private Filter join(String word, Filter other) {
-    var parts = new ArrayList<@Nullable Object>();
-    parts.addAll(parts(word));
-    parts.addAll(other.parts(word));
-    return new Filter(Map.of(word, Collections.unmodifiableList(parts)));
+  private Filter join(String operator, Filter other) {
+    var operands = new ArrayList<@Nullable Object>();
+    operands.addAll(operands(operator));
+    operands.addAll(other.operands(operator));
+    return new Filter(Map.of(operator, Collections.unmodifiableList(operands)));
   }
 
-  /** Joined to one list, as many as one likes stay on one level. */
-  private List<?> parts(String word) {
-    return json.size() == 1 && json.get(word) instanceof List<?> parts ? parts : List.of(json);
+  /**
+   * Returns this filter's operands for the given operator, so that a chain of the same operator
+   * stays one level deep.
+   */
+  private List<?> operands(String operator) {
+    return json.size() == 1 && json.get(operator) instanceof List<?> operands
+        ? operands
+        : List.of(json);
   }
 
-  /** It does not hold. */
+  /** {@return a filter that matches the documents that this filter does not match} */
   public Filter not() {
     return new Filter(Map.of("$not", json));
   }
 
-  /** See {@link #of}. */
+  /** {@return the JSON form of this filter, as accepted by {@link #of}} */
   public Map<String, ?> json() {
     return json;
   }

@@ -3,40 +3,71 @@ package io.quorate.client;
 import java.nio.file.Path;
 
 /**
- * What a client records of its operations, for {@code quorate history check}; see {@link
- * QuorateClientBuilder#recordHistory(HistoryRecording)}.
+ * Specifies how a client records its operations for {@code quorate history check}. Pass it to
+ * {@link QuorateClientBuilder#recordHistory(HistoryRecording)}. Immutable.
  *
- * @param file is created when the client is built and must not exist
- * @param sampleRatio share of the keys whose operations are recorded, 0 to 1. A key is recorded
- *     wholly or not at all, and the same keys by every client
- * @param hashValues values are written as 128 bits of their SHA-256, which is enough to check them
- * @param capacity most lines that wait to be written, at least 1; what does not fit is given up
- *     rather than waited for, and the file says so
+ * @param file the history file, which must not exist; it is created when the client is built
+ * @param sampleRatio the fraction of keys to record, 0 to 1. A key is recorded either completely or
+ *     not at all, and every client selects the same keys.
+ * @param hashValues whether to record values as 128 bits of their SHA-256 hash; the hash is enough
+ *     for checking
+ * @param capacity the maximum number of lines queued for writing, at least 1; if the queue is full,
+ *     the client drops operations instead of waiting, and notes this in the file
  */
 public record HistoryRecording(Path file, double sampleRatio, boolean hashValues, int capacity) {
+  /**
+   * Validates the options.
+   *
+   * @param file the history file, which must not exist
+   * @param sampleRatio the fraction of keys to record, 0 to 1
+   * @param hashValues whether to record values as 128 bits of their SHA-256 hash
+   * @param capacity the maximum number of lines queued for writing, at least 1
+   * @throws IllegalArgumentException if the sample ratio or the capacity is out of range
+   */
   public HistoryRecording {
     if (!(sampleRatio >= 0 && sampleRatio <= 1)) {
-      throw new IllegalArgumentException("a sample ratio is 0 to 1; found " + sampleRatio);
+      throw new IllegalArgumentException(
+          "sample ratio must be between 0 and 1; found " + sampleRatio);
     }
     if (capacity < 1) {
-      throw new IllegalArgumentException("the capacity is at least 1; found " + capacity);
+      throw new IllegalArgumentException("capacity must be at least 1; found " + capacity);
     }
   }
 
-  /** Everything, values as they are, at most 65,536 lines waiting. */
+  /**
+   * Returns options that record all keys with unhashed values, and queue at most 65,536 lines.
+   *
+   * @param file the history file, which must not exist
+   * @return the new options
+   */
   public static HistoryRecording to(Path file) {
     return new HistoryRecording(file, 1, false, 1 << 16);
   }
 
-  public HistoryRecording sampling(double ratio) {
+  /**
+   * Returns a copy that records only a fraction of the keys.
+   *
+   * @param ratio the fraction of keys to record, 0 to 1
+   * @return the new options
+   * @throws IllegalArgumentException if the ratio is out of range
+   */
+  public HistoryRecording withSampleRatio(double ratio) {
     return new HistoryRecording(file, ratio, hashValues, capacity);
   }
 
-  public HistoryRecording hashingValues() {
+  /** {@return a copy that records hashes instead of values} */
+  public HistoryRecording withHashedValues() {
     return new HistoryRecording(file, sampleRatio, true, capacity);
   }
 
-  public HistoryRecording waiting(int lines) {
+  /**
+   * Returns a copy with the given queue capacity.
+   *
+   * @param lines the maximum number of lines queued for writing, at least 1
+   * @return the new options
+   * @throws IllegalArgumentException if the capacity is less than 1
+   */
+  public HistoryRecording withCapacity(int lines) {
     return new HistoryRecording(file, sampleRatio, hashValues, lines);
   }
 }

@@ -1,10 +1,15 @@
 package io.quorate.client;
 
-/** A bug, in the server or in this client. Please report it. */
+/** Indicates a bug in the server or in this client. Please report it. */
 public final class InternalException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public InternalException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public InternalException(ErrorDetails details) {
+    super(details);
   }
 }

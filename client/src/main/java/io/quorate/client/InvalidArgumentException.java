@@ -1,10 +1,15 @@
 package io.quorate.client;
 
-/** The request can never succeed as it is. */
+/** Indicates that a request is invalid. Retrying the same request cannot succeed. */
 public final class InvalidArgumentException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public InvalidArgumentException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public InvalidArgumentException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -1,20 +1,24 @@
 package io.quorate.client;
 
 /**
- * A key's record.
+ * Holds a key with its value and metadata. Immutable.
  *
- * @param version 1 when created, one more with every put
- * @param createIndex log index of the entry that created it
- * @param modifyIndex log index of the entry that last changed it
- * @param leaseId 0 when it has no lease
+ * @param key the key
+ * @param value the value
+ * @param version the version, which starts at 1 and increases with every put
+ * @param createIndex the index of the log entry that created the key
+ * @param modifyIndex the index of the log entry that last modified the key
+ * @param leaseId the ID of the lease that the key is attached to, or 0 for none
  */
 public record KeyValue(
     Bytes key, Bytes value, long version, long createIndex, long modifyIndex, long leaseId) {
 
+  /** {@return the key decoded as UTF-8} */
   public String keyString() {
     return key.utf8();
   }
 
+  /** {@return the value decoded as UTF-8} */
   public String valueString() {
     return value.utf8();
   }

@@ -6,151 +6,477 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Keys and values. An immutable view, for all threads; every method blocks until done and throws
- * {@link QuorateException}. Text is UTF-8.
+ * Reads and writes keys and values. Obtain an instance from {@link QuorateClient#kv()}.
+ *
+ * <p>A key has 1 to 4,096 bytes, and a value at most 1 MiB, unless the nodes are configured with a
+ * lower limit. Strings are encoded as UTF-8. Keys are ordered as unsigned bytes.
+ *
+ * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
+ * complete or time out, and report failures as {@link QuorateException}. The {@code with...}
+ * methods return a new view and leave this one unchanged.
+ *
+ * <pre>{@code
+ * Kv kv = client.kv();
+ * PutResult created = kv.put("user:1", "Ada", PutOptions.defaults().ifAbsent());
+ * kv.put("user:1", "Grace", PutOptions.defaults().ifVersion(created.version()));
+ * Optional<String> name = kv.get("user:1").valueString();
+ * }</pre>
  */
 public interface Kv {
-  /** The same view with another consistency of its reads. */
+  /**
+   * Returns a view whose reads use the given consistency level.
+   *
+   * @param consistency the consistency level of reads
+   * @return the new view
+   */
   Kv withConsistency(Consistency consistency);
 
   /**
-   * The same view whose reads see at least {@code token}: together with SESSION the higher of both,
-   * else as {@link Consistency#atLeast}.
+   * Returns a view whose reads see at least the state that the token identifies.
+   *
+   * <p>If this view uses {@link Consistency#SESSION}, reads wait for the later of this token and
+   * the session's own token. Any other consistency level is replaced by {@link
+   * Consistency#atLeast}.
+   *
+   * @param token a token from an earlier write or read
+   * @return the new view
    */
   Kv withToken(ConsistencyToken token);
 
-  Kv withPreference(ReadPreference preference);
+  /**
+   * Returns a view whose reads use the given read preference.
+   *
+   * @param preference the policy that selects the node for each read
+   * @return the new view
+   */
+  Kv withReadPreference(ReadPreference preference);
 
-  Kv withConcern(WriteConcern concern);
+  /**
+   * Returns a view whose writes use the given write concern.
+   *
+   * @param concern the condition that a write must meet before it is acknowledged
+   * @return the new view
+   */
+  Kv withWriteConcern(WriteConcern concern);
 
-  /** Bounds each call, its retries included. */
+  /**
+   * Returns a view whose calls use the given timeout.
+   *
+   * @param timeout the time limit for each call, including retries; must be positive
+   * @return the new view
+   * @throws IllegalArgumentException if the timeout is zero or negative
+   */
   Kv withTimeout(Duration timeout);
 
+  /** {@return an asynchronous view with the same settings} */
   AsyncKv async();
 
+  /**
+   * Stores a value under a key, replacing any existing value.
+   *
+   * <p>Blocks until the write concern is met. Retries after a failover are deduplicated, so the
+   * write is applied at most once.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param value the value, at most 1 MiB
+   * @param options the precondition, the lease, and whether to return the previous value
+   * @return the key's new version, and a token for read-your-writes
+   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
+   *     nothing was written
+   * @throws NotFoundException if the lease in {@code options} does not exist
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   PutResult put(Bytes key, Bytes value, PutOptions options);
 
+  /**
+   * Stores a value under a key unconditionally and without a lease.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param value the value, at most 1 MiB
+   * @return the key's new version, and a token for read-your-writes
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default PutResult put(Bytes key, Bytes value) {
     return put(key, value, PutOptions.defaults());
   }
 
+  /**
+   * Stores a string under a key unconditionally and without a lease.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param value the value, at most 1 MiB in UTF-8
+   * @return the key's new version, and a token for read-your-writes
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default PutResult put(String key, String value) {
     return put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
+  /**
+   * Stores a string under a key, with the given options.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param value the value, at most 1 MiB in UTF-8
+   * @param options the precondition, the lease, and whether to return the previous value
+   * @return the key's new version, and a token for read-your-writes
+   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
+   *     nothing was written
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default PutResult put(String key, String value, PutOptions options) {
     return put(Bytes.utf8(key), Bytes.utf8(value), options);
   }
 
+  /**
+   * Stores a byte array under a string key unconditionally and without a lease.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param value the value, at most 1 MiB
+   * @return the key's new version, and a token for read-your-writes
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default PutResult put(String key, byte[] value) {
     return put(Bytes.utf8(key), Bytes.of(value));
   }
 
+  /**
+   * Stores a byte array under a string key, with the given options.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param value the value, at most 1 MiB
+   * @param options the precondition, the lease, and whether to return the previous value
+   * @return the key's new version, and a token for read-your-writes
+   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
+   *     nothing was written
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default PutResult put(String key, byte[] value, PutOptions options) {
     return put(Bytes.utf8(key), Bytes.of(value), options);
   }
 
+  /**
+   * Stores a byte array under a binary key unconditionally and without a lease.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param value the value, at most 1 MiB
+   * @return the key's new version, and a token for read-your-writes
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default PutResult put(byte[] key, byte[] value) {
     return put(Bytes.of(key), Bytes.of(value));
   }
 
+  /**
+   * Stores a byte array under a binary key, with the given options.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param value the value, at most 1 MiB
+   * @param options the precondition, the lease, and whether to return the previous value
+   * @return the key's new version, and a token for read-your-writes
+   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
+   *     nothing was written
+   * @throws TooLargeException if the key or the value exceeds its size limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default PutResult put(byte[] key, byte[] value, PutOptions options) {
     return put(Bytes.of(key), Bytes.of(value), options);
   }
 
+  /**
+   * Reads a key at this view's consistency level. A missing key is not an error.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return the key's record if the key exists, and the response header
+   * @throws QuorateException if the call fails or times out
+   */
   GetResult get(Bytes key);
 
+  /**
+   * Reads a string key. A missing key is not an error.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @return the key's record if the key exists, and the response header
+   * @throws QuorateException if the call fails or times out
+   */
   default GetResult get(String key) {
     return get(Bytes.utf8(key));
   }
 
+  /**
+   * Reads a binary key. A missing key is not an error.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return the key's record if the key exists, and the response header
+   * @throws QuorateException if the call fails or times out
+   */
   default GetResult get(byte[] key) {
     return get(Bytes.of(key));
   }
 
-  /** Several keys of one state. */
+  /**
+   * Reads several keys from one snapshot.
+   *
+   * @param keys at most 1,000 keys
+   * @return the records in the order of the keys, and the response header
+   * @throws TooLargeException if there are more than 1,000 keys, or their values exceed 4 MiB in
+   *     total
+   * @throws QuorateException if the call fails or times out
+   */
   MultiGetResult multiGet(List<Bytes> keys);
 
+  /**
+   * Reads several string keys from one snapshot.
+   *
+   * @param keys at most 1,000 keys
+   * @return the records in the order of the keys, and the response header
+   * @throws TooLargeException if there are more than 1,000 keys, or their values exceed 4 MiB in
+   *     total
+   * @throws QuorateException if the call fails or times out
+   */
   default MultiGetResult multiGet(String... keys) {
     return multiGet(List.of(keys).stream().map(Bytes::utf8).toList());
   }
 
+  /**
+   * Deletes a key. A missing key is not an error, unless the precondition requires the key to
+   * exist.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param options the precondition, and whether to return the deleted value
+   * @return a result that says whether the key existed, with a token for read-your-writes
+   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
+   *     nothing was written
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   DeleteResult delete(Bytes key, DeleteOptions options);
 
+  /**
+   * Deletes a key unconditionally. A missing key is not an error.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return a result that says whether the key existed, with a token for read-your-writes
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteResult delete(Bytes key) {
     return delete(key, DeleteOptions.defaults());
   }
 
+  /**
+   * Deletes a string key unconditionally. A missing key is not an error.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @return a result that says whether the key existed, with a token for read-your-writes
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteResult delete(String key) {
     return delete(Bytes.utf8(key));
   }
 
+  /**
+   * Deletes a string key, with the given options.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param options the precondition, and whether to return the deleted value
+   * @return a result that says whether the key existed, with a token for read-your-writes
+   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
+   *     nothing was written
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteResult delete(String key, DeleteOptions options) {
     return delete(Bytes.utf8(key), options);
   }
 
+  /**
+   * Deletes a binary key unconditionally. A missing key is not an error.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return a result that says whether the key existed, with a token for read-your-writes
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteResult delete(byte[] key) {
     return delete(Bytes.of(key));
   }
 
   /**
-   * Deletes the keys of [start, end), in order, in atomic chunks of at most 1,000 keys, each with
-   * its own timeout. When a chunk fails after others were deleted the outcome is UNKNOWN, and the
-   * call may be repeated.
+   * Deletes all keys in a range.
    *
-   * @throws IllegalArgumentException when one of them is empty, which is most likely a mistake;
-   *     {@link #deleteFrom} and {@link #deleteAll} delete without an end
+   * <p>The keys are deleted in order, in chunks of at most 1,000. Each chunk is atomic and has its
+   * own timeout, but the call as a whole is not atomic.
+   *
+   * @param start the first key of the range, inclusive; must not be empty
+   * @param end the end of the range, exclusive; must not be empty
+   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @throws IllegalArgumentException if either bound is empty, which is most likely a mistake; use
+   *     {@link #deleteFrom} or {@link #deleteAll} for an unbounded range
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   DeleteRangeResult deleteRange(Bytes start, Bytes end);
 
-  /** Deletes the keys from {@code start}, which must not be empty, to the last; as above. */
+  /**
+   * Deletes the given key and all keys after it. The keys are deleted in chunks, as by {@link
+   * #deleteRange(Bytes, Bytes)}.
+   *
+   * @param start the first key of the range, inclusive; must not be empty
+   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @throws IllegalArgumentException if the start key is empty
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   DeleteRangeResult deleteFrom(Bytes start);
 
-  /** Deletes every key; as above. */
+  /**
+   * Deletes every key in the cluster. The keys are deleted in chunks, as by {@link
+   * #deleteRange(Bytes, Bytes)}.
+   *
+   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   DeleteRangeResult deleteAll();
 
+  /**
+   * Deletes all keys in a range with string bounds. The keys are deleted in chunks, as by {@link
+   * #deleteRange(Bytes, Bytes)}.
+   *
+   * @param start the first key of the range, inclusive; must not be empty
+   * @param end the end of the range, exclusive; must not be empty
+   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @throws IllegalArgumentException if either bound is empty
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteRangeResult deleteRange(String start, String end) {
     return deleteRange(Bytes.utf8(start), Bytes.utf8(end));
   }
 
-  /** Deletes the keys that start with {@code prefix}, which must not be empty; as above. */
+  /**
+   * Deletes all keys that start with a prefix. The keys are deleted in chunks, as by {@link
+   * #deleteRange(Bytes, Bytes)}.
+   *
+   * @param prefix the key prefix; must not be empty
+   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @throws IllegalArgumentException if the prefix is empty
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteRangeResult deletePrefix(Bytes prefix) {
     var end = prefix.prefixEnd();
     return end.isEmpty() ? deleteFrom(prefix) : deleteRange(prefix, end);
   }
 
+  /**
+   * Deletes all keys that start with a string prefix. The keys are deleted in chunks, as by {@link
+   * #deleteRange(Bytes, Bytes)}.
+   *
+   * @param prefix the key prefix; must not be empty
+   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @throws IllegalArgumentException if the prefix is empty
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
+   *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   default DeleteRangeResult deletePrefix(String prefix) {
     return deletePrefix(Bytes.utf8(prefix));
   }
 
   /**
-   * Scans one pinned state, fetched as it is consumed. The time-out bounds the wait for each page.
+   * Starts a scan of a key range. The whole scan reads one snapshot, and fetches pages as the
+   * caller consumes them. The timeout applies to the wait for each page.
+   *
+   * @param options the key range, the limit and the page size
+   * @return a cursor, which the caller must close or read to the end
    */
   ScanCursor scan(ScanOptions options);
 
-  /** The first page of a scan; {@link ScanPage#next} leads to the others. */
+  /**
+   * Reads the first page of a scan. Pass {@link ScanPage#next} to {@link #scanPage(ScanOptions,
+   * String)} to continue.
+   *
+   * @param options the key range, the limit and the page size
+   * @return the first page
+   * @throws QuorateException if the call fails or times out
+   */
   ScanPage scanPage(ScanOptions options);
 
-  /** Another page of the same scan: {@code options} must have the range that it began with. */
+  /**
+   * Reads the next page of a scan, from the same snapshot as the first page.
+   *
+   * @param options the scan options, with the same key range as for the first page
+   * @param page the {@link ScanPage#next} token of the previous page
+   * @return the next page
+   * @throws PageExpiredException if the snapshot is no longer available; restart the scan
+   * @throws QuorateException if the call fails or times out
+   */
   ScanPage scanPage(ScanOptions options, String page);
 
+  /**
+   * Executes a transaction atomically.
+   *
+   * <p>A failed comparison is not an error: the {@code otherwise} branch runs, and {@link
+   * TransactionResult#succeeded} is false. Retries are deduplicated, so the transaction is applied
+   * at most once.
+   *
+   * @param transaction the transaction, with at most 512 comparisons and operations, and at most 2
+   *     MiB of keys and values
+   * @return the branch that ran and the results of its operations
+   * @throws TooLargeException if the transaction exceeds a limit
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   TransactionResult transaction(Transaction transaction);
 
   /**
-   * Stores any number of values, in as many transactions as the limits require. Not atomic; the
-   * timeout applies to each transaction.
+   * Stores any number of values, in as many transactions as the limits require. The call is not
+   * atomic, and the timeout applies to each transaction.
    *
-   * @return the acknowledgment of the last transaction; empty if the map is empty
+   * @param entries the values by key; a key has 1 to 4,096 bytes, and a value at most 1 MiB
+   * @return the acknowledgment of the last transaction, or an empty optional if the map is empty
    * @throws OutcomeUnknownException if a transaction fails after others succeeded; the call may be
    *     repeated
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries);
 
   /**
    * Reads any number of keys, in as many requests as the limits require. Unlike {@link #multiGet},
-   * it may see several snapshots. The timeout applies to each request.
+   * this method may read from several snapshots. The timeout applies to each request.
    *
-   * @return the records in the order of the keys; empty where a key does not exist
+   * @param keys the keys to read
+   * @return the records in the order of the keys, with an empty optional for each missing key
+   * @throws QuorateException if the call fails or times out
    */
   List<Optional<KeyValue>> getAll(List<Bytes> keys);
 }

@@ -3,11 +3,13 @@ package io.quorate.client;
 import java.time.Duration;
 
 /**
- * A time to live that keys are bound to: when it ends, so do they. Cluster time decides, and never
- * shrinks it.
+ * Describes a lease. Keys that are attached to a lease are deleted when it expires. Expiry is based
+ * on cluster time, so a lease never expires early. Immutable.
  *
- * @param remaining as of {@code asOfNanos}; zero when that is not known
- * @param asOfNanos when the request was sent that this answers, on the scale of {@link
- *     System#nanoTime}
+ * @param id the lease ID
+ * @param ttl the time to live, which each renewal restores
+ * @param remaining the time until expiry, as of {@code asOfNanos}; zero if unknown
+ * @param asOfNanos the {@link System#nanoTime} at which the client sent the request that returned
+ *     this lease
  */
 public record Lease(long id, Duration ttl, Duration remaining, long asOfNanos) {}

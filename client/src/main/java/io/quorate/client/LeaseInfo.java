@@ -1,11 +1,13 @@
 package io.quorate.client;
 
 /**
- * A lease as a read shows it.
+ * Reports the result of reading a lease. Immutable.
  *
- * @param keys how many keys are bound to it
+ * @param lease the lease and its remaining time
+ * @param keys the number of keys attached to the lease
  */
 public record LeaseInfo(Lease lease, long keys) {
+  /** {@return the lease ID} */
   public long id() {
     return lease.id();
   }

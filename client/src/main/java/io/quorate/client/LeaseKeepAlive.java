@@ -3,24 +3,32 @@ package io.quorate.client;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Keeps a lease alive in the background, every third of its time to live, until closed. Closing
- * does not revoke the lease.
+ * Renews a lease in the background until it is closed, at intervals of one third of the lease's
+ * time to live. Obtain an instance from {@link Leases#autoKeepAlive}. Thread-safe.
  */
 public interface LeaseKeepAlive extends AutoCloseable {
   /**
-   * The lease, with the time that remains now by this machine's clock, counted from the sending of
-   * the last renewal that succeeded. Never more than the cluster gives; zero when the lease may
-   * have ended.
+   * Returns the lease with a conservative estimate of its remaining time. The estimate uses the
+   * local clock, counts from when the last successful renewal was sent, and never exceeds the time
+   * that the cluster grants.
+   *
+   * @return the lease; its remaining time is zero if it may have expired
    */
   Lease lease();
 
   /**
-   * Completes exceptionally when the lease is gone, or when no renewal succeeded in time: then
-   * before the cluster ends the lease. Completes normally when the keeper or its client is closed.
-   * Until then, renewals that fail are repeated.
+   * Returns a future that completes when the renewals stop. Until then, failed renewals are
+   * retried.
+   *
+   * <p>The future completes exceptionally if the lease no longer exists, or if no renewal succeeded
+   * in time. In the latter case, it completes before the cluster expires the lease. It completes
+   * normally when this handle or its client is closed.
+   *
+   * @return the future
    */
-  CompletableFuture<Void> ended();
+  CompletableFuture<Void> completion();
 
+  /** Stops renewing the lease, without revoking it. */
   @Override
   void close();
 }

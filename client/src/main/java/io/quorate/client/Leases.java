@@ -5,35 +5,100 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Leases. An immutable view, for all threads; every method blocks until done and throws {@link
- * QuorateException}.
+ * Grants, renews and revokes leases. Keys that are attached to a lease are deleted when the lease
+ * expires or is revoked. Obtain an instance from {@link QuorateClient#leases()}.
+ *
+ * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
+ * complete or time out, and report failures as {@link QuorateException}.
+ *
+ * <pre>{@code
+ * Lease lease = client.leases().grant(Duration.ofSeconds(10));
+ * try (LeaseKeepAlive keepAlive = client.leases().autoKeepAlive(lease)) {
+ *   client.kv().put("workers/1", "up", PutOptions.defaults().withLease(lease.id()));
+ *   doWork();
+ * }
+ * }</pre>
  */
 public interface Leases {
+  /**
+   * Returns a view whose calls use the given timeout.
+   *
+   * @param timeout the time limit for each call, including retries; must be positive
+   * @return the new view
+   * @throws IllegalArgumentException if the timeout is zero or negative
+   */
   Leases withTimeout(Duration timeout);
 
+  /** {@return an asynchronous view with the same settings} */
   AsyncLeases async();
 
-  /** Grants a lease of 1 s to 31 days; the server chooses its id. */
+  /**
+   * Grants a lease with an ID that the server chooses.
+   *
+   * @param ttl the time to live, from 1 second to 31 days
+   * @return the new lease
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   Lease grant(Duration ttl);
 
   /**
-   * Grants a lease under an id of the caller's; {@link PreconditionFailedException} when there is
-   * one already.
+   * Grants a lease with an ID that the caller chooses.
+   *
+   * @param id the lease ID; 0 lets the server choose
+   * @param ttl the time to live, from 1 second to 31 days
+   * @return the new lease
+   * @throws PreconditionFailedException if a lease with this ID already exists
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   Lease grant(long id, Duration ttl);
 
-  /** Renews it to its full time to live; {@link NotFoundException} when it is gone. */
+  /**
+   * Renews a lease once, to its full time to live.
+   *
+   * @param id the lease ID
+   * @return the renewed lease
+   * @throws NotFoundException if the lease does not exist, for example because it has expired
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   Lease keepAlive(long id);
 
-  /** Ends it and deletes its keys; answers how many. {@link NotFoundException} when it is gone. */
+  /**
+   * Revokes a lease and deletes the keys that are attached to it. If the keys do not fit in one log
+   * entry, which deletes at most 1,000, the server deletes the rest in the background.
+   *
+   * @param id the lease ID
+   * @return the number of keys deleted so far
+   * @throws NotFoundException if the lease does not exist, for example because it has expired
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   long revoke(long id);
 
   /**
-   * All leases, in the order of their ids; one that is granted or ends meanwhile may be missing.
+   * Lists all leases. A lease that is granted or expires during the call may be missing.
+   *
+   * @return the leases, ordered by ID
+   * @throws QuorateException if the call fails or times out
    */
   List<LeaseInfo> list();
 
+  /**
+   * Reads a lease without renewing it.
+   *
+   * @param id the lease ID
+   * @return the lease, or an empty optional if it does not exist
+   * @throws QuorateException if the call fails or times out
+   */
   Optional<LeaseInfo> get(long id);
 
+  /**
+   * Starts renewing a lease in the background, at intervals of one third of its time to live.
+   *
+   * @param lease the lease, as returned by a grant or a renewal
+   * @return a handle that reports the loss of the lease, and stops the renewals when it is closed
+   */
   LeaseKeepAlive autoKeepAlive(Lease lease);
 }

@@ -3,9 +3,26 @@ package io.quorate.client;
 import java.time.Duration;
 import java.util.List;
 
-/** A completed change; {@code voters} and {@code learners} are the node names that result. */
+/**
+ * Reports a completed membership change. Immutable.
+ *
+ * @param node the name of the affected node
+ * @param voters the names of the voters after the change
+ * @param learners the names of the learners after the change
+ * @param took the duration of the change
+ * @param message a human-readable summary
+ */
 public record MembershipChange(
     String node, List<String> voters, List<String> learners, Duration took, String message) {
+  /**
+   * Creates a result, copying the lists.
+   *
+   * @param node the name of the affected node
+   * @param voters the names of the voters after the change
+   * @param learners the names of the learners after the change
+   * @param took the duration of the change
+   * @param message a human-readable summary
+   */
   public MembershipChange {
     voters = List.copyOf(voters);
     learners = List.copyOf(learners);

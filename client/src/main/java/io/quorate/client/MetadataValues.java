@@ -29,7 +29,7 @@ final class MetadataValues {
   /** Stops the recursion in a map or list that contains itself. */
   private static final int MAX_DEPTH = 32;
 
-  /** Has a fixed width, so that the strings sort in time order. */
+  /** Formats instants with a fixed width, so that the strings sort in time order. */
   private static final DateTimeFormatter INSTANT =
       new DateTimeFormatterBuilder().appendInstant(9).toFormatter(Locale.ROOT);
 
@@ -88,7 +88,10 @@ final class MetadataValues {
         : scalar(field, value);
   }
 
-  /** Other iterables, such as paths and JSON nodes, are not lists; nor are bytes and characters. */
+  /**
+   * Returns whether the value is stored as a list. Byte arrays, char arrays and iterables that are
+   * not collections, such as paths and JSON nodes, are not.
+   */
   static boolean isList(Object value) {
     return value instanceof java.util.Collection<?>
         || (value.getClass().isArray() && !(value instanceof byte[] || value instanceof char[]));

@@ -4,11 +4,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What several keys hold in one state.
+ * Reports the result of reading several keys from one snapshot. Immutable.
  *
- * @param kvs in the order in which the keys were given; empty where there is no such key
+ * @param kvs the records in the order of the requested keys; the optional is empty for a missing
+ *     key
+ * @param header the response header, which identifies the node that served the read and how fresh
+ *     its data was
  */
-public record MultiGetResult(List<Optional<KeyValue>> kvs, ResponseHeader evidence) {
+public record MultiGetResult(List<Optional<KeyValue>> kvs, ResponseHeader header) {
+  /**
+   * Creates a result, copying the list of records.
+   *
+   * @param kvs the records in the order of the requested keys
+   * @param header the response header, which identifies the node that served the read and how fresh
+   *     its data was
+   */
   public MultiGetResult {
     kvs = List.copyOf(kvs);
   }

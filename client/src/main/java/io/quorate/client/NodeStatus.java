@@ -3,37 +3,61 @@ package io.quorate.client;
 import java.util.OptionalLong;
 
 /**
- * A node as it describes itself, or as the leader does when it is out of reach.
+ * Describes one node, as reported by the node itself or, if it is unreachable, by the leader.
+ * Immutable.
  *
- * @param id node name
- * @param nodeId UUID of its data directory
- * @param address gRPC, {@code host:port}
- * @param role leader, follower, candidate, learner, witness or none
- * @param state starting, joining, unconfirmed, running, syncing, lagging, draining, disk_full,
- *     disk_stalled, halted or unreachable
- * @param durableIndex what its store would still have after a power cut
- * @param lagEntries committed log entries that it has not applied; -1 = not known
- * @param lagOperations operations in them; -1 = not known
- * @param lagBytes log bytes that it has not applied; -1 = not known
- * @param lagMs since when there has been a committed entry that it has not applied; -1 = not known
- * @param leader name of the node that it follows
- * @param digest hexadecimal root of the maintained digest, as of {@code digestIndex}
- * @param operations operation counter of its state
- * @param timeMs cluster time of the last applied entry
- * @param clockOffsetMs its wall clock less the leader's, to half a round trip; empty = not known
- * @param reason why it does not serve
- * @param keys estimate
- * @param bytesReceived by checkpoint transfers since it started
- * @param fullSyncs checkpoint transfers completed since it started
- * @param logBytesReceived log bytes appended since it started
- * @param replicaState what the leader calls it: connected, syncing, lagging or disconnected; empty
- *     = it leads, or nobody has said
- * @param lastHeardMs wall clock when the leader last heard of it; -1 = not known
- * @param catchUpMs until it has caught up at its present pace; -1 = never, or not known
- * @param logBytesSent log bytes that the leader has sent to it since the leader's start; -1 = not
- *     known
- * @param checkpointBytes size of the last checkpoint that it received; -1 = none since it started
- * @param servesReads false = it is too far behind: clients choose other nodes
+ * @param id the name of the node
+ * @param nodeId the UUID of the node's data directory
+ * @param address the gRPC address, {@code host:port}
+ * @param raft the Raft address, {@code host:port}
+ * @param http the HTTP address, {@code host:port}
+ * @param role {@code "leader"}, {@code "follower"}, {@code "candidate"}, {@code "learner"}, {@code
+ *     "witness"} or {@code "none"}
+ * @param voter whether the node votes in elections
+ * @param state {@code "starting"}, {@code "joining"}, {@code "replaying"}, {@code "recovering"},
+ *     {@code "unconfirmed"}, {@code "running"}, {@code "cut_off"}, {@code "syncing"}, {@code
+ *     "lagging"}, {@code "draining"}, {@code "disk_full"}, {@code "disk_stalled"}, {@code
+ *     "halted"}, {@code "removed"} or {@code "unreachable"}
+ * @param reachable whether the node responded to the status request
+ * @param reason the reason why the node does not serve requests, if any
+ * @param leader the name of the leader that the node follows
+ * @param leaderReady whether the node is the leader and is ready to accept writes
+ * @param term the node's current Raft term
+ * @param appliedIndex the index of the last log entry that the node has applied
+ * @param durableIndex the index of the last log entry whose effect the node's store would retain
+ *     after a power failure
+ * @param commitIndex the highest log index that the node knows to be committed
+ * @param lagEntries the number of committed log entries that the node has not applied; -1 if
+ *     unknown
+ * @param lagOperations the number of operations in those entries; -1 if unknown
+ * @param lagBytes the size of those entries, in bytes; -1 if unknown
+ * @param lagMs the age of the oldest committed entry that the node has not applied, in
+ *     milliseconds; -1 if unknown
+ * @param version the node's software version
+ * @param digest the root of the incrementally maintained state digest, in hexadecimal
+ * @param digestIndex the applied index at which the digest was taken
+ * @param operations the operation counter of the node's state
+ * @param logStartIndex the first index in the node's Raft log
+ * @param logBytes the size of the node's Raft log, in bytes
+ * @param timeMs the cluster time of the last applied entry, in milliseconds
+ * @param clockOffsetMs the node's wall clock minus the leader's, in milliseconds and accurate to
+ *     half a round trip; empty if unknown
+ * @param keys the estimated number of keys
+ * @param bytesReceived the number of bytes received in checkpoint transfers since the node started
+ * @param fullSyncs the number of checkpoint transfers completed since the node started
+ * @param logBytesReceived the number of log bytes appended since the node started
+ * @param replicaState the leader's view of the node: {@code "connected"}, {@code "syncing"}, {@code
+ *     "lagging"} or {@code "disconnected"}; empty if the node is the leader or no leader has
+ *     reported a state
+ * @param lastHeardMs the time at which the leader last heard from the node, in milliseconds since
+ *     the Unix epoch; -1 if unknown
+ * @param catchUpMs the estimated time until the node catches up at its current rate, in
+ *     milliseconds; -1 if unknown or if it is not catching up
+ * @param logBytesSent the number of log bytes that the leader has sent to the node since the leader
+ *     started; -1 if unknown
+ * @param checkpointBytes the size of the last checkpoint that the node received, in bytes; -1 if it
+ *     has received none since it started
+ * @param servesReads whether clients should read from the node; false if it lags too far behind
  */
 public record NodeStatus(
     String id,

@@ -1,10 +1,17 @@
 package io.quorate.client;
 
-/** There is no such node, lease, or other thing. */
+/**
+ * Indicates that the node, lease, collection or other resource that a request names does not exist.
+ */
 public final class NotFoundException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public NotFoundException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public NotFoundException(ErrorDetails details) {
+    super(details);
   }
 }

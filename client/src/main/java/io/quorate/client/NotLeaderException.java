@@ -1,10 +1,18 @@
 package io.quorate.client;
 
-/** The node that was asked does not lead and could not forward, and no leader was found in time. */
+/**
+ * Indicates that the contacted node is not the leader and could not forward the request, and that
+ * the client found no leader before the timeout.
+ */
 public final class NotLeaderException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public NotLeaderException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public NotLeaderException(ErrorDetails details) {
+    super(details);
   }
 }

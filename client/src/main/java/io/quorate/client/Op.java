@@ -2,84 +2,217 @@ package io.quorate.client;
 
 import java.util.List;
 
-/** One operation of a {@link Transaction}. */
+/**
+ * Specifies one operation of a {@link Transaction}. Create operations with the static factory
+ * methods. Immutable.
+ */
 public sealed interface Op {
+  /**
+   * Stores a value under a key.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param value the value, at most 1 MiB
+   * @param leaseId the ID of the lease to attach the key to, or 0 for none
+   * @param returnPrevious whether the result includes the replaced record
+   */
   record Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious) implements Op {}
 
+  /**
+   * Deletes a key.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param returnPrevious whether the result includes the deleted record
+   */
   record Delete(Bytes key, boolean returnPrevious) implements Op {}
 
   /**
-   * Deletes at most {@code limit} keys (0 = 1,000, the most) of [start, end). The start must not be
-   * empty; an empty end means to the last key.
+   * Deletes the first keys of a range, up to a limit.
+   *
+   * @param start the first key of the range, inclusive; must not be empty
+   * @param end the end of the range, exclusive; empty for no upper bound
+   * @param limit the maximum number of keys to delete, at most 1,000; 0 means 1,000
    */
   record DeleteRange(Bytes start, Bytes end, int limit) implements Op {
+    /**
+     * Validates the range.
+     *
+     * @param start the first key of the range, inclusive
+     * @param end the end of the range, exclusive
+     * @param limit the maximum number of keys to delete, at most 1,000
+     * @throws IllegalArgumentException if the start key is empty
+     */
     public DeleteRange {
       if (start.isEmpty()) {
-        throw new IllegalArgumentException("the range to delete has an empty start or prefix");
+        throw new IllegalArgumentException(
+            "the start key or prefix of a range delete must not be empty");
       }
     }
   }
 
+  /**
+   * Reads a key.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   */
   record Get(Bytes key) implements Op {}
 
-  /** Writes documents, whether they exist or not. */
+  /**
+   * Creates or replaces documents.
+   *
+   * @param collection the name of the collection
+   * @param documents the documents to write; a transaction may contain at most 1,000
+   */
   record PutDocuments(String collection, List<Document> documents) implements Op {
+    /**
+     * Creates the operation, copying the list of documents.
+     *
+     * @param collection the name of the collection
+     * @param documents the documents to write
+     */
     public PutDocuments {
       documents = List.copyOf(documents);
     }
   }
 
+  /**
+   * Deletes documents by ID.
+   *
+   * @param collection the name of the collection
+   * @param ids the IDs of the documents to delete; a transaction may contain at most 1,000
+   */
   record DeleteDocuments(String collection, List<String> ids) implements Op {
+    /**
+     * Creates the operation, copying the list of IDs.
+     *
+     * @param collection the name of the collection
+     * @param ids the IDs of the documents to delete
+     */
     public DeleteDocuments {
       ids = List.copyOf(ids);
     }
   }
 
+  /**
+   * Returns an operation that stores a value without a lease.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @param value the value, at most 1 MiB
+   * @return the operation
+   */
   static Op put(Bytes key, Bytes value) {
     return new Put(key, value, 0, false);
   }
 
+  /**
+   * Returns an operation that stores a string without a lease.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param value the value, at most 1 MiB in UTF-8
+   * @return the operation
+   */
   static Op put(String key, String value) {
     return put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
+  /**
+   * Returns an operation that stores a string and attaches the key to a lease.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param value the value, at most 1 MiB in UTF-8
+   * @param leaseId the ID of the lease to attach the key to, or 0 for none
+   * @return the operation
+   */
   static Op put(String key, String value, long leaseId) {
     return new Put(Bytes.utf8(key), Bytes.utf8(value), leaseId, false);
   }
 
+  /**
+   * Returns an operation that deletes a key.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return the operation
+   */
   static Op delete(Bytes key) {
     return new Delete(key, false);
   }
 
+  /**
+   * Returns an operation that deletes a string key.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @return the operation
+   */
   static Op delete(String key) {
     return delete(Bytes.utf8(key));
   }
 
-  /** Neither may be empty. */
+  /**
+   * Returns an operation that deletes up to 1,000 keys of a range. {@link
+   * OpResult.DeleteRange#more} says whether keys remain.
+   *
+   * @param start the first key of the range, inclusive; must not be empty
+   * @param end the end of the range, exclusive; must not be empty
+   * @return the operation
+   * @throws IllegalArgumentException if either bound is empty
+   */
   static Op deleteRange(Bytes start, Bytes end) {
     if (end.isEmpty()) {
-      throw new IllegalArgumentException("the range to delete has an empty end");
+      throw new IllegalArgumentException("the end key of a range delete must not be empty");
     }
     return new DeleteRange(start, end, 0);
   }
 
+  /**
+   * Returns an operation that deletes up to 1,000 keys that start with a prefix. {@link
+   * OpResult.DeleteRange#more} says whether keys remain.
+   *
+   * @param prefix the key prefix; must not be empty
+   * @return the operation
+   * @throws IllegalArgumentException if the prefix is empty
+   */
   static Op deletePrefix(String prefix) {
     var start = Bytes.utf8(prefix);
     return new DeleteRange(start, start.prefixEnd(), 0);
   }
 
+  /**
+   * Returns an operation that creates or replaces documents.
+   *
+   * @param collection the name of the collection
+   * @param documents the documents to write; a transaction may contain at most 1,000
+   * @return the operation
+   */
   static Op upsert(String collection, Document... documents) {
     return new PutDocuments(collection, List.of(documents));
   }
 
+  /**
+   * Returns an operation that deletes documents by ID.
+   *
+   * @param collection the name of the collection
+   * @param ids the IDs of the documents to delete; a transaction may contain at most 1,000
+   * @return the operation
+   */
   static Op deleteDocuments(String collection, String... ids) {
     return new DeleteDocuments(collection, List.of(ids));
   }
 
+  /**
+   * Returns an operation that reads a key.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return the operation
+   */
   static Op get(Bytes key) {
     return new Get(key);
   }
 
+  /**
+   * Returns an operation that reads a string key.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @return the operation
+   */
   static Op get(String key) {
     return get(Bytes.utf8(key));
   }

@@ -1,15 +1,19 @@
 package io.quorate.client;
 
 /**
- * Names one write for ever: the session that made it and its sequence there. Written {@code
- * session-sequence}.
+ * Identifies one write permanently. The string form is {@code session-sequence}. Immutable.
+ *
+ * @param sessionId the ID of the client session that issued the write
+ * @param sequence the sequence number of the write within its session
  */
 public record OperationId(long sessionId, long sequence) {
 
   /**
-   * Reads what {@link #toString} wrote.
+   * Parses an ID in the format of {@link #toString}.
    *
-   * @throws IllegalArgumentException when it is no operation id
+   * @param text the string form, such as {@code 4711-12}
+   * @return the operation ID
+   * @throws IllegalArgumentException if the input is not a valid operation ID
    */
   public static OperationId parse(String text) {
     var dash = text.indexOf('-');
@@ -19,11 +23,11 @@ public record OperationId(long sessionId, long sequence) {
             Long.parseUnsignedLong(text, 0, dash, 10),
             Long.parseUnsignedLong(text, dash + 1, text.length(), 10));
       }
-    } catch (NumberFormatException invalid) {
-      // Told below, with the whole text.
+    } catch (NumberFormatException e) {
+      // Reported below, with the complete input.
     }
     throw new IllegalArgumentException(
-        "an operation id is SESSION-SEQUENCE, for example 4711-12; found \"" + text + "\"");
+        "operation ID must be SESSION-SEQUENCE, such as 4711-12; found \"" + text + "\"");
   }
 
   @Override

@@ -3,14 +3,15 @@ package io.quorate.client;
 import java.util.Optional;
 
 /**
- * The settled fate of an operation. It is final: an operation that is NOT_APPLIED here can never be
- * applied any more.
+ * Reports the final outcome of a write, as determined by {@link QuorateClient#resolve}. A write
+ * that is reported as not applied can never be applied later. Immutable.
  *
- * @param outcome APPLIED or NOT_APPLIED
- * @param index log index at which it took effect or was abandoned
- * @param result what it did, when APPLIED
- * @param rejection why it had no effect, when it was carried out and its precondition did not hold;
- *     then NOT_APPLIED
+ * @param operation the ID of the write
+ * @param outcome {@link Outcome#APPLIED} or {@link Outcome#NOT_APPLIED}
+ * @param index the log index at which the write was applied or aborted
+ * @param result the result of the write, if it was applied
+ * @param rejection the error, if the write was executed but rejected, for example because its
+ *     precondition did not hold; the outcome is then {@link Outcome#NOT_APPLIED}
  */
 public record OperationOutcome(
     OperationId operation,
@@ -19,6 +20,7 @@ public record OperationOutcome(
     Optional<OpResult> result,
     Optional<QuorateException> rejection) {
 
+  /** {@return whether the write was applied} */
   public boolean applied() {
     return outcome == Outcome.APPLIED;
   }

@@ -1,14 +1,14 @@
 package io.quorate.client;
 
-/** What is known about an operation's effect. */
+/** States whether an operation took effect. */
 public enum Outcome {
-  /** It has had no effect and never will. */
+  /** The operation has had no effect and never will. */
   NOT_APPLIED,
-  /** It is committed and will survive. */
+  /** The operation is committed and durable. */
   APPLIED,
   /**
-   * It may or may not have had, or still get, its effect: settle it with {@link
-   * QuorateClient#resolve}.
+   * The operation may have taken effect, or may still do so. Use {@link QuorateClient#resolve} to
+   * determine the outcome.
    */
   UNKNOWN
 }

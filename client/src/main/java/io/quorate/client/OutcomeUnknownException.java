@@ -1,13 +1,18 @@
 package io.quorate.client;
 
 /**
- * A write was sent and its fate is not known, for another reason than the deadline. Settle it with
- * {@link QuorateClient#resolve}.
+ * Indicates that a write was sent and its outcome is unknown, for a reason other than a timeout.
+ * Use {@link QuorateClient#resolve} to determine the outcome.
  */
 public final class OutcomeUnknownException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public OutcomeUnknownException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public OutcomeUnknownException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -1,10 +1,18 @@
 package io.quorate.client;
 
-/** A bounded queue is full, on the node or in this client; see {@link #retryAfter}. */
+/**
+ * Indicates that a bounded queue on the node or in this client is full. {@link #retryAfter} says
+ * how long to wait before retrying.
+ */
 public final class OverloadedException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public OverloadedException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public OverloadedException(ErrorDetails details) {
+    super(details);
   }
 }

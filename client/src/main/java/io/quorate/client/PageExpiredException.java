@@ -1,10 +1,18 @@
 package io.quorate.client;
 
-/** The page token is too old, from another node, or its pinned state was given up. Scan again. */
+/**
+ * Indicates that a scan cannot continue because its page token has expired, was issued by another
+ * node, or refers to a snapshot that was released. Restart the scan.
+ */
 public final class PageExpiredException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public PageExpiredException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public PageExpiredException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -1,17 +1,28 @@
 package io.quorate.client;
 
-/** The key was not as the operation required, or exists already. Nothing was changed. */
+/**
+ * Indicates that the precondition of a write did not hold, or that the resource to create already
+ * exists. Nothing was changed.
+ */
 public final class PreconditionFailedException extends QuorateException {
   private static final long serialVersionUID = 1;
 
+  /** The key's version when the precondition was evaluated. */
   private final long currentVersion;
 
-  public PreconditionFailedException(ErrorDetails failure, long currentVersion) {
-    super(failure);
+  /**
+   * Creates an exception with the given details and version.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   * @param currentVersion the key's version when the precondition was evaluated, or 0 if the key
+   *     was absent
+   */
+  public PreconditionFailedException(ErrorDetails details, long currentVersion) {
+    super(details);
     this.currentVersion = currentVersion;
   }
 
-  /** The key's version when the operation was carried out; 0 = it was absent. */
+  /** {@return the key's version when the precondition was evaluated, or 0 if the key was absent} */
   public long currentVersion() {
     return currentVersion;
   }

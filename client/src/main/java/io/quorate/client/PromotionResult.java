@@ -4,16 +4,18 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A replica becomes the primary.
+ * Reports a completed or planned change of epoch: a promotion, a mode change, a recovery or a
+ * restore. Immutable.
  *
- * @param from name of the primary before
- * @param to name of the replica
- * @param done false = it was only planned
- * @param epoch of the cluster after it; each new primary begins one
- * @param unavailable nobody took writes for so long, at most; where nobody did before the request,
- *     from the request on
- * @param message in words, with what is lost
- * @param pending only in the plan of a recovery
+ * @param from the name of the previous primary
+ * @param to the name of the new primary
+ * @param done whether the change was made; false for a plan
+ * @param epoch the cluster's epoch after the change; each new primary starts a new epoch
+ * @param unavailable an upper bound on how long writes were unavailable; if they were already
+ *     unavailable, it is measured from the request
+ * @param message a human-readable summary, including any lost writes
+ * @param uncommittedWrites the uncommitted writes that a recovery would commit; present only in the
+ *     plan of a recovery
  */
 public record PromotionResult(
     String from,
@@ -22,4 +24,4 @@ public record PromotionResult(
     long epoch,
     Duration unavailable,
     String message,
-    Optional<UncommittedWrites> pending) {}
+    Optional<UncommittedWrites> uncommittedWrites) {}

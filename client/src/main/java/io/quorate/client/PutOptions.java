@@ -1,26 +1,36 @@
 package io.quorate.client;
 
 /**
- * How to put.
+ * Specifies the options of a put. Start from {@link #defaults}. Immutable.
  *
- * @param leaseId the key is deleted when this lease ends; 0 = none, which also takes a key off the
- *     lease that it had
- * @param returnPrevious answer what the put replaced
+ * @param precondition the condition that the key must meet
+ * @param leaseId the ID of the lease to attach the key to; 0 means none, and detaches the key from
+ *     its current lease
+ * @param returnPrevious whether the result includes the replaced record
  */
 public record PutOptions(Precondition precondition, long leaseId, boolean returnPrevious) {
   private static final PutOptions DEFAULTS = new PutOptions(Precondition.NONE, 0, false);
 
-  /** Unconditional, without lease, previous value not returned. */
+  /**
+   * {@return options for an unconditional put without a lease that does not return the replaced
+   * record}
+   */
   public static PutOptions defaults() {
     return DEFAULTS;
   }
 
-  /** Only if the key does not exist. */
+  /** {@return a copy that writes only if the key does not exist} */
   public PutOptions ifAbsent() {
     return new PutOptions(new Precondition(true, 0, 0), leaseId, returnPrevious);
   }
 
-  /** Only if the key has this version; 0 means absent. */
+  /**
+   * Returns a copy that writes only if the key has the given version.
+   *
+   * @param version the expected version; 0 means that the key must not exist
+   * @return the new options
+   * @throws IllegalArgumentException if the version is negative
+   */
   public PutOptions ifVersion(long version) {
     return version == 0
         ? ifAbsent()
@@ -28,16 +38,31 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
             new Precondition(false, version, precondition.createIndex()), leaseId, returnPrevious);
   }
 
-  /** Only if the key was created at this index, which tells a deleted and re-created key apart. */
+  /**
+   * Returns a copy that writes only if the key was created at the given log index. This detects a
+   * key that was deleted and created again.
+   *
+   * @param index the expected {@link KeyValue#createIndex}; 0 means any
+   * @return the new options
+   * @throws IllegalArgumentException if the index is negative
+   */
   public PutOptions ifCreateIndex(long index) {
     return new PutOptions(
         new Precondition(false, precondition.version(), index), leaseId, returnPrevious);
   }
 
+  /**
+   * Returns a copy that attaches the key to a lease. The key is deleted when the lease expires or
+   * is revoked.
+   *
+   * @param id the lease ID, or 0 for none
+   * @return the new options
+   */
   public PutOptions withLease(long id) {
     return new PutOptions(precondition, id, returnPrevious);
   }
 
+  /** {@return a copy that requests the replaced record in the result} */
   public PutOptions withPrevious() {
     return new PutOptions(precondition, leaseId, true);
   }

@@ -3,11 +3,16 @@ package io.quorate.client;
 import java.util.Optional;
 
 /**
- * A put that took effect, or is tentative.
+ * Reports the result of an acknowledged put. Immutable.
  *
- * @param previous what the put replaced, when it was asked for and there was one
- * @param tentative only the elected leader is known to have the put (mode {@code async} with
- *     automatic fail-over). If a fail-over loses it, a later call throws {@link WriteLostException}
+ * @param version the key's new version; unavailable if the put is tentative
+ * @param createIndex the index of the log entry that created the key; unavailable if the put is
+ *     tentative
+ * @param previous the replaced record, if it was requested and the key existed
+ * @param write the acknowledgment of the write
+ * @param tentative whether the put was acknowledged before it was committed, when only the leader
+ *     was known to have stored it. This happens only in {@code async} mode with automatic failover.
+ *     If a failover loses the put, a later call throws {@link WriteLostException}.
  */
 public record PutResult(
     long version,
@@ -16,38 +21,48 @@ public record PutResult(
     WriteInfo write,
     boolean tentative) {
 
-  /** Of a put that took effect. */
+  /**
+   * Creates the result of a committed put.
+   *
+   * @param version the key's new version
+   * @param createIndex the index of the log entry that created the key
+   * @param previous the replaced record, if it was requested and the key existed
+   * @param write the acknowledgment of the write
+   */
   public PutResult(long version, long createIndex, Optional<KeyValue> previous, WriteInfo write) {
     this(version, createIndex, previous, write, false);
   }
 
   /**
-   * Of the key now.
+   * {@return the key's new version}
    *
-   * @throws IllegalStateException when the put is tentative
+   * @throws IllegalStateException if the put is tentative
    */
   @Override
   public long version() {
-    return known(version, "version");
+    return requireCommitted(version, "version");
   }
 
   /**
-   * The log index at which the key was created.
+   * {@return the index of the log entry that created the key}
    *
-   * @throws IllegalStateException when the put is tentative
+   * @throws IllegalStateException if the put is tentative
    */
   @Override
   public long createIndex() {
-    return known(createIndex, "create index");
+    return requireCommitted(createIndex, "create index");
   }
 
-  /** A precondition would take 0 for "absent", or for no condition. */
-  private long known(long value, String name) {
+  /**
+   * Throws if the put is tentative. Returning 0 would be unsafe, because a precondition interprets
+   * 0 as "absent" or "unconditional".
+   */
+  private long requireCommitted(long value, String name) {
     if (tentative) {
       throw new IllegalStateException(
           "the put is tentative, so its "
               + name
-              + " is not known: put with withConcern(WriteConcern.COMMITTED), or read the key");
+              + " is not known yet; use withWriteConcern(WriteConcern.COMMITTED), or read the key");
     }
     return value;
   }

@@ -5,61 +5,108 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A connection to one cluster: thread-safe, one for an application. It connects when first used,
- * keeps one connection to each node that it uses, follows the leader, and learns further nodes from
- * the ones it was given.
+ * Provides access to one Quorate cluster.
+ *
+ * <p>The client connects on first use and keeps one connection to each node that it uses. It
+ * follows leader changes, and discovers the other members from the configured endpoints. The client
+ * is thread-safe; create one per application and close it on shutdown.
+ *
+ * <pre>{@code
+ * try (QuorateClient client = QuorateClient.connect("quorate://n1:7400,n2:7400,n3:7400")) {
+ *   client.kv().put("greeting", "hello");
+ *   System.out.println(client.kv().get("greeting").valueString().orElseThrow());
+ * }
+ * }</pre>
  */
 public interface QuorateClient extends AutoCloseable {
 
+  /** {@return a new builder with the default settings} */
   static QuorateClientBuilder builder() {
     return new QuorateClientBuilder();
   }
 
   /**
-   * Connects lazily, as described by {@code quorate://n1:7400,n2:7400/?timeout=5s}; see {@link
-   * QuorateClientBuilder#connectionString}.
+   * Creates a client from a connection string. The client connects on first use.
+   *
+   * @param connectionString the endpoints and options, such as {@code
+   *     quorate://n1:7400,n2:7400/?timeout=5s}; see {@link QuorateClientBuilder#connectionString}
+   * @return the new client, which the caller must close
+   * @throws IllegalArgumentException if the connection string is invalid
    */
   static QuorateClient connect(String connectionString) {
     return builder().connectionString(connectionString).build();
   }
 
+  /** {@return the key-value API, with this client's default settings} */
   Kv kv();
 
-  /** Need not exist yet. */
+  /**
+   * Returns the document API for a collection. This method does not contact the cluster, and the
+   * collection need not exist yet.
+   *
+   * @param name the collection name: 1 to 128 ASCII letters, digits, underscores, hyphens and
+   *     periods
+   * @return a view of the collection, with this client's default settings
+   */
   DocumentCollection collection(String name);
 
-  /** All of them, by name. */
+  /**
+   * Lists all collections.
+   *
+   * @return the collections, ordered by name
+   * @throws QuorateException if the call fails or times out
+   */
   List<CollectionInfo> collections();
 
+  /** {@return the lease API, with this client's default settings} */
   Leases leases();
 
+  /** {@return the API for cluster status, membership and leadership} */
   Admin admin();
 
+  /** {@return the API for replication status, promotion and rollbacks} */
   Replication replication();
 
   /**
-   * Returns once a leader is known and a linearizable read has succeeded.
+   * Blocks until a leader is known and a linearizable read has succeeded.
    *
-   * @throws QuorateException when that did not happen within {@code timeout}
+   * @param timeout the maximum time to wait; must be positive
+   * @throws QuorateException if the cluster is not ready within the timeout
    */
   void awaitReady(Duration timeout);
 
   /**
-   * Settles the fate of a write whose outcome is UNKNOWN, for ever: if it has not been applied it
-   * never will be.
+   * Determines the outcome of a write that failed with {@link Outcome#UNKNOWN}. The result is
+   * final: a write that has not been applied yet is prevented from ever being applied.
    *
-   * @throws SessionExpiredException when its session is gone; then nobody knows any more
+   * @param operation the ID of the write, from {@link QuorateException#operationId()}
+   * @return the final outcome, with the write's result if it was applied
+   * @throws SessionExpiredException if the write's session has expired, so the outcome can no
+   *     longer be determined
+   * @throws QuorateException if the call fails or times out
    */
   OperationOutcome resolve(OperationId operation);
 
+  /**
+   * Determines the outcome of a write without blocking. This is the asynchronous form of {@link
+   * #resolve}.
+   *
+   * @param operation the ID of the write, from {@link QuorateException#operationId()}
+   * @return a future that completes with the final outcome
+   */
   CompletableFuture<OperationOutcome> resolveAsync(OperationId operation);
 
-  /** As last described by a node; before the first contact it has no leader and no nodes. */
+  /**
+   * Returns the cluster topology that this client last received. This method does not contact the
+   * cluster.
+   *
+   * @return the topology, which has no leader and no nodes before the first contact
+   */
   Topology topology();
 
   /**
-   * Fails what is pending, ends all connections and threads, and completes the file of a recorded
-   * history. Idempotent.
+   * Fails all pending calls, closes all connections, stops the client's threads, and finishes
+   * writing the recorded history, if any. Calling this method again has no effect.
    */
   @Override
   void close();

@@ -10,7 +10,17 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the settings of a {@link QuorateClient}. Not for several threads at a time. */
+/**
+ * Configures and creates a {@link QuorateClient}. Only the endpoints are required. Not thread-safe.
+ *
+ * <pre>{@code
+ * QuorateClient client =
+ *     QuorateClient.builder()
+ *         .endpoints("n1:7400", "n2:7400", "n3:7400")
+ *         .timeout(Duration.ofSeconds(2))
+ *         .build();
+ * }</pre>
+ */
 public final class QuorateClientBuilder {
   private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
 
@@ -19,44 +29,66 @@ public final class QuorateClientBuilder {
   private Duration timeout = Duration.ofSeconds(5);
   private String clientName = "java";
   private Consistency consistency = Consistency.LINEARIZABLE;
-  private ReadPreference preference = ReadPreference.PRIMARY_PREFERRED;
-  private WriteConcern concern = WriteConcern.DEFAULT;
+  private ReadPreference readPreference = ReadPreference.PRIMARY_PREFERRED;
+  private WriteConcern writeConcern = WriteConcern.DEFAULT;
   private String region = "";
   private int maxInFlight = 10_000;
   private long maxInFlightBytes = 64L << 20;
-  private @Nullable Executor callbacks;
+  private @Nullable Executor callbackExecutor;
   private @Nullable HistoryRecording recording;
 
   QuorateClientBuilder() {}
 
-  /** Where to find the cluster first, {@code host:port}; one that answers is enough. */
+  /**
+   * Sets the seed endpoints through which the client finds the cluster. One reachable endpoint is
+   * enough.
+   *
+   * @param hostPorts the gRPC addresses of one or more nodes, each as {@code host:port}
+   * @return this builder
+   * @throws IllegalArgumentException if an address is malformed
+   */
   public QuorateClientBuilder endpoints(String... hostPorts) {
     return endpoints(List.of(hostPorts));
   }
 
-  public QuorateClientBuilder endpoints(List<String> hostPorts) {
-    endpoints = hostPorts.stream().map(each -> ConnectionString.endpoint(each, false)).toList();
-    return this;
-  }
-
   /**
-   * Whether the client learns of the other members and uses them too, which is what applications
-   * want and what happens unless said otherwise. With {@code false} it uses the endpoints and
-   * nothing else: for tools that look at one node, and where the addresses that nodes advertise
-   * cannot be reached.
-   */
-  public QuorateClientBuilder discover(boolean wanted) {
-    discover = wanted;
-    return this;
-  }
-
-  /**
-   * Sets what {@code quorate://n1:7400,n2:7400/?consistency=linearizable&timeout=5s} says. Options:
-   * timeout, client-name, consistency, preference, concern, region, max-in-flight,
-   * max-in-flight-bytes. The port is 7400 where none is given.
+   * Sets the seed endpoints from a list. One reachable endpoint is enough.
    *
-   * @throws IllegalArgumentException when it is malformed or has an unknown option; the message
-   *     names the nearest
+   * @param hostPorts the gRPC addresses of one or more nodes, each as {@code host:port}
+   * @return this builder
+   * @throws IllegalArgumentException if an address is malformed
+   */
+  public QuorateClientBuilder endpoints(List<String> hostPorts) {
+    endpoints =
+        hostPorts.stream().map(hostPort -> ConnectionString.endpoint(hostPort, false)).toList();
+    return this;
+  }
+
+  /**
+   * Sets whether the client discovers and uses the other members of the cluster. The default is
+   * true, which suits most applications. Turn discovery off in tools that inspect a single node, or
+   * if the addresses that the nodes advertise are unreachable.
+   *
+   * @param enabled true to use all members, false to use only the configured endpoints
+   * @return this builder
+   */
+  public QuorateClientBuilder discover(boolean enabled) {
+    discover = enabled;
+    return this;
+  }
+
+  /**
+   * Sets the endpoints and options from a connection string, such as {@code
+   * quorate://n1:7400,n2:7400/?consistency=linearizable&timeout=5s}.
+   *
+   * <p>The options are {@code timeout}, {@code client-name}, {@code consistency}, {@code
+   * preference}, {@code concern}, {@code region}, {@code max-in-flight} and {@code
+   * max-in-flight-bytes}. The default port is 7400.
+   *
+   * @param text the connection string
+   * @return this builder
+   * @throws IllegalArgumentException if the string is malformed or has an unknown option; the
+   *     message suggests the closest valid option
    */
   public QuorateClientBuilder connectionString(String text) {
     var parsed = ConnectionString.parse(text);
@@ -65,14 +97,14 @@ public final class QuorateClientBuilder {
     setters.put("timeout", value -> timeout(DurationText.parse(value)));
     setters.put("client-name", this::clientName);
     setters.put("consistency", value -> consistency(Consistency.parse(value)));
-    setters.put("preference", value -> preference(ReadPreference.parse(value)));
-    setters.put("concern", value -> concern(WriteConcern.parse(value)));
+    setters.put("preference", value -> readPreference(ReadPreference.parse(value)));
+    setters.put("concern", value -> writeConcern(WriteConcern.parse(value)));
     setters.put("region", this::region);
     setters.put(
         "max-in-flight",
-        value -> maxInFlight((int) Math.min(Integer.MAX_VALUE, number("max-in-flight", value))));
+        value -> maxInFlight((int) Math.min(Integer.MAX_VALUE, parseLong("max-in-flight", value))));
     setters.put(
-        "max-in-flight-bytes", value -> maxInFlightBytes(number("max-in-flight-bytes", value)));
+        "max-in-flight-bytes", value -> maxInFlightBytes(parseLong("max-in-flight-bytes", value)));
     Set<String> valid = setters.keySet();
     parsed
         .options()
@@ -80,109 +112,172 @@ public final class QuorateClientBuilder {
             (name, value) -> {
               var setter = setters.get(name);
               if (setter == null) {
-                throw Spelling.unknown("option", name, valid);
+                throw UnknownNames.exception("option", name, valid);
               }
               setter.accept(value);
             });
     return this;
   }
 
-  /** Bounds every call, retries included; 5 s unless said otherwise. */
+  /**
+   * Sets the time limit for each call, including retries. The default is 5 seconds.
+   *
+   * @param duration the timeout, from 1 millisecond to 1 day
+   * @return this builder
+   * @throws IllegalArgumentException if the timeout is out of range
+   */
   public QuorateClientBuilder timeout(Duration duration) {
     if (duration.toMillis() < 1 || duration.compareTo(MAX_TIMEOUT) > 0) {
       throw new IllegalArgumentException(
-          "a timeout is 1 ms to 1 day; found " + DurationText.format(duration));
+          "timeout must be between 1 ms and 1 day; found " + DurationText.format(duration));
     }
     timeout = duration;
     return this;
   }
 
-  /** At most 256 characters, shown in the server's list of sessions. */
+  /**
+   * Sets the name that identifies this client in the server's list of sessions. The default is
+   * {@code "java"}.
+   *
+   * @param name at most 256 characters
+   * @return this builder
+   * @throws IllegalArgumentException if the name is too long
+   */
   public QuorateClientBuilder clientName(String name) {
     if (name.length() > 256) {
       throw new IllegalArgumentException(
-          "a client name has at most 256 characters; found " + name.length());
+          "client name must not exceed 256 characters; found " + name.length());
     }
     clientName = name;
     return this;
   }
 
-  /** Of reads; LINEARIZABLE unless said otherwise. */
-  public QuorateClientBuilder consistency(Consistency wanted) {
-    consistency = wanted;
-    return this;
-  }
-
-  /** Of reads; PRIMARY_PREFERRED unless said otherwise. */
-  public QuorateClientBuilder preference(ReadPreference wanted) {
-    preference = wanted;
-    return this;
-  }
-
-  /** Of writes; MAJORITY unless said otherwise. */
-  public QuorateClientBuilder concern(WriteConcern wanted) {
-    concern = wanted;
+  /**
+   * Sets the default consistency level of reads, which is initially {@link
+   * Consistency#LINEARIZABLE}.
+   *
+   * @param level the consistency level
+   * @return this builder
+   */
+  public QuorateClientBuilder consistency(Consistency level) {
+    consistency = level;
     return this;
   }
 
   /**
-   * Where this client is. Reads that any secondary may serve go to nodes of this region, as their
-   * {@code node.region} says, while one of them serves. Not for {@link ReadPreference#NEAREST},
-   * which goes by measured time.
+   * Sets the default read preference, which is initially {@link ReadPreference#PRIMARY_PREFERRED}.
+   *
+   * @param newPreference the policy that selects the node for each read
+   * @return this builder
+   */
+  public QuorateClientBuilder readPreference(ReadPreference newPreference) {
+    readPreference = newPreference;
+    return this;
+  }
+
+  /**
+   * Sets the default write concern, which is initially {@link WriteConcern#DEFAULT}.
+   *
+   * @param newConcern the condition that a write must meet before it is acknowledged
+   * @return this builder
+   */
+  public QuorateClientBuilder writeConcern(WriteConcern newConcern) {
+    writeConcern = newConcern;
+    return this;
+  }
+
+  /**
+   * Sets the region in which this client runs. Reads that any secondary may serve go to nodes with
+   * the same {@code node.region}, as long as one of them is available. {@link
+   * ReadPreference#NEAREST} ignores the region and uses measured round-trip times.
+   *
+   * @param name the region, such as {@code us-east-1}; empty for none, which is the default
+   * @return this builder
    */
   public QuorateClientBuilder region(String name) {
     region = name;
     return this;
   }
 
-  /** Most calls in flight, 10,000 unless said otherwise. */
+  /**
+   * Sets the maximum number of calls in flight. At the limit, blocking calls wait and asynchronous
+   * calls fail with {@link OverloadedException}. The default is 10,000.
+   *
+   * @param calls the limit, 1 to 1,000,000
+   * @return this builder
+   * @throws IllegalArgumentException if the limit is out of range
+   */
   public QuorateClientBuilder maxInFlight(int calls) {
     if (calls < 1 || calls > 1_000_000) {
-      throw new IllegalArgumentException("max-in-flight is 1 to 1,000,000; found " + calls);
+      throw new IllegalArgumentException(
+          "max-in-flight must be between 1 and 1,000,000; found " + calls);
     }
     maxInFlight = calls;
     return this;
   }
 
-  /** Most bytes of keys and values in flight, 64 MiB unless said otherwise; at least 4 MiB. */
+  /**
+   * Sets the maximum total size of the keys and values in flight. At the limit, blocking calls wait
+   * and asynchronous calls fail with {@link OverloadedException}. The default is 64 MiB.
+   *
+   * @param bytes the limit in bytes, at least 4 MiB
+   * @return this builder
+   * @throws IllegalArgumentException if the limit is less than 4 MiB
+   */
   public QuorateClientBuilder maxInFlightBytes(long bytes) {
     if (bytes < 4L << 20) {
-      throw new IllegalArgumentException("max-in-flight-bytes is at least 4 MiB; found " + bytes);
+      throw new IllegalArgumentException(
+          "max-in-flight-bytes must be at least 4 MiB; found " + bytes);
     }
     maxInFlightBytes = bytes;
     return this;
   }
 
   /**
-   * Where futures of the asynchronous calls complete; one thread of the client unless said
-   * otherwise. The client does not shut it down.
+   * Sets the executor on which the futures of asynchronous calls complete. By default, they
+   * complete on a single client thread.
+   *
+   * @param executor the executor, which the client does not shut down
+   * @return this builder
    */
-  public QuorateClientBuilder callbacks(Executor executor) {
-    callbacks = executor;
+  public QuorateClientBuilder callbackExecutor(Executor executor) {
+    callbackExecutor = executor;
     return this;
   }
 
-  /** Records every operation on keys; see {@link #recordHistory(HistoryRecording)}. */
+  /**
+   * Records every operation on keys to a file. See {@link #recordHistory(HistoryRecording)} for
+   * details.
+   *
+   * @param file the history file, which must not exist
+   * @return this builder
+   */
   public QuorateClientBuilder recordHistory(Path file) {
     return recordHistory(HistoryRecording.to(file));
   }
 
   /**
-   * Records what the client does with keys and what it is answered, one JSON object a line, to be
-   * checked with {@code quorate history check}: put, get, multi-get, delete, delete-range and
-   * transactions, key by key, blocking or not. Scans, leases and collections are not recorded, and
-   * neither are the writes of anybody else: only keys that recorded clients alone write can be
-   * checked. Clients on one machine may record into a file each; these are checked together.
+   * Records the client's operations on keys and their results, for {@code quorate history check}.
    *
-   * <p>Calls do not wait for the file: when it cannot keep up, keys are given up and marked in it.
-   * {@link QuorateClient#close} writes the rest.
+   * <p>The file has one JSON object per line. It covers blocking and asynchronous puts, gets,
+   * multi-gets, deletes, range deletes and transactions, key by key. Scans, leases and collections
+   * are not recorded. A key can be checked only if every client that writes it records its history.
+   * Clients on the same machine may each record to their own file, and these files are checked
+   * together.
+   *
+   * <p>Calls never wait for the file. If the writer cannot keep up, the client stops recording the
+   * affected keys and marks them in the file. {@link QuorateClient#close} writes the remaining
+   * lines.
+   *
+   * @param options the history file and the recording options
+   * @return this builder
    */
-  public QuorateClientBuilder recordHistory(HistoryRecording wanted) {
-    recording = wanted;
+  public QuorateClientBuilder recordHistory(HistoryRecording options) {
+    recording = options;
     return this;
   }
 
-  /** What has been set so far. */
+  /** {@return a snapshot of the settings made so far} */
   public ClientSettings settings() {
     return new ClientSettings(
         endpoints,
@@ -190,31 +285,33 @@ public final class QuorateClientBuilder {
         timeout,
         clientName,
         consistency,
-        preference,
-        concern,
+        readPreference,
+        writeConcern,
         region,
         maxInFlight,
         maxInFlightBytes);
   }
 
   /**
-   * Builds a client, which connects when it is first used.
+   * Creates the client, which connects on first use.
    *
-   * @throws java.io.UncheckedIOException when the file of its history cannot be created
+   * @return the new client, which the caller must close
+   * @throws IllegalArgumentException if no endpoint is set
+   * @throws java.io.UncheckedIOException if the history file cannot be created
    */
   public QuorateClient build() {
     if (endpoints.isEmpty()) {
-      throw new IllegalArgumentException("a client needs at least one endpoint, HOST:PORT");
+      throw new IllegalArgumentException("no endpoints are set; specify at least one as HOST:PORT");
     }
-    return new ClientImpl(settings(), callbacks, recording);
+    return new ClientImpl(settings(), callbackExecutor, recording);
   }
 
-  private static long number(String option, String value) {
+  private static long parseLong(String option, String value) {
     try {
       return Long.parseLong(value);
-    } catch (NumberFormatException invalid) {
+    } catch (NumberFormatException e) {
       throw new IllegalArgumentException(
-          option + " is a whole number; found \"" + value + "\"", invalid);
+          option + " must be an integer; found \"" + value + "\"", e);
     }
   }
 }

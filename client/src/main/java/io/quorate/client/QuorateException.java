@@ -5,8 +5,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A call that did not succeed. The subtype and {@link #code} say why, {@link #outcome} says what
- * became of the operation, and the message says what to do next.
+ * Indicates that a call to the cluster failed. The subclass and {@link #code} give the cause,
+ * {@link #outcome} says whether the operation took effect, and the message says what to do next.
+ *
+ * <pre>{@code
+ * try {
+ *   client.kv().put("order:17", "paid");
+ * } catch (QuorateException e) {
+ *   if (e.outcome() == Outcome.UNKNOWN && e.operationId().isPresent()) {
+ *     boolean applied = client.resolve(e.operationId().get()).applied();
+ *   }
+ * }
+ * }</pre>
  */
 public abstract sealed class QuorateException extends RuntimeException
     permits AbortedException,
@@ -33,55 +43,64 @@ public abstract sealed class QuorateException extends RuntimeException
         WrongClusterException {
   private static final long serialVersionUID = 1;
 
-  private final transient ErrorDetails failure;
+  private final transient ErrorDetails details;
 
-  QuorateException(ErrorDetails failure) {
-    super(failure.message(), failure.cause());
-    this.failure = failure;
+  QuorateException(ErrorDetails details) {
+    super(details.message(), details.cause());
+    this.details = details;
   }
 
+  /** {@return the error code that identifies the cause} */
   public ErrorCode code() {
-    return failure.code();
-  }
-
-  /** Whether the operation took effect. Reads are always NOT_APPLIED. */
-  public Outcome outcome() {
-    return failure.outcome();
+    return details.code();
   }
 
   /**
-   * The same call may succeed later. After UNKNOWN it may also take effect a second time: resolve
-   * first.
+   * {@return whether the operation took effect} The outcome of a read is always {@link
+   * Outcome#NOT_APPLIED}.
+   */
+  public Outcome outcome() {
+    return details.outcome();
+  }
+
+  /**
+   * {@return whether the same call may succeed later} If the outcome is {@link Outcome#UNKNOWN},
+   * repeating a write may apply it twice, so call {@link QuorateClient#resolve} first.
    */
   public boolean retryable() {
-    return failure.retryable();
+    return details.retryable();
   }
 
-  /** How long the server asked to wait. */
+  /** {@return the delay that the server requested before a retry, if any} */
   public Optional<Duration> retryAfter() {
-    return failure.retryAfter();
-  }
-
-  /** Name or address of the node that answered last; empty when none did. */
-  public String node() {
-    return failure.node();
+    return details.retryAfter();
   }
 
   /**
-   * What was tried, in order: {@code n1 127.0.0.1:7400: UNAVAILABLE no leader}. The oldest are
-   * dropped when there are many.
+   * {@return the name or address of the last node that responded, or an empty string if none did}
+   */
+  public String node() {
+    return details.node();
+  }
+
+  /**
+   * {@return a description of each attempt, in order} An example is {@code n1 127.0.0.1:7400:
+   * UNAVAILABLE no leader}. If there were many attempts, the oldest are omitted.
    */
   public List<String> attempts() {
-    return failure.attempts();
+    return details.attempts();
   }
 
-  /** For {@link QuorateClient#resolve}; present for writes that were given one. */
+  /**
+   * {@return the ID to pass to {@link QuorateClient#resolve}, if the call was a write that had been
+   * assigned one}
+   */
   public Optional<OperationId> operationId() {
-    return failure.operationId();
+    return details.operationId();
   }
 
-  /** All of the above in one record. */
-  public ErrorDetails failure() {
-    return failure;
+  /** {@return all details of the failure as one record} */
+  public ErrorDetails details() {
+    return details;
   }
 }

@@ -1,10 +1,18 @@
 package io.quorate.client;
 
-/** The deadline passed. {@link #outcome} tells whether a write may have taken effect. */
+/**
+ * Indicates that a call's timeout expired. {@link #outcome} says whether a write may have taken
+ * effect.
+ */
 public final class QuorateTimeoutException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public QuorateTimeoutException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public QuorateTimeoutException(ErrorDetails details) {
+    super(details);
   }
 }

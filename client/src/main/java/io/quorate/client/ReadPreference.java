@@ -4,25 +4,28 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * Which node serves a read. The primary is the leader; everything else that serves, learners
- * included, is a secondary.
+ * Selects the node that serves a read. The primary is the leader; every other node that serves
+ * reads, including learners, is a secondary.
  */
 public enum ReadPreference {
-  /** The leader only. */
+  /** Reads only from the leader. */
   PRIMARY,
-  /** The leader, or another node while none is known or it does not answer. */
+  /** Reads from the leader, or from another node while the leader is unknown or unresponsive. */
   PRIMARY_PREFERRED,
-  /** Any node but the leader, in turn. */
+  /** Distributes reads across the secondaries, and never reads from the leader. */
   SECONDARY,
-  /** Any node but the leader, in turn; the leader when there is no other. */
+  /** Distributes reads across the secondaries, and reads from the leader if none is available. */
   SECONDARY_PREFERRED,
-  /** The node with the lowest measured round trip, the leader included. */
+  /** Reads from the node with the lowest measured round-trip time, which may be the leader. */
   NEAREST;
 
   /**
-   * Reads {@code primary-preferred} and the like.
+   * Parses a read preference, ignoring case.
    *
-   * @throws IllegalArgumentException when it is none of these; the message names the nearest
+   * @param text the name of a constant with hyphens for underscores, such as {@code
+   *     "primary-preferred"}
+   * @return the read preference
+   * @throws IllegalArgumentException if the name is unknown; the message suggests the closest one
    */
   public static ReadPreference parse(String text) {
     for (var preference : values()) {
@@ -30,7 +33,7 @@ public enum ReadPreference {
         return preference;
       }
     }
-    throw Spelling.unknown(
+    throw UnknownNames.exception(
         "preference", text, Arrays.stream(values()).map(ReadPreference::toString).toList());
   }
 

@@ -1,12 +1,13 @@
 package io.quorate.client;
 
 /**
- * Whether {@link Replication#replay(Rollback)} writes a {@link RolledBackRecord}, and if not, why.
+ * States whether {@link Replication#replay(Rollback)} writes a {@link RolledBackRecord}, and if
+ * not, why.
  */
 public enum ReplayStatus {
   /** Replay writes the record. */
   READY,
-  /** The cluster already has the lost value, so there is nothing to write. */
+  /** The cluster already has the rolled-back value, so there is nothing to write. */
   NOT_NEEDED,
   /**
    * The cluster has since decided the outcome of the operation that wrote the record: a retry was
@@ -15,7 +16,7 @@ public enum ReplayStatus {
   SETTLED,
   /** The key or document has since been written or deleted, or its collection was dropped. */
   WRITTEN_SINCE,
-  /** The operation was never committed, and a promotion without loss discarded it. */
+  /** The operation was never committed, and a lossless promotion discarded it. */
   UNCOMMITTED,
   /** The key was attached to a lease, whose holder may be gone. */
   LEASED,

@@ -1,22 +1,27 @@
 package io.quorate.client;
 
-/** What the primary makes of a replica. */
+/** Classifies a replica from the primary's point of view. */
 public enum ReplicaState {
-  /** It has all that was written a moment ago. */
+  /** The replica is connected and up to date, except for the most recent writes. */
   CONNECTED,
-  /** It receives a checkpoint, or has not caught up since it joined. */
+  /** The replica is receiving a checkpoint, or has not caught up since it joined. */
   SYNCING,
-  /** It is further behind than {@code replication.lagging_after}. */
+  /** The replica lags by more than {@code replication.lagging_after}. */
   LAGGING,
   /**
-   * Its connection is broken, or has been open but silent for longer than {@code
+   * The replica's connection is broken, or the replica has been unresponsive for longer than {@code
    * replication.replica_timeout}.
    */
   DISCONNECTED,
-  /** There is no primary that could say, or it says what this client does not know. */
+  /** No primary has reported a state, or this client does not recognize the reported state. */
   UNKNOWN;
 
-  /** Returns the state that {@link NodeStatus#replicaState} names, or {@link #UNKNOWN}. */
+  /**
+   * Returns the state with the given name.
+   *
+   * @param name a value of {@link NodeStatus#replicaState}
+   * @return the state, or {@link #UNKNOWN} if the name is not recognized
+   */
   public static ReplicaState of(String name) {
     return switch (name) {
       case "connected" -> CONNECTED;
@@ -28,7 +33,7 @@ public enum ReplicaState {
   }
 
   /**
-   * Returns whether the replica has a working connection to the primary, however far behind it is.
+   * {@return whether the replica has a working connection to the primary, however far behind it is}
    * Every count of connected replicas uses this definition.
    */
   public boolean isConnected() {

@@ -5,66 +5,116 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * How the cluster's data gets from the node that leads, the primary, to all others, its replicas.
- * Any node answers. For all threads; every method blocks until done and throws {@link
- * QuorateException}.
+ * Monitors and manages replication from the leader (the primary) to all other nodes (its replicas).
+ * Any node can serve these calls. Obtain an instance from {@link QuorateClient#replication()}.
+ *
+ * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
+ * complete or time out, and report failures as {@link QuorateException}.
+ *
+ * <pre>{@code
+ * Replication replication = client.replication();
+ * System.out.println(replication.planPromotion("n2").message());
+ * replication.promote("n2", false);
+ * }</pre>
  */
 public interface Replication {
+  /**
+   * Returns a view whose calls use the given timeout.
+   *
+   * @param timeout the time limit for each call, including retries; must be positive
+   * @return the new view
+   * @throws IllegalArgumentException if the timeout is zero or negative
+   */
   Replication withTimeout(Duration timeout);
 
-  /** Who is the primary, and whether its replicas follow. */
+  /**
+   * Returns a summary of the replication state.
+   *
+   * @return the mode, the primary, the number of connected replicas and their lag
+   * @throws QuorateException if the call fails or times out
+   */
   ReplicationStatus status();
 
-  /** What has been sent, and what is still to be sent. */
+  /**
+   * Returns replication statistics.
+   *
+   * @return the amount of data that has been sent and that is still pending
+   * @throws QuorateException if the call fails or times out
+   */
   ReplicationStats stats();
 
-  /** All replicas, also those that cannot be reached, by name. */
+  /**
+   * Lists all replicas, including unreachable ones.
+   *
+   * @return the replicas, ordered by name
+   * @throws QuorateException if the call fails or times out
+   */
   List<Replica> replicas();
 
   /**
-   * Keeps settings on one node, in its data folder, for its next start.
+   * Saves replication settings in a node's data directory. The settings take effect when the node
+   * restarts.
    *
-   * @param endpoint of the node, {@code host:port}
-   * @return what is left to do
-   * @throws InvalidArgumentException when the node could not start with them; then nothing changes
+   * @param endpoint the node's gRPC address, {@code host:port}
+   * @param settings the settings to save
+   * @return a message that describes the remaining steps for the operator
+   * @throws InvalidArgumentException if the node could not start with these settings; nothing has
+   *     changed
+   * @throws IllegalArgumentException if an interval is negative or not a multiple of one second
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
   String configure(String endpoint, ReplicationSettings settings);
 
   /**
-   * What {@link #promote} would cost; changes nothing.
+   * Reports what {@link #promote} would do and which writes it would lose, without changing
+   * anything.
    *
-   * @param node name, id or address of the replica; empty = the one that has most
+   * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
+   * @return the plan
+   * @throws QuorateException if the call fails or times out
    */
   PromotionResult planPromotion(String node);
 
   /**
-   * Makes a replica the primary. The old one becomes a replica, now or when it is back. Clients go
-   * on with the new one by themselves.
+   * Promotes a replica to primary. The old primary becomes a replica, either immediately or when it
+   * returns. Clients switch to the new primary automatically.
    *
-   * @param node name, id or address of the replica; empty = the one that has most
-   * @param acceptLoss go on where acknowledged writes are lost, or may be
-   * @throws UnsafeOperationException with nothing changed, when that would be so and is not
-   *     accepted, or the node cannot be asked
-   * @throws AbortedException when the node failed on the way; the message names the primary
-   * @throws UnavailableException of unknown outcome when it stopped half-way; the message says
-   *     whether anybody takes writes, and what helps
+   * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
+   * @param acceptLoss whether to proceed although acknowledged writes will or may be lost
+   * @return the new epoch and its primary
+   * @throws UnsafeOperationException if writes could be lost and the loss is not accepted, or the
+   *     replica is unreachable; nothing has changed
+   * @throws AbortedException if the replica failed during the promotion; the message names the
+   *     current primary
+   * @throws UnavailableException with an unknown outcome if the promotion stopped halfway; the
+   *     message says whether any node accepts writes, and how to proceed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
   PromotionResult promote(String node, boolean acceptLoss);
 
   /**
-   * Changes who says who leads.
+   * Turns automatic failover on or off.
    *
-   * @param on the members elect their leader, and another one by themselves when it fails; else the
-   *     one that leads stays the primary until {@link #promote} names another
-   * @throws UnsafeOperationException with nothing changed, when it is so already, or too few
-   *     members answer
+   * @param enabled if true, the members elect the primary and replace it automatically when it
+   *     fails. If false, the current leader remains the primary until {@link #promote} selects
+   *     another.
+   * @return the new epoch and its primary
+   * @throws UnsafeOperationException if the setting already has this value, or too few members are
+   *     reachable; nothing has changed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
-  PromotionResult autoFailover(boolean on);
+  PromotionResult setAutoFailover(boolean enabled);
 
   /**
    * Changes the replication mode of the running cluster, as {@code setMode(mode, 0, false)} does.
    *
-   * @param mode async, semi-sync or sync
+   * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
+   * @return the new epoch and its primary
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
    */
   default PromotionResult setMode(String mode) {
     return setMode(mode, 0, false);
@@ -73,12 +123,12 @@ public interface Replication {
   /**
    * Changes the replication mode of the running cluster, with or without automatic failover.
    *
-   * <p>The change begins a new epoch, so writes pause as briefly as for a planned promotion. The
+   * <p>The change starts a new epoch, so writes pause as briefly as for a planned promotion. The
    * mode survives restarts and promotions, and overrides {@code replication.mode} on every node.
    *
-   * @param mode async, semi-sync or sync
-   * @param syncQuorum the replicas that must store each write in mode sync, 1 to 30; 0 keeps the
-   *     current quorum if the mode is sync already, and otherwise means 1
+   * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
+   * @param syncQuorum the number of replicas that must store each write in sync mode, 1 to 30; 0
+   *     keeps the current quorum if the mode is already sync, and otherwise means 1
    * @param acceptLoss whether to proceed although unreachable replicas may have been promoted
    * @return the new epoch and its primary
    * @throws InvalidArgumentException if the mode or the quorum is invalid
@@ -89,24 +139,31 @@ public interface Replication {
   PromotionResult setMode(String mode, int syncQuorum, boolean acceptLoss);
 
   /**
-   * What members had that the cluster has gone on without; of those that can be asked. In the order
-   * in which they are to be replayed.
+   * Lists the sets of rolled-back writes that the reachable members have saved.
+   *
+   * @return the rollbacks, in the order in which they should be replayed
+   * @throws QuorateException if no node responds
    */
   List<Rollback> rollbacks();
 
   /**
-   * Gives the keys and documents of a rollback, one after the other. Left out are those of which
-   * another node that answers has later writes of the same epoch: its rollback has them.
+   * Passes each key and document of a rollback to a consumer. A record is skipped if the rollback
+   * of another reachable node contains a later write to it from the same epoch.
+   *
+   * @param rollback a rollback returned by {@link #rollbacks}
+   * @param consumer the consumer of the records
+   * @throws QuorateException if the call fails or times out
    */
-  void lost(Rollback rollback, Consumer<RolledBackRecord> taker);
+  void forEachRolledBack(Rollback rollback, Consumer<RolledBackRecord> consumer);
 
   /**
-   * Writes the last lost value of each key and document whose status is {@link ReplayStatus#READY},
-   * and marks the rollback as replayed.
+   * Writes the last rolled-back value of each key and document whose status is {@link
+   * ReplayStatus#READY}, and marks the rollback as replayed.
    *
    * <p>Each record is a separate conditional write. A record that the cluster rejects does not stop
    * the others. The call is safe to repeat.
    *
+   * @param rollback a rollback returned by {@link #rollbacks}
    * @return the records that differ from the current state and were not written, each with the
    *     reason in {@link RolledBackRecord#status}
    * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
@@ -117,18 +174,27 @@ public interface Replication {
   }
 
   /**
-   * Replays a rollback like {@link #replay(Rollback)}.
+   * Replays a rollback like {@link #replay(Rollback)}, optionally including unverified records.
    *
-   * @param allowUnverified also writes records that are {@link ReplayStatus#UNVERIFIED}. This never
-   *     overwrites a newer value, but it can undo a newer delete or apply a settled operation.
+   * @param rollback a rollback returned by {@link #rollbacks}
+   * @param allowUnverified whether to also write records that are {@link ReplayStatus#UNVERIFIED}.
+   *     This never overwrites a newer value, but it can undo a newer delete or apply an operation
+   *     whose outcome was already decided.
+   * @return the records that differ from the current state and were not written, each with the
+   *     reason in {@link RolledBackRecord#status}
+   * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
+   *     some records may have been written
    */
   List<RolledBackRecord> replay(Rollback rollback, boolean allowUnverified);
 
   /**
-   * Writes the lost value of one record unconditionally, even over a newer write. A key is written
-   * without a lease.
+   * Writes the rolled-back value of one record unconditionally, even over a newer write. A key is
+   * written without a lease.
    *
-   * @throws IllegalArgumentException if its status is {@link ReplayStatus#SETTLED}
+   * @param rolledBack the record to write
+   * @throws IllegalArgumentException if the record's status is {@link ReplayStatus#SETTLED}
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
-  void replay(RolledBackRecord lost);
+  void replay(RolledBackRecord rolledBack);
 }

@@ -3,8 +3,8 @@ package io.quorate.client;
 import java.util.OptionalLong;
 
 /**
- * How far a node is behind the primary. A component is empty while its value is unknown, for
- * example before the node has reported its progress. Immutable.
+ * Measures how far a node is behind the primary. A component is empty while its value is unknown,
+ * for example before the node has reported its progress. Immutable.
  *
  * @param operations the number of committed operations that the node has not applied
  * @param bytes the size of the log entries that the node has not applied
@@ -12,7 +12,14 @@ import java.util.OptionalLong;
  *     milliseconds
  */
 public record ReplicationLag(OptionalLong operations, OptionalLong bytes, OptionalLong timeMs) {
-  /** Returns a lag with the given values, where a negative value means unknown. */
+  /**
+   * Creates a lag from the given values, where a negative value means unknown.
+   *
+   * @param operations the number of committed operations that the node has not applied
+   * @param bytes the size of the log entries that the node has not applied
+   * @param timeMs the age of the oldest such operation, in milliseconds
+   * @return the lag
+   */
   public static ReplicationLag of(long operations, long bytes, long timeMs) {
     return new ReplicationLag(known(operations), known(bytes), known(timeMs));
   }

@@ -1,15 +1,18 @@
 package io.quorate.client;
 
 /**
- * A primary and its replicas.
+ * Summarizes the state of a primary and its replicas. Immutable.
  *
- * @param mode what a write waits for: async, semi-sync or sync; consensus in consensus mode
- * @param primary name of the node that leads; empty = none known
- * @param address of the primary, {@code host:port}; empty = none known
- * @param connectedReplicas replicas for which {@link ReplicaState#isConnected} holds
- * @param offset operations that the primary has applied; -1 = not known
- * @param logSize operations kept for replicas that are away or behind; -1 = not known
- * @param lagMs of the replica that is furthest behind; -1 = not known of any
+ * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}, or {@code "consensus"} in
+ *     consensus mode
+ * @param primary the name of the primary; empty if none is known
+ * @param address the {@code host:port} of the primary; empty if none is known
+ * @param connectedReplicas the number of replicas for which {@link ReplicaState#isConnected} is
+ *     true
+ * @param offset the number of operations that the primary has applied; -1 if unknown
+ * @param logSize the number of operations retained for disconnected or lagging replicas; -1 if
+ *     unknown
+ * @param lagMs the lag of the slowest replica, in milliseconds; -1 if no replica's lag is known
  */
 public record ReplicationStatus(
     String mode,

@@ -4,15 +4,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a read says of itself: who served it and how fresh it is.
+ * Identifies the node that served a read, and reports how fresh its data was. Immutable.
  *
- * @param node name of the node that served it
- * @param role leader, follower, candidate or learner
- * @param appliedIndex of the state that was read
- * @param readIndex the index it had to reach; 0 = none
- * @param method read_index, lease, token, bounded or local
- * @param stalenessMs proven upper bound; 0 = none possible; -1 = nothing proven
- * @param token of the state that was read
+ * @param node the name of the node that served the read
+ * @param role the node's role: {@code "leader"}, {@code "follower"}, {@code "candidate"} or {@code
+ *     "learner"}
+ * @param epoch the node's epoch
+ * @param term the node's Raft term
+ * @param appliedIndex the applied index of the state that was read
+ * @param readIndex the log index that the node had to apply before serving the read; 0 for none
+ * @param method how the node confirmed the freshness of its data: {@code "read_index"}, {@code
+ *     "lease"}, {@code "token"}, {@code "bounded"} or {@code "local"}
+ * @param stalenessMs a guaranteed upper bound on the age of the data, in milliseconds; 0 if the
+ *     data cannot be stale, and -1 if no bound is known
+ * @param token the consistency token of the state that was read
  */
 public record ResponseHeader(
     String node,
@@ -25,7 +30,10 @@ public record ResponseHeader(
     long stalenessMs,
     ConsistencyToken token) {
 
-  /** The proven upper bound of its age; empty when nothing is proven. */
+  /**
+   * {@return a guaranteed upper bound on the age of the data, or an empty optional if no bound is
+   * known}
+   */
   public Optional<Duration> staleness() {
     return stalenessMs < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(stalenessMs));
   }

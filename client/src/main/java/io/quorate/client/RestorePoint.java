@@ -1,11 +1,12 @@
 package io.quorate.client;
 
 /**
- * A backup of a running cluster, to which it can go back.
+ * Identifies a backup from which {@link Admin#restore} can restore a running cluster. Immutable.
  *
- * @param place folder or {@code s3://BUCKET/PREFIX}; all nodes see it under this name
- * @param id of the backup
- * @param term of its last log entry, as the backup's manifest has it
- * @param index of that entry
+ * @param repository the backup repository, a directory or {@code s3://BUCKET/PREFIX}; every node
+ *     must be able to access it under this name
+ * @param id the ID of the backup
+ * @param term the term of the backup's last log entry, from the backup's manifest
+ * @param index the index of the backup's last log entry
  */
-public record RestorePoint(String place, String id, long term, long index) {}
+public record RestorePoint(String repository, String id, long term, long index) {}

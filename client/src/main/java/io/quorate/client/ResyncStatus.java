@@ -1,16 +1,23 @@
 package io.quorate.client;
 
 /**
- * How far a node is with replacing its data by the leader's, or with copying a backup.
+ * Reports a node's progress in copying the leader's data or a backup. Immutable.
  *
- * @param bytesTotal 0 = not known yet
+ * @param state the state of the copy
+ * @param message a human-readable description of the state
+ * @param bytesReceived the number of bytes copied so far
+ * @param bytesTotal the total number of bytes to copy; 0 if not yet known
  */
 public record ResyncStatus(State state, String message, long bytesReceived, long bytesTotal) {
+  /** Identifies the phase of a resync. */
   public enum State {
-    /** There was none since the node's start. */
+    /** No resync has run since the node started. */
     NONE,
+    /** The copy is in progress. */
     RUNNING,
+    /** The copy completed successfully. */
     DONE,
+    /** The copy failed; {@link ResyncStatus#message} has the reason. */
     FAILED
   }
 }

@@ -3,21 +3,25 @@ package io.quorate.client;
 import java.time.Instant;
 
 /**
- * Writes that a node had and its cluster has gone on without: after a promotion with accepted loss.
+ * Describes a set of writes that a node had stored and that the cluster rolled back, after a
+ * promotion that accepted data loss. The node keeps the writes so that they can be inspected and
+ * replayed. Immutable.
  *
- * @param name unique on its node
- * @param node name of the node
- * @param address of the node, {@code host:port}
- * @param epoch in which the writes were
- * @param continuedIn the epoch that lacks them
- * @param index up to this index both are the same
- * @param operations of clients
- * @param keys that they had changed
- * @param documents that they had changed
- * @param collections that they had created or dropped, which a replay does not do again
- * @param incomplete the node had dropped the oldest of them already
- * @param replayed they have been written again
- * @param file on the node, with one line of JSON for each operation
+ * @param name the name of the rollback, unique on its node
+ * @param node the name of the node that has the rollback
+ * @param address the {@code host:port} of that node
+ * @param epoch the epoch in which the writes were made
+ * @param continuedIn the epoch in which the cluster continued without the writes
+ * @param index the last log index that both histories have in common
+ * @param written the time at which the node saved the rollback
+ * @param operations the number of rolled-back client operations
+ * @param keys the number of keys that the operations changed
+ * @param documents the number of documents that the operations changed
+ * @param collections the number of collections that the operations created or dropped; a replay
+ *     does not repeat these changes
+ * @param incomplete whether the node had already discarded the oldest of the writes
+ * @param replayed whether the rollback has been replayed
+ * @param file the path of a file on the node that has one line of JSON for each operation
  */
 public record Rollback(
     String name,

@@ -3,27 +3,35 @@ package io.quorate.client;
 import java.util.Optional;
 
 /**
- * A document of a {@link Rollback}.
+ * Compares a document of a {@link Rollback} with its current state. Immutable.
  *
- * @param lost as its node had it last; empty = it was deleted there
- * @param now as the cluster has it; empty = it is absent
- * @param hasCollection whether the cluster has its collection, without which it cannot be written
+ * @param collection the name of the collection
+ * @param id the document ID
+ * @param rolledBack the last rolled-back state of the document; empty if the rolled-back write was
+ *     a delete
+ * @param current the document as the cluster has it now; empty if it does not exist
+ * @param hasCollection whether the collection exists, which is required for a replay
+ * @param status whether a replay writes the document, and if not, why
+ * @param error the reason why the write was rejected; empty unless the status is {@link
+ *     ReplayStatus#FAILED}
  */
 public record RolledBackDocument(
     String collection,
     String id,
-    Optional<Document> lost,
-    Optional<Document> now,
+    Optional<Document> rolledBack,
+    Optional<Document> current,
     boolean hasCollection,
     ReplayStatus status,
     String error)
     implements RolledBackRecord {
   @Override
-  public boolean isAsLost() {
-    return lost.map(RolledBackDocument::written).equals(now.map(RolledBackDocument::written));
+  public boolean matchesCurrent() {
+    return rolledBack
+        .map(RolledBackDocument::contentOf)
+        .equals(current.map(RolledBackDocument::contentOf));
   }
 
-  private static Document written(Document document) {
+  private static Document contentOf(Document document) {
     return Document.of(document.id(), document.vector(), document.metadata());
   }
 }

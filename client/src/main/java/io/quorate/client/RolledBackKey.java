@@ -3,22 +3,26 @@ package io.quorate.client;
 import java.util.Optional;
 
 /**
- * A key of a {@link Rollback}.
+ * Compares a key of a {@link Rollback} with its current state. Immutable.
  *
- * @param lost as its node had it last; empty = it was deleted there
- * @param now as the cluster has it; empty = it is absent
- * @param leaseId the lease that it was bound to; 0 = none
+ * @param key the key
+ * @param rolledBack the last rolled-back value; empty if the rolled-back write was a delete
+ * @param current the key's current value in the cluster; empty if the key does not exist
+ * @param leaseId the ID of the lease that the key was attached to, or 0 for none
+ * @param status whether a replay writes the key, and if not, why
+ * @param error the reason why the write was rejected; empty unless the status is {@link
+ *     ReplayStatus#FAILED}
  */
 public record RolledBackKey(
     Bytes key,
-    Optional<Bytes> lost,
-    Optional<Bytes> now,
+    Optional<Bytes> rolledBack,
+    Optional<Bytes> current,
     long leaseId,
     ReplayStatus status,
     String error)
     implements RolledBackRecord {
   @Override
-  public boolean isAsLost() {
-    return lost.equals(now);
+  public boolean matchesCurrent() {
+    return rolledBack.equals(current);
   }
 }

@@ -1,18 +1,21 @@
 package io.quorate.client;
 
-/** A key or document of a {@link Rollback}, compared with the current state. Immutable. */
+/** Compares a key or document of a {@link Rollback} with its current state. Immutable. */
 public sealed interface RolledBackRecord permits RolledBackKey, RolledBackDocument {
-  /** Returns whether replay writes this record, and if not, why. */
+  /** {@return whether a replay writes this record, and if not, why} */
   ReplayStatus status();
 
-  /** Returns why the write was rejected; empty unless the status is {@code FAILED}. */
+  /**
+   * {@return the reason why the write was rejected} The string is empty unless the status is {@link
+   * ReplayStatus#FAILED}.
+   */
   String error();
 
-  /** Returns whether the record has been written or deleted since it was rolled back. */
+  /** {@return whether the record has been written or deleted since it was rolled back} */
   default boolean conflict() {
     return status() == ReplayStatus.WRITTEN_SINCE;
   }
 
-  /** Returns whether the cluster has the lost value. */
-  boolean isAsLost();
+  /** {@return whether the cluster's current value equals the rolled-back value} */
+  boolean matchesCurrent();
 }

@@ -1,57 +1,111 @@
 package io.quorate.client;
 
 /**
- * What to scan, in key order.
+ * Specifies a scan, which returns records in key order. Start from one of the static factory
+ * methods. Immutable.
  *
- * @param start first key, inclusive
- * @param end exclusive; empty = to the last key
- * @param limit most pairs, of the whole scan or of the page asked for; 0 = no limit
- * @param pageBytes byte budget of a page, at most 4 MiB; 0 = the server's default, 1 MiB
- * @param keysOnly leave the values out
+ * @param start the first key, inclusive
+ * @param end the end of the range, exclusive; empty for no upper bound
+ * @param limit the maximum number of records in the whole scan, or in the page when a single page
+ *     is requested; 0 means no limit
+ * @param pageBytes the maximum size of a page in bytes, at most 4 MiB; 0 selects the server's
+ *     default of 1 MiB
+ * @param keysOnly whether to omit the values
  */
 public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly) {
   private static final int MAX_PAGE_BYTES = 4 << 20;
 
+  /**
+   * Validates the options.
+   *
+   * @param start the first key, inclusive
+   * @param end the end of the range, exclusive
+   * @param limit the maximum number of records in the whole scan, or in the page when a single page
+   *     is requested
+   * @param pageBytes the maximum size of a page in bytes, at most 4 MiB
+   * @param keysOnly whether to omit the values
+   * @throws IllegalArgumentException if the limit is negative or the page size is out of range
+   */
   public ScanOptions {
     if (limit < 0) {
       throw new IllegalArgumentException("limit must not be negative; found " + limit);
     }
     if (pageBytes < 0 || pageBytes > MAX_PAGE_BYTES) {
-      throw new IllegalArgumentException("a page has at most 4 MiB; found " + pageBytes);
+      throw new IllegalArgumentException(
+          "page size must be between 0 and 4 MiB; found " + pageBytes);
     }
   }
 
+  /** {@return options that scan all keys} */
   public static ScanOptions all() {
     return range(Bytes.EMPTY, Bytes.EMPTY);
   }
 
+  /**
+   * Returns options that scan the keys that start with a string prefix.
+   *
+   * @param prefix the key prefix; an empty prefix matches all keys
+   * @return the new options
+   */
   public static ScanOptions prefix(String prefix) {
     return prefix(Bytes.utf8(prefix));
   }
 
+  /**
+   * Returns options that scan the keys that start with a prefix.
+   *
+   * @param prefix the key prefix; an empty prefix matches all keys
+   * @return the new options
+   */
   public static ScanOptions prefix(Bytes prefix) {
     return range(prefix, prefix.prefixEnd());
   }
 
   /**
-   * From {@code start}, inclusive, to {@code end}, exclusive; an empty end means to the last key.
+   * Returns options that scan a key range.
+   *
+   * @param start the first key, inclusive
+   * @param end the end of the range, exclusive; empty for no upper bound
+   * @return the new options
    */
   public static ScanOptions range(Bytes start, Bytes end) {
     return new ScanOptions(start, end, 0, 0, false);
   }
 
+  /**
+   * Returns options that scan a key range with string bounds.
+   *
+   * @param start the first key, inclusive
+   * @param end the end of the range, exclusive; empty for no upper bound
+   * @return the new options
+   */
   public static ScanOptions range(String start, String end) {
     return range(Bytes.utf8(start), Bytes.utf8(end));
   }
 
-  public ScanOptions withLimit(int pairs) {
-    return new ScanOptions(start, end, pairs, pageBytes, keysOnly);
+  /**
+   * Returns a copy that limits the number of records.
+   *
+   * @param maxRecords the maximum number of records; 0 means no limit
+   * @return the new options
+   * @throws IllegalArgumentException if the number is negative
+   */
+  public ScanOptions withLimit(int maxRecords) {
+    return new ScanOptions(start, end, maxRecords, pageBytes, keysOnly);
   }
 
+  /**
+   * Returns a copy with the given page size.
+   *
+   * @param bytes the maximum size of a page, at most 4 MiB; 0 selects the server's default of 1 MiB
+   * @return the new options
+   * @throws IllegalArgumentException if the size is out of range
+   */
   public ScanOptions withPageBytes(int bytes) {
     return new ScanOptions(start, end, limit, bytes, keysOnly);
   }
 
+  /** {@return a copy that omits the values} */
   public ScanOptions withKeysOnly() {
     return new ScanOptions(start, end, limit, pageBytes, true);
   }

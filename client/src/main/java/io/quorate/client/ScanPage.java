@@ -4,12 +4,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One page of a scan.
+ * Holds one page of a scan. Immutable.
  *
- * @param next token of the next page of the same pinned state, valid for 60 s (the node's {@code
- *     reads.pinned_rest}) on the node that gave it; empty = this was the last
+ * @param kvs the records, in key order
+ * @param next the token for the next page of the same snapshot; empty on the last page. The token
+ *     is valid only on the node that issued it, for {@code reads.pinned_rest} (60 seconds by
+ *     default).
+ * @param header the response header, which identifies the node that served the read and how fresh
+ *     its data was
  */
-public record ScanPage(List<KeyValue> kvs, Optional<String> next, ResponseHeader evidence) {
+public record ScanPage(List<KeyValue> kvs, Optional<String> next, ResponseHeader header) {
+  /**
+   * Creates a page, copying the list of records.
+   *
+   * @param kvs the records, in key order
+   * @param next the token for the next page of the same snapshot
+   * @param header the response header, which identifies the node that served the read and how fresh
+   *     its data was
+   */
   public ScanPage {
     kvs = List.copyOf(kvs);
   }

@@ -4,14 +4,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a comparison of all data on the nodes' disks has found.
+ * Reports the progress or the result of a scrub, which compares all data on the nodes' disks.
+ * Immutable.
  *
- * @param index of the log entry whose state was compared on all nodes
- * @param records compared so far, of all kinds
- * @param keys of them
- * @param bytes of the records
- * @param differences the first 1000
- * @param more there are others
+ * @param result the overall result
+ * @param index the log index at which the nodes' states were compared
+ * @param records the number of records of all kinds compared so far
+ * @param keys the number of keys among those records
+ * @param bytes the size of those records, in bytes
+ * @param took the duration of the scrub so far
+ * @param differences the first 1,000 records that differ
+ * @param truncated whether there are more differences than those listed
+ * @param nodes the result for each node
  */
 public record ScrubReport(
     Result result,
@@ -21,53 +25,83 @@ public record ScrubReport(
     long bytes,
     Duration took,
     List<Difference> differences,
-    boolean more,
+    boolean truncated,
     List<Node> nodes) {
-  /** How it ended. */
+  /** States the result of a scrub, overall or for one node. */
   public enum Result {
-    /** There was none since the leader's process began. */
+    /** No scrub has run since the leader's process started. */
     NONE,
+    /** The scrub is in progress. */
     RUNNING,
-    /** All nodes have the same. */
+    /** The nodes have identical data. */
     MATCH,
+    /** At least one difference was found. */
     DIFFER,
-    /** No difference was found, and not all was compared. */
+    /** No difference was found, but some data was not compared. */
     NOT_CHECKED
   }
 
   /**
-   * One node.
+   * Reports the result of a scrub for one node. Immutable.
    *
-   * @param reason what differs, or why it was not checked; empty when it has what the others have
+   * @param name the name of the node
+   * @param result the result for this node
+   * @param reason a description of what differs, or of why the node was not checked; empty if its
+   *     data matches
    */
   public record Node(String name, Result result, String reason) {}
 
   /**
-   * A record that is not the same on all nodes.
+   * Describes a record that is not identical on all nodes. Immutable.
    *
-   * @param kind key, document, index (what finds the document), collection, lease or session
-   * @param collection of a document
-   * @param key or the id
-   * @param wrong nodes that have not what most have; empty = no majority says what is right
-   * @param absent nodes that do not have it
-   * @param unsound nodes where its content does not match its own checksum
-   * @param parties who has the same, as {@code n1, n3 | n2}
+   * @param kind the kind of record; one of {@code "key"}, {@code "document"}, {@code "index"} (an
+   *     index entry of a document), {@code "collection"}, {@code "lease"} and {@code "session"}
+   * @param collection the collection, if the record belongs to a document
+   * @param key the key or ID of the record
+   * @param divergent the nodes that differ from the majority; empty if there is no majority
+   * @param absent the nodes that lack the record
+   * @param corrupt the nodes on which the record does not match its own checksum
+   * @param groups the groups of nodes that agree with each other; an example is {@code n1, n3 | n2}
    */
   public record Difference(
       String kind,
       String collection,
       Bytes key,
-      List<String> wrong,
+      List<String> divergent,
       List<String> absent,
-      List<String> unsound,
-      String parties) {
+      List<String> corrupt,
+      String groups) {
+    /**
+     * Creates a difference, copying the lists.
+     *
+     * @param kind the kind of record
+     * @param collection the collection, if the record belongs to a document
+     * @param key the key or ID of the record
+     * @param divergent the nodes that differ from the majority
+     * @param absent the nodes that lack the record
+     * @param corrupt the nodes on which the record does not match its own checksum
+     * @param groups the groups of nodes that agree with each other
+     */
     public Difference {
-      wrong = List.copyOf(wrong);
+      divergent = List.copyOf(divergent);
       absent = List.copyOf(absent);
-      unsound = List.copyOf(unsound);
+      corrupt = List.copyOf(corrupt);
     }
   }
 
+  /**
+   * Creates a report, copying the lists.
+   *
+   * @param result the overall result
+   * @param index the log index at which the nodes' states were compared
+   * @param records the number of records of all kinds compared so far
+   * @param keys the number of keys among those records
+   * @param bytes the size of those records, in bytes
+   * @param took the duration of the scrub so far
+   * @param differences the first 1,000 records that differ
+   * @param truncated whether there are more differences than those listed
+   * @param nodes the result for each node
+   */
   public ScrubReport {
     differences = List.copyOf(differences);
     nodes = List.copyOf(nodes);

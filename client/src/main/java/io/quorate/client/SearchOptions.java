@@ -3,17 +3,20 @@ package io.quorate.client;
 import java.util.List;
 
 /**
- * What a search answers.
+ * Specifies the options of a vector, full-text or hybrid search. Start from {@link #nearest}.
+ * Immutable.
  *
- * @param k how many documents at most, 1 to 1000
- * @param vectors answer them, too
- * @param exact compare with all vectors. Otherwise the index of a large collection may miss some;
- *     see {@link SearchResult#exact}
- * @param textFields in which words are looked for; empty = all text fields of the collection
- * @param allWords each word must be there. Otherwise the more of them, and the rarer these, the
- *     better
- * @param textWeight how much the rank by words counts beside the one by vector, up to 1000
- * @param idsOnly whether hits omit metadata, vectors and excerpts
+ * @param k the maximum number of hits, 1 to 1,000
+ * @param filter the filter that hits must match
+ * @param vectors whether hits include their vectors
+ * @param exact whether to compare the query with every vector; otherwise, the approximate index of
+ *     a large collection may miss some neighbors (see {@link SearchResult#exact})
+ * @param textFields the fields for full-text search; empty for all text fields of the collection
+ * @param allWords whether a document must contain every search term; otherwise, documents with more
+ *     and rarer terms rank higher
+ * @param textWeight the weight of the full-text rank relative to the vector rank; greater than 0
+ *     and at most 1,000
+ * @param idsOnly whether hits omit metadata, vectors and highlights
  */
 public record SearchOptions(
     int k,
@@ -24,12 +27,26 @@ public record SearchOptions(
     boolean allWords,
     double textWeight,
     boolean idsOnly) {
+  /**
+   * Validates the options and copies the list of fields.
+   *
+   * @param k the maximum number of hits, 1 to 1,000
+   * @param filter the filter that hits must match
+   * @param vectors whether hits include their vectors
+   * @param exact whether to compare the query with every vector
+   * @param textFields the fields for full-text search
+   * @param allWords whether a document must contain every search term
+   * @param textWeight the weight of the full-text rank relative to the vector rank
+   * @param idsOnly whether hits omit metadata, vectors and highlights
+   * @throws IllegalArgumentException if k is less than 1, the weight is not positive, or both
+   *     vectors and IDs only are requested
+   */
   public SearchOptions {
     if (k < 1) {
-      throw new IllegalArgumentException("k is 1 to 1000; found " + k);
+      throw new IllegalArgumentException("k must be between 1 and 1000; found " + k);
     }
     if (!(textWeight > 0)) {
-      throw new IllegalArgumentException("the text's weight must be over 0; found " + textWeight);
+      throw new IllegalArgumentException("text weight must be greater than 0; found " + textWeight);
     }
     if (idsOnly && vectors) {
       throw new IllegalArgumentException("withIdsOnly() and withVectors() are mutually exclusive");
@@ -37,44 +54,80 @@ public record SearchOptions(
     textFields = List.copyOf(textFields);
   }
 
-  /** The k nearest, without their vectors. */
+  /**
+   * Returns options that find the k best documents, without their vectors.
+   *
+   * @param k the maximum number of hits, 1 to 1,000
+   * @return the new options
+   * @throws IllegalArgumentException if k is less than 1
+   */
   public static SearchOptions nearest(int k) {
     return new SearchOptions(k, Filter.all(), false, false, List.of(), false, 1, false);
   }
 
-  /** Of those that match. */
-  public SearchOptions where(Filter wanted) {
-    return new SearchOptions(k, wanted, vectors, exact, textFields, allWords, textWeight, idsOnly);
+  /**
+   * Returns a copy that searches only the documents that match a filter.
+   *
+   * @param newFilter the filter, which replaces any set earlier
+   * @return the new options
+   */
+  public SearchOptions where(Filter newFilter) {
+    return new SearchOptions(
+        k, newFilter, vectors, exact, textFields, allWords, textWeight, idsOnly);
   }
 
+  /**
+   * {@return a copy whose hits include their vectors}
+   *
+   * @throws IllegalArgumentException if these options request IDs only
+   */
   public SearchOptions withVectors() {
     return new SearchOptions(k, filter, true, exact, textFields, allWords, textWeight, idsOnly);
   }
 
-  /** Slower with many vectors, and the same on every node. */
-  public SearchOptions exactly() {
+  /**
+   * {@return a copy that compares the query with every vector} An exact search is slower in a large
+   * collection, but returns the same hits on every node.
+   */
+  public SearchOptions withExactSearch() {
     return new SearchOptions(k, filter, vectors, true, textFields, allWords, textWeight, idsOnly);
   }
 
+  /**
+   * Returns a copy that restricts full-text search to the given fields.
+   *
+   * @param names the names of text fields of the collection, or none for all of them
+   * @return the new options
+   */
   public SearchOptions inFields(String... names) {
     return new SearchOptions(
         k, filter, vectors, exact, List.of(names), allWords, textWeight, idsOnly);
   }
 
+  /** {@return a copy that matches only documents that contain every search term} */
   public SearchOptions withAllWords() {
     return new SearchOptions(k, filter, vectors, exact, textFields, true, textWeight, idsOnly);
   }
 
+  /**
+   * Returns a copy with the given weight for the full-text rank in a hybrid search.
+   *
+   * @param weight the weight relative to the vector rank, greater than 0 and at most 1,000; the
+   *     default is 1
+   * @return the new options
+   * @throws IllegalArgumentException if the weight is not positive
+   */
   public SearchOptions withTextWeight(double weight) {
     return new SearchOptions(k, filter, vectors, exact, textFields, allWords, weight, idsOnly);
   }
 
   /**
-   * Returns options for hits that have only an ID, a version and a score. Use this when k whole
+   * Returns a copy whose hits have only an ID, a version and a score. Use this when k complete
    * documents would exceed the 3 MiB limit of a response, and read them in batches with {@link
    * DocumentCollection#getAll}.
    *
-   * @throws IllegalArgumentException if vectors are requested
+   * @return the new options
+   * @throws IllegalArgumentException if these options request vectors
    */
   public SearchOptions withIdsOnly() {
     return new SearchOptions(k, filter, vectors, exact, textFields, allWords, textWeight, true);

@@ -4,48 +4,86 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The best documents.
+ * Reports the result of a search. Immutable.
  *
- * @param hits best first; equally good ones by id
- * @param exact no better document exists in the state that was read
+ * @param hits the hits, best first; ties are ordered by document ID
+ * @param exact whether the hits are guaranteed to be the best in the state that was read
+ * @param header the response header, which identifies the node that served the read and how fresh
+ *     its data was
  */
-public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader evidence) {
+public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader header) {
+  /**
+   * Creates a result, copying the list of hits.
+   *
+   * @param hits the hits, best first
+   * @param exact whether the hits are guaranteed to be the best in the state that was read
+   * @param header the response header, which identifies the node that served the read and how fresh
+   *     its data was
+   */
   public SearchResult {
     hits = List.copyOf(hits);
   }
 
   /**
-   * A document that was found.
+   * Holds one document that a search found. Immutable.
    *
-   * @param score higher is better: of vectors see {@link DistanceMetric}, of words BM25, of both a
-   *     sum of what the two ranks are worth
-   * @param distance lower is better
-   * @param excerpts where the words are that were searched for; one at most of each field
+   * @param document the document
+   * @param score the relevance, where higher is better; it is defined by the {@link DistanceMetric}
+   *     for a vector search, by BM25 for a full-text search, and by the fused ranks for a hybrid
+   *     search
+   * @param distance the distance from the query, where lower is better
+   * @param highlights the passages that contain the search terms, at most one per field
    */
-  public record Hit(Document document, double score, double distance, List<Excerpt> excerpts) {
+  public record Hit(Document document, double score, double distance, List<Highlight> highlights) {
+    /**
+     * Creates a hit, copying the list of highlights.
+     *
+     * @param document the document
+     * @param score the relevance, where higher is better
+     * @param distance the distance from the query, where lower is better
+     * @param highlights the passages that contain the search terms, at most one per field
+     */
     public Hit {
-      excerpts = List.copyOf(excerpts);
+      highlights = List.copyOf(highlights);
     }
   }
 
-  /** Some 200 characters of a field, in pieces. */
-  public record Excerpt(String field, List<Piece> pieces) {
-    public Excerpt {
-      pieces = List.copyOf(pieces);
+  /**
+   * Holds a passage of about 200 characters that contains search terms. Immutable.
+   *
+   * @param field the name of the text field
+   * @param fragments the consecutive fragments of the passage
+   */
+  public record Highlight(String field, List<Fragment> fragments) {
+    /**
+     * Creates a highlight, copying the list of fragments.
+     *
+     * @param field the name of the text field
+     * @param fragments the consecutive fragments of the passage
+     */
+    public Highlight {
+      fragments = List.copyOf(fragments);
     }
 
-    /** With something before and after each word that was searched for. */
-    public String marked(String before, String after) {
-      return pieces.stream()
-          .map(piece -> piece.match() ? before + piece.text() + after : piece.text())
+    /**
+     * Returns the passage with a marker around each matched term. The passage is not escaped.
+     *
+     * @param before the text to insert before each match
+     * @param after the text to insert after each match
+     * @return the marked passage
+     */
+    public String format(String before, String after) {
+      return fragments.stream()
+          .map(fragment -> fragment.match() ? before + fragment.text() + after : fragment.text())
           .collect(Collectors.joining());
     }
   }
 
   /**
-   * A part of an excerpt.
+   * Holds one fragment of a highlighted passage. Immutable.
    *
-   * @param match it is a word that was searched for
+   * @param text the text of the fragment
+   * @param match whether the fragment matches a search term
    */
-  public record Piece(String text, boolean match) {}
+  public record Fragment(String text, boolean match) {}
 }

@@ -1,13 +1,18 @@
 package io.quorate.client;
 
 /**
- * The session of this client expired or was lost, and with it the results of earlier writes. Later
- * calls use a new session.
+ * Indicates that the client's session expired or was lost, together with the recorded results of
+ * its earlier writes. Later calls use a new session.
  */
 public final class SessionExpiredException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public SessionExpiredException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public SessionExpiredException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -1,10 +1,15 @@
 package io.quorate.client;
 
-/** No node could prove the staleness bound within the deadline. */
+/** Indicates that no node could guarantee the staleness bound of a read before the timeout. */
 public final class StalenessNotMetException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public StalenessNotMetException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public StalenessNotMetException(ErrorDetails details) {
+    super(details);
   }
 }

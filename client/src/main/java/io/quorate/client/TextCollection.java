@@ -5,7 +5,21 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** Documents that are written as texts and found by texts that are like them. Any thread. */
+/**
+ * Stores texts as documents and searches them by similarity, using an {@link Embedder} to compute
+ * the vectors. Obtain an instance from {@link DocumentCollection#withEmbeddings}.
+ *
+ * <p>Instances are immutable and thread-safe. Every method blocks, and propagates any exception
+ * that the embedder throws.
+ *
+ * <pre>{@code
+ * var collection = client.collection("notes");
+ * collection.createIfAbsent(CollectionOptions.vectors(256, DistanceMetric.COSINE));
+ * TextCollection notes = collection.withEmbeddings(Embedder.hashing(256), "text");
+ * notes.insert("Connections are pooled.");
+ * SearchResult result = notes.search("connection pool", 10);
+ * }</pre>
+ */
 public final class TextCollection {
   private final DocumentCollection collection;
   private final Embedder embedder;
@@ -18,9 +32,12 @@ public final class TextCollection {
   }
 
   /**
-   * A new document with an id of its own.
+   * Inserts a text as a new document with a random UUID as its ID.
    *
-   * @return the id
+   * @param text the text to embed and store
+   * @return the ID of the new document
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   public String insert(String text) {
     var id = UUID.randomUUID().toString();
@@ -28,10 +45,31 @@ public final class TextCollection {
     return id;
   }
 
+  /**
+   * Inserts a text as a new document.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param text the text to embed and store
+   * @param metadata additional metadata fields; see {@link Document} for the supported types
+   * @return the document's new version, and the acknowledgment of the write
+   * @throws PreconditionFailedException if a document with this ID already exists
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   public WriteDocumentsResult insert(String id, String text, Map<String, ?> metadata) {
     return collection.insert(document(id, text, metadata));
   }
 
+  /**
+   * Creates or replaces a document with the given text.
+   *
+   * @param id the document ID, 1 to 512 bytes in UTF-8
+   * @param text the text to embed and store
+   * @param metadata additional metadata fields; see {@link Document} for the supported types
+   * @return the document's new version, and the acknowledgment of the write
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   public WriteDocumentsResult upsert(String id, String text, Map<String, ?> metadata) {
     return collection.upsert(document(id, text, metadata));
   }
@@ -43,7 +81,7 @@ public final class TextCollection {
   private List<Document> embed(List<Document> documents) {
     var texts = documents.stream().map(this::text).toList();
     List<float[]> vectors = texts.isEmpty() ? List.of() : embedder.embed(texts);
-    if (vectors.size() != texts.size() || vectors.stream().anyMatch(each -> each.length == 0)) {
+    if (vectors.size() != texts.size() || vectors.stream().anyMatch(vector -> vector.length == 0)) {
       throw new IllegalStateException(
           "the embedder did not return exactly one non-empty vector for each of %d texts"
               .formatted(texts.size()));
@@ -61,25 +99,57 @@ public final class TextCollection {
         "document \"%s\" has no string in field \"%s\"".formatted(document.id(), field));
   }
 
-  /** The documents whose texts are most like this one. */
+  /**
+   * Finds the documents whose vectors are nearest to the vector of a query text.
+   *
+   * @param text the query text
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
   public SearchResult search(String text, SearchOptions options) {
     return collection.search(embedder.embed(text), options);
   }
 
+  /**
+   * Finds the k documents whose vectors are nearest to the vector of a query text.
+   *
+   * @param text the query text
+   * @param k the maximum number of hits, 1 to 1,000
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
   public SearchResult search(String text, int k) {
     return search(text, SearchOptions.nearest(k));
   }
 
-  /** As above; documents with the same words come first. The field must be a text field. */
-  public SearchResult searchWithWords(String text, SearchOptions options) {
+  /**
+   * Runs a hybrid search, which combines vector similarity with full-text search so that documents
+   * containing the query's terms rank higher. The field that stores the texts must be one of the
+   * collection's text fields.
+   *
+   * @param text the query text
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws QuorateException if the call fails or times out
+   */
+  public SearchResult hybridSearch(String text, SearchOptions options) {
     return collection.search(embedder.embed(text), text, options.inFields(field));
   }
 
-  /** Inserts texts without other metadata; see {@link #insertAll(List)}. */
+  /**
+   * Inserts texts without other metadata, as {@link #insertAll(List)} does.
+   *
+   * @param textsById at most 1,000 texts, by document ID
+   * @return the versions of the documents, and the acknowledgment of the write
+   * @throws PreconditionFailedException if any of the documents already exists; nothing was written
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
   public WriteDocumentsResult insertAll(Map<String, String> textsById) {
     return insertAll(
         textsById.entrySet().stream()
-            .map(each -> Document.of(each.getKey()).with(field, each.getValue()))
+            .map(entry -> Document.of(entry.getKey()).with(field, entry.getValue()))
             .toList());
   }
 
@@ -87,7 +157,12 @@ public final class TextCollection {
    * Computes the vector of each document from its text field, and inserts the documents as {@link
    * DocumentCollection#insert(List)} does. Nothing is written if the embedder fails.
    *
+   * @param documents at most 1,000 documents and 2 MiB, including the vectors
+   * @return the versions of the documents, and the acknowledgment of the write
    * @throws IllegalArgumentException if a document has no string in the text field
+   * @throws PreconditionFailedException if any of the documents already exists; nothing was written
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
    */
   public WriteDocumentsResult insertAll(List<Document> documents) {
     return collection.insert(embed(documents));

@@ -1,10 +1,15 @@
 package io.quorate.client;
 
-/** A key, a value, a transaction or a message is over its limit. */
+/** Indicates that a key, a value, a transaction or a message exceeds its size limit. */
 public final class TooLargeException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public TooLargeException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public TooLargeException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -4,23 +4,35 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The cluster as the nodes last described it to this client.
+ * Describes the cluster's members and leader, as last reported to this client. Immutable.
  *
- * @param leader gRPC address; empty while none is known
+ * @param term the latest known Raft term
+ * @param leader the leader's gRPC address; empty if none is known
+ * @param nodes the members of the cluster
  */
 public record Topology(long term, Optional<String> leader, List<Node> nodes) {
+  /**
+   * Creates a topology, copying the list of nodes.
+   *
+   * @param term the latest known Raft term
+   * @param leader the leader's gRPC address
+   * @param nodes the members of the cluster
+   */
   public Topology {
     nodes = List.copyOf(nodes);
   }
 
   /**
-   * A member.
+   * Describes one member of the cluster. Immutable.
    *
-   * @param address gRPC, {@code host:port}
-   * @param serving false while it is to be given no reads: it is too far behind, or a standby
-   * @param id UUID of its data directory
-   * @param region where it is; empty = it has not said
-   * @param readWeight its share of reads, compared with others
+   * @param name the name of the node
+   * @param address the gRPC address, {@code host:port}
+   * @param voter whether the node votes in elections
+   * @param serving whether clients should read from the node; false if it lags too far behind or is
+   *     a standby
+   * @param id the UUID of the node's data directory
+   * @param region the node's region; empty if the node has not reported one
+   * @param readWeight the node's share of reads, relative to the other nodes
    */
   public record Node(
       String name,

@@ -4,37 +4,67 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Operations that take effect together, if all comparisons hold, or else the others do:
+ * Specifies an atomic if-then-else. If all comparisons hold, the first list of operations is
+ * applied; otherwise, the second list is. Execute it with {@link Kv#transaction}. Immutable.
  *
  * <pre>{@code
  * Transaction.when(Compare.version("stock").equalTo(3))
  *     .then(Op.put("stock", "9"), Op.put("order/17", "1"))
  *     .otherwise(Op.get("stock"))
  * }</pre>
+ *
+ * <p>A transaction may have at most 512 comparisons and operations in both branches together, with
+ * at most 2 MiB of keys and values.
+ *
+ * @param compares the comparisons
+ * @param then the operations to apply if all comparisons hold
+ * @param otherwise the operations to apply if any comparison fails
  */
 public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherwise) {
+  /**
+   * Creates a transaction, copying the lists.
+   *
+   * @param compares the comparisons
+   * @param then the operations to apply if all comparisons hold
+   * @param otherwise the operations to apply if any comparison fails
+   */
   public Transaction {
     compares = List.copyOf(compares);
     then = List.copyOf(then);
     otherwise = List.copyOf(otherwise);
   }
 
-  /** Starts one; without comparisons it always succeeds. */
+  /**
+   * Starts a transaction with the given comparisons and no operations.
+   *
+   * @param compares the comparisons; without any, the transaction always succeeds
+   * @return the new transaction
+   */
   public static Transaction when(Compare... compares) {
     return new Transaction(List.of(compares), List.of(), List.of());
   }
 
-  /** Adds to what happens if all comparisons hold. */
+  /**
+   * Returns a copy with more operations to apply if all comparisons hold.
+   *
+   * @param operations the operations to append, in order
+   * @return the new transaction
+   */
   public Transaction then(Op... operations) {
-    return new Transaction(compares, joined(then, operations), otherwise);
+    return new Transaction(compares, concat(then, operations), otherwise);
   }
 
-  /** Adds to what happens if one does not. */
+  /**
+   * Returns a copy with more operations to apply if any comparison fails.
+   *
+   * @param operations the operations to append, in order
+   * @return the new transaction
+   */
   public Transaction otherwise(Op... operations) {
-    return new Transaction(compares, then, joined(otherwise, operations));
+    return new Transaction(compares, then, concat(otherwise, operations));
   }
 
-  private static List<Op> joined(List<Op> before, Op... more) {
-    return Stream.concat(before.stream(), Stream.of(more)).toList();
+  private static List<Op> concat(List<Op> existing, Op... added) {
+    return Stream.concat(existing.stream(), Stream.of(added)).toList();
   }
 }

@@ -3,13 +3,21 @@ package io.quorate.client;
 import java.util.List;
 
 /**
- * A transaction that was decided.
+ * Reports the result of a transaction. Immutable.
  *
- * @param succeeded true: all comparisons held and {@code then} took effect; false: {@code
- *     otherwise} did
- * @param results one for each operation of the branch that took effect, in order
+ * @param succeeded whether all comparisons held; if true, {@link Transaction#then()} was applied,
+ *     and if false, {@link Transaction#otherwise()} was
+ * @param results the result of each operation in the branch that ran, in order
+ * @param write the acknowledgment of the write
  */
 public record TransactionResult(boolean succeeded, List<OpResult> results, WriteInfo write) {
+  /**
+   * Creates a result, copying the list.
+   *
+   * @param succeeded whether all comparisons held
+   * @param results the result of each operation in the branch that ran, in order
+   * @param write the acknowledgment of the write
+   */
   public TransactionResult {
     results = List.copyOf(results);
   }

@@ -1,13 +1,18 @@
 package io.quorate.client;
 
 /**
- * No node could serve the call: no leader, not ready, shutting down, unreachable, or this client
- * was closed.
+ * Indicates that no node could serve a call. The cluster has no leader, the nodes are unreachable,
+ * not ready or shutting down, or this client is closed.
  */
 public final class UnavailableException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public UnavailableException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public UnavailableException(ErrorDetails details) {
+    super(details);
   }
 }

@@ -4,23 +4,33 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes that a member has logged, and that no member who answers knows to be committed. A recovery
- * puts them into force, although they may never have been acknowledged.
+ * Describes the writes that a member has in its log, but that no reachable member knows to be
+ * committed. A recovery commits these writes, although they may never have been acknowledged.
+ * Immutable.
  *
- * @param operations of clients, on keys and documents
- * @param targets what they may change, each once; the first 100
- * @param truncated there are more targets
+ * @param operations the number of client operations on keys and documents
+ * @param targets the first 100 distinct targets that the writes may change
+ * @param truncated whether there are more targets than those listed
  */
 public record UncommittedWrites(long operations, List<Target> targets, boolean truncated) {
   /**
-   * A key, a range of keys, a document, or a whole collection.
+   * Identifies a key, a key range, a document or an entire collection. Immutable.
    *
-   * @param collection empty = {@code key} is a key; else {@code key} is the id of a document in it,
-   *     or empty for any of them
-   * @param end of a range that begins with {@code key}, exclusive; no bytes = to the last key
+   * @param collection the name of the collection, or an empty string for a key or a key range
+   * @param key the key, the start of the range or the document ID; empty for all documents of the
+   *     collection
+   * @param end the exclusive end of the range, present only for a range; an empty byte string means
+   *     no upper bound
    */
   public record Target(String collection, Bytes key, Optional<Bytes> end) {}
 
+  /**
+   * Creates a description, copying the list of targets.
+   *
+   * @param operations the number of client operations on keys and documents
+   * @param targets the first 100 distinct targets that the writes may change
+   * @param truncated whether there are more targets than those listed
+   */
   public UncommittedWrites {
     targets = List.copyOf(targets);
   }

@@ -1,10 +1,18 @@
 package io.quorate.client;
 
-/** A safety check refused it; the message says what would be lost or stop. */
+/**
+ * Indicates that a safety check rejected an administrative operation. The message says which data
+ * would be lost or what would become unavailable.
+ */
 public final class UnsafeOperationException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public UnsafeOperationException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public UnsafeOperationException(ErrorDetails details) {
+    super(details);
   }
 }

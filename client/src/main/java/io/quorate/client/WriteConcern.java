@@ -4,67 +4,112 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a write waits for before it is acknowledged.
+ * Specifies the condition that a write must meet before it is acknowledged. Use the constants or
+ * {@link #members(int)}. Immutable.
  *
- * @param members how many members, for {@link Kind#MEMBERS}; otherwise 0
- * @param applied the same members must have applied it too
+ * <p>If a write is committed but does not meet its concern before the timeout, the call throws
+ * {@link ConcernNotMetException}.
+ *
+ * @param kind the members that must store the write
+ * @param members the number of members for {@link Kind#MEMBERS}, and 0 for any other kind
+ * @param applied whether those members must also have applied the write
  */
 public record WriteConcern(Kind kind, int members, boolean applied) {
 
+  /** Selects the members that must store a write before it is acknowledged. */
   public enum Kind {
     /**
-     * What the cluster's mode demands: a majority in consensus mode; with one primary, as many
-     * members as its rule says.
+     * Waits for the write quorum of the cluster's mode: a majority in consensus mode, or the
+     * configured quorum in primary-replica mode.
      */
     DEFAULT,
-    /** Committed, and applied on the leader. */
+    /** Waits until a majority has stored the write and the leader has applied it. */
     MAJORITY,
-    /** Fsynced by every voter and every counted learner. */
+    /**
+     * Waits until every voter and learner has fsynced the write. Witnesses, and learners that are
+     * waiting to become voters, do not count.
+     */
     ALL,
-    /** Fsynced by so many members, the leader included. */
+    /** Waits until a given number of members, including the leader, have fsynced the write. */
     MEMBERS,
-    /** Fsynced by the leader; may be rolled back. */
+    /**
+     * Requires only that the leader has fsynced the write, so the write may be rolled back. The
+     * cluster may wait for more members than requested.
+     */
     LOCAL,
-    /** As {@link #DEFAULT}, but a put is never {@linkplain PutResult#tentative tentative}. */
+    /**
+     * Behaves like {@link #DEFAULT}, except that a put is never {@linkplain PutResult#tentative
+     * tentative}, that is, acknowledged before it is committed.
+     */
     COMMITTED
   }
 
+  /** Waits for the write quorum of the cluster's mode; see {@link Kind#DEFAULT}. */
   public static final WriteConcern DEFAULT = new WriteConcern(Kind.DEFAULT, 0, false);
+
+  /** Waits for a majority of the members; see {@link Kind#MAJORITY}. */
   public static final WriteConcern MAJORITY = new WriteConcern(Kind.MAJORITY, 0, false);
+
+  /** Waits for all members; see {@link Kind#ALL}. */
   public static final WriteConcern ALL = new WriteConcern(Kind.ALL, 0, false);
+
+  /** Requires only the leader; see {@link Kind#LOCAL}. */
   public static final WriteConcern LOCAL = new WriteConcern(Kind.LOCAL, 0, false);
+
+  /** Waits until the write is committed; see {@link Kind#COMMITTED}. */
   public static final WriteConcern COMMITTED = new WriteConcern(Kind.COMMITTED, 0, false);
 
+  /**
+   * Validates the write concern.
+   *
+   * @param kind the members that must store the write
+   * @param members the number of members for {@link Kind#MEMBERS}, and 0 for any other kind
+   * @param applied whether those members must also have applied the write
+   * @throws IllegalArgumentException if the number of members is less than 1 for {@link
+   *     Kind#MEMBERS}, or is not 0 for any other kind
+   */
   public WriteConcern {
     if (kind == Kind.MEMBERS ? members < 1 : members != 0) {
       throw new IllegalArgumentException(
-          "a concern counts at least 1 member, or is majority, all or local; found " + members);
+          "write concern must require at least 1 member, or be a named level such as majority, all"
+              + " or local; found "
+              + members);
     }
   }
 
   /**
-   * Fsynced by {@code count} members, the leader included; 2 is what others call semi-synchronous.
+   * Returns a write concern that waits until a number of members have fsynced the write. A count of
+   * 2 corresponds to semi-synchronous replication.
+   *
+   * @param count the number of members including the leader, from 1 to the number of members that
+   *     store data
+   * @return the write concern
+   * @throws IllegalArgumentException if the count is less than 1
    */
   public static WriteConcern members(int count) {
     return new WriteConcern(Kind.MEMBERS, count, false);
   }
 
-  /** The same, and applied by the same members. */
+  /** {@return a copy that also waits until the same members have applied the write} */
   public WriteConcern withApplied() {
     return new WriteConcern(kind, members, true);
   }
 
   /**
-   * Reads {@code default}, {@code committed}, {@code local} (or {@code primary}), {@code majority},
-   * {@code all} or a number of members, each possibly followed by {@code :applied}.
+   * Parses a write concern, ignoring case.
    *
-   * @throws IllegalArgumentException when it is none of these; the message names the nearest
+   * @param text {@code "default"}, {@code "committed"}, {@code "local"} (or {@code "primary"}),
+   *     {@code "majority"}, {@code "all"} or a number of members, optionally followed by {@code
+   *     ":applied"}
+   * @return the write concern
+   * @throws IllegalArgumentException if the input is not a valid write concern; the message
+   *     suggests the closest one
    */
   public static WriteConcern parse(String text) {
     var colon = text.indexOf(':');
     var name = (colon < 0 ? text : text.substring(0, colon)).toLowerCase(Locale.ROOT);
     if (colon >= 0 && !text.substring(colon + 1).equalsIgnoreCase("applied")) {
-      throw Spelling.unknown("concern suffix", text.substring(colon + 1), List.of("applied"));
+      throw UnknownNames.exception("concern suffix", text.substring(colon + 1), List.of("applied"));
     }
     var concern = parseKind(name);
     return colon < 0 ? concern : concern.withApplied();
@@ -81,7 +126,7 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
       case "all" -> ALL;
       case "local", "primary" -> LOCAL;
       default ->
-          throw Spelling.unknown(
+          throw UnknownNames.exception(
               "concern",
               name,
               List.of("default", "committed", "local", "primary", "majority", "all", "2"));

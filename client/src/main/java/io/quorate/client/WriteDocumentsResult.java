@@ -3,17 +3,24 @@ package io.quorate.client;
 import java.util.List;
 
 /**
- * Documents that were written.
+ * Reports the result of writing documents. Immutable.
  *
- * @param versions which they have now, in their order; none when the concern was LOCAL and they are
- *     not known yet
+ * @param versions the new versions, in the order of the documents; empty if the write concern was
+ *     {@link WriteConcern#LOCAL} and the versions are not known yet
+ * @param write the acknowledgment of the write
  */
 public record WriteDocumentsResult(List<Long> versions, WriteInfo write) {
+  /**
+   * Creates a result, copying the list of versions.
+   *
+   * @param versions the new versions, in the order of the documents
+   * @param write the acknowledgment of the write
+   */
   public WriteDocumentsResult {
     versions = List.copyOf(versions);
   }
 
-  /** Of the first; 0 = it is not known. */
+  /** {@return the new version of the first document, or 0 if it is not known} */
   public long version() {
     return versions.isEmpty() ? 0 : versions.get(0);
   }

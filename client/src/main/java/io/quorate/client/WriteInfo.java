@@ -3,15 +3,17 @@ package io.quorate.client;
 import java.util.List;
 
 /**
- * What a write's acknowledgement says of itself.
+ * Describes the acknowledgment of a write. Immutable.
  *
- * @param token read with {@link Consistency#atLeast} to see this write
- * @param concern what was waited for
- * @param acknowledgedBy names of the nodes known to hold it when the reply was made
- * @param duplicate answered from the session's recorded results: an earlier attempt of this same
- *     call had taken effect
- * @param operationId names the write for ever
- * @param node name of the leader that ordered it
+ * @param token the consistency token of the write; pass it to {@link Consistency#atLeast} to read
+ *     this write
+ * @param concern the write concern that the write waited for
+ * @param acknowledgedBy the names of the nodes known to have stored the write when it was
+ *     acknowledged
+ * @param duplicate whether an earlier attempt of the same call had already been applied; the
+ *     response then came from the session's recorded results
+ * @param operationId the permanent ID of the write
+ * @param node the name of the leader that ordered the write
  */
 public record WriteInfo(
     ConsistencyToken token,
@@ -20,6 +22,17 @@ public record WriteInfo(
     boolean duplicate,
     OperationId operationId,
     String node) {
+  /**
+   * Creates an acknowledgment, copying the list of nodes.
+   *
+   * @param token the consistency token of the write
+   * @param concern the write concern that the write waited for
+   * @param acknowledgedBy the names of the nodes known to have stored the write when it was
+   *     acknowledged
+   * @param duplicate whether an earlier attempt of the same call had already been applied
+   * @param operationId the permanent ID of the write
+   * @param node the name of the leader that ordered the write
+   */
   public WriteInfo {
     acknowledgedBy = List.copyOf(acknowledgedBy);
   }

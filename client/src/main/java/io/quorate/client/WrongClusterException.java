@@ -1,13 +1,19 @@
 package io.quorate.client;
 
 /**
- * Another cluster answers where this client's was, or the token is of another one. A client stays
- * in the cluster that it reached first: make a new one to go on with the other.
+ * Indicates that a node or a consistency token belongs to a different cluster than this client. A
+ * client stays bound to the first cluster that it reaches; create a new client to use another
+ * cluster.
  */
 public final class WrongClusterException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  public WrongClusterException(ErrorDetails failure) {
-    super(failure);
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public WrongClusterException(ErrorDetails details) {
+    super(details);
   }
 }

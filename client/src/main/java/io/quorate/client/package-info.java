@@ -1,19 +1,26 @@
 /**
- * The Java client: what an application calls.
+ * The Java client for Quorate.
  *
- * <p>{@link io.quorate.client.QuorateClient} is made by its builder, is safe for all threads, and
- * is meant to live as long as the application. Its views ({@link io.quorate.client.Kv}, {@link
- * io.quorate.client.Leases}, {@link io.quorate.client.Admin}) are immutable and cheap. Everything
- * is asynchronous underneath ({@code kv().async()}); the blocking calls wait for the same futures.
+ * <p>Create a {@link io.quorate.client.QuorateClient} with its builder or from a connection string.
+ * The client is thread-safe and should live as long as the application. Its views, such as {@link
+ * io.quorate.client.Kv}, {@link io.quorate.client.Leases} and {@link io.quorate.client.Admin}, are
+ * immutable and cheap to create. The implementation is asynchronous ({@code kv().async()}), and
+ * blocking calls wait for the same futures.
  *
- * <p>Three promises shape it. <b>Every call ends</b>: one deadline covers all its retries, and it
- * ends then whatever the nodes do. <b>A write happens once</b>: it carries a session and a
- * sequence, every retry carries the same pair, to whichever node. <b>The outcome is honest</b>: a
- * {@link io.quorate.client.QuorateException} says APPLIED, NOT_APPLIED or UNKNOWN, and UNKNOWN can
- * be settled with {@link io.quorate.client.QuorateClient#resolve}.
+ * <p>The client makes three guarantees:
  *
- * <p>Signatures use JDK types and this package only; gRPC and protobuf are confined to {@code
- * internal}.
+ * <ul>
+ *   <li><b>Every call terminates.</b> One deadline covers a call and all of its retries, regardless
+ *       of how the nodes behave.
+ *   <li><b>A write is applied at most once.</b> Each write carries a session ID and a sequence
+ *       number, and every retry carries the same pair, whichever node receives it.
+ *   <li><b>Failures report their outcome.</b> A {@link io.quorate.client.QuorateException} says
+ *       whether the operation was applied, was not applied, or has an unknown outcome. {@link
+ *       io.quorate.client.QuorateClient#resolve} determines an unknown outcome.
+ * </ul>
+ *
+ * <p>Signatures use only JDK types and the types of this package. gRPC and protobuf are confined to
+ * the {@code internal} package.
  */
 @NullMarked
 package io.quorate.client;

@@ -15,36 +15,36 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 
-/** How a client reaches nodes: by which address, and how long that may take. */
+/** Tests which addresses the client uses to reach nodes, and how long connecting may take. */
 class AddressesTest {
-  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(30);
 
   @Test
-  void nodesAreReachedByIpv6() {
+  void connectsOverIpv6() {
     try (var cluster = new FakeCluster(3, 0, "::1");
         var client = cluster.client().build()) {
       assertTrue(cluster.endpoints().get(0).startsWith("[::1]:"));
-      client.awaitReady(LONG);
-      assertEquals(1, client.kv().withTimeout(LONG).put("a", "1").version());
+      client.awaitReady(LONG_TIMEOUT);
+      assertEquals(1, client.kv().withTimeout(LONG_TIMEOUT).put("a", "1").version());
     }
   }
 
   @Test
-  void aNodeThatIsFarAwayIsReachedWithinTheCallersDeadline() {
+  void connectsToAHighLatencyNodeWithinTheDeadline() {
     try (var cluster = new FakeCluster(1);
         var client = cluster.client().build()) {
-      cluster.greetingMs = 1_500;
-      client.awaitReady(LONG);
+      cluster.firstFrameDelayMs = 1_500;
+      client.awaitReady(LONG_TIMEOUT);
     }
   }
 
   @Test
-  void aPromotionDoesNotWaitForAFirstNodeThatStandsStill() throws IOException {
+  void promotionSkipsAnUnresponsiveFirstNode() throws IOException {
     try (var cluster = new FakeCluster(1);
-        var silent = new ServerSocket(0);
+        var unresponsive = new ServerSocket(0);
         var client =
             QuorateClient.builder()
-                .endpoints("127.0.0.1:" + silent.getLocalPort(), cluster.endpoints().get(0))
+                .endpoints("127.0.0.1:" + unresponsive.getLocalPort(), cluster.endpoints().get(0))
                 .build()) {
       var replication = client.replication().withTimeout(Duration.ofSeconds(10));
       assertEquals("n1", replication.planPromotion("").to());
@@ -53,10 +53,10 @@ class AddressesTest {
   }
 
   @Test
-  void aPromotionThatReachedNobodyIsKnownToHaveHadNoEffect() throws IOException {
-    try (var silent = new ServerSocket(0);
+  void promotionThatReachesNoNodeIsNotApplied() throws IOException {
+    try (var unresponsive = new ServerSocket(0);
         var client =
-            QuorateClient.builder().endpoints("127.0.0.1:" + silent.getLocalPort()).build()) {
+            QuorateClient.builder().endpoints("127.0.0.1:" + unresponsive.getLocalPort()).build()) {
       var replication = client.replication().withTimeout(Duration.ofMillis(700));
       var failure = assertThrows(QuorateException.class, () -> replication.promote("", false));
       assertEquals(Outcome.NOT_APPLIED, failure.outcome());
@@ -64,36 +64,36 @@ class AddressesTest {
   }
 
   @Test
-  void theLeaderIsKnownWhereOnlyTheEndpointsGivenCanBeUsed() {
+  void findsTheLeaderWhenOnlySeedAddressesAreReachable() {
     var warnings = new ArrayList<String>();
     var grpc = Logger.getLogger("io.grpc");
     var listener = listener(warnings);
     grpc.addHandler(listener);
     try (var cluster = new FakeCluster(3);
         var client = cluster.client().build()) {
-      cluster.hidden = true;
-      client.awaitReady(LONG);
-      var kv = client.kv().withTimeout(LONG);
-      var primary = kv.withPreference(ReadPreference.PRIMARY);
-      assertEquals("n1", primary.get("a").evidence().node());
+      cluster.advertiseUnreachable = true;
+      client.awaitReady(LONG_TIMEOUT);
+      var kv = client.kv().withTimeout(LONG_TIMEOUT);
+      var primary = kv.withReadPreference(ReadPreference.PRIMARY);
+      assertEquals("n1", primary.get("a").header().node());
       cluster.elect(cluster.node(3));
       await().until(() -> client.topology().term() == 2);
-      var secondary = kv.withPreference(ReadPreference.SECONDARY);
+      var secondary = kv.withReadPreference(ReadPreference.SECONDARY);
       for (var i = 0; i < 4; i++) {
-        assertTrue(List.of("n1", "n2").contains(secondary.get("a").evidence().node()));
+        assertTrue(List.of("n1", "n2").contains(secondary.get("a").header().node()));
       }
-      assertEquals("n3", primary.get("a").evidence().node());
+      assertEquals("n3", primary.get("a").header().node());
       assertEquals(List.of(), warnings);
     } finally {
       grpc.removeHandler(listener);
     }
   }
 
-  private static Handler listener(List<String> heard) {
+  private static Handler listener(List<String> messages) {
     return new Handler() {
       @Override
       public synchronized void publish(LogRecord line) {
-        heard.add(line.getMessage());
+        messages.add(line.getMessage());
       }
 
       @Override

@@ -14,7 +14,7 @@ class ArchitectureTest {
           .importPackages("io.quorate.client");
 
   @Test
-  void grpcTheProtocolAndTheRecorderStayInternal() {
+  void publicApiDoesNotDependOnGrpcProtobufOrTheRecorder() {
     noClasses()
         .that()
         .resideOutsideOfPackage("io.quorate.client.internal..")

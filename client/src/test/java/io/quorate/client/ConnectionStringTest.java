@@ -16,7 +16,7 @@ class ConnectionStringTest {
   }
 
   @Test
-  void saysEverythingThatTheBuilderCan() {
+  void parsesAllOptions() {
     var settings =
         parse(
             "quorate://n1:7400,n2,[::1]:7420/?consistency=bounded:500ms&timeout=3s&concern=all:applied"
@@ -24,8 +24,8 @@ class ConnectionStringTest {
     assertEquals(List.of("n1:7400", "n2:7400", "[::1]:7420"), settings.endpoints());
     assertEquals(Consistency.bounded(Duration.ofMillis(500)), settings.consistency());
     assertEquals(Duration.ofSeconds(3), settings.timeout());
-    assertEquals(WriteConcern.ALL.withApplied(), settings.concern());
-    assertEquals(ReadPreference.NEAREST, settings.preference());
+    assertEquals(WriteConcern.ALL.withApplied(), settings.writeConcern());
+    assertEquals(ReadPreference.NEAREST, settings.readPreference());
     assertEquals("shop one", settings.clientName());
     assertEquals(5, settings.maxInFlight());
     assertEquals(8 << 20, settings.maxInFlightBytes());
@@ -56,13 +56,13 @@ class ConnectionStringTest {
     "quorate://my_db:7400, letters",
     "http://n1, quorate://",
   })
-  void whatIsWrongIsNamedWithWhatIsNearest(String text, String hint) {
-    var wrong = assertThrows(IllegalArgumentException.class, () -> parse(text));
-    assertTrue(String.valueOf(wrong.getMessage()).contains(hint), wrong.getMessage());
+  void rejectsInvalidInputWithAHint(String text, String hint) {
+    var failure = assertThrows(IllegalArgumentException.class, () -> parse(text));
+    assertTrue(String.valueOf(failure.getMessage()).contains(hint), failure.getMessage());
   }
 
   @Test
-  void aClientNeedsAnEndpoint() {
+  void requiresAValidEndpoint() {
     assertThrows(IllegalArgumentException.class, () -> QuorateClient.builder().build());
     assertThrows(IllegalArgumentException.class, () -> QuorateClient.builder().endpoints("n1"));
   }

@@ -17,20 +17,20 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class EmbedderTest {
-  private static final String ANSWER =
+  private static final String RESPONSE =
       "{\"data\":[{\"index\":1,\"embedding\":[3,4]},{\"index\":0,\"embedding\":[0.5,-1]}]}";
 
   @Test
-  void aServersVectorsAreInTheOrderOfTheTexts() throws IOException {
-    var asked = new AtomicReference<>("");
+  void returnsVectorsInInputOrder() throws IOException {
+    var requestBody = new AtomicReference<>("");
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         call -> {
-          asked.set(new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
-          var answer = ANSWER.getBytes(StandardCharsets.UTF_8);
-          call.sendResponseHeaders(200, answer.length);
-          call.getResponseBody().write(answer);
+          requestBody.set(new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+          var response = RESPONSE.getBytes(StandardCharsets.UTF_8);
+          call.sendResponseHeaders(200, response.length);
+          call.getResponseBody().write(response);
           call.close();
         });
     server.start();
@@ -40,7 +40,9 @@ class EmbedderTest {
       var vectors = embedder.embed(List.of("one", "two"));
       assertArrayEquals(new float[] {0.5f, -1}, vectors.get(0));
       assertArrayEquals(new float[] {3, 4}, vectors.get(1));
-      assertTrue(asked.get().contains("small") && asked.get().contains("two"), asked.get());
+      assertTrue(
+          requestBody.get().contains("small") && requestBody.get().contains("two"),
+          requestBody.get());
       assertThrows(UncheckedIOException.class, () -> embedder.embed(List.of("a", "b", "c")));
     } finally {
       server.stop(0);

@@ -70,7 +70,7 @@ class FailoverTest {
   }
 
   @Test
-  void aRedirectIsFollowedAtOnce() {
+  void followsARedirectImmediately() {
     var error =
         Error.newBuilder()
             .setCode(ErrorCode.NOT_LEADER)
@@ -84,9 +84,11 @@ class FailoverTest {
     assertEquals(1, received(3));
   }
 
-  /** The leader that is asked to remove itself is dropped by the client before it answers. */
+  /**
+   * A leader that removes itself disappears from the client's topology before its response arrives.
+   */
   @Test
-  void aCallIsNotCutOffBecauseItsNodeLeavesTheCluster() {
+  void completesACallWhoseNodeLeavesTheCluster() {
     var change = client.admin().removeNode("n1");
     assertEquals("", change.node());
     var former = cluster.node(1);
@@ -94,12 +96,12 @@ class FailoverTest {
   }
 
   @Test
-  void aFormerMemberThatComesBackIsLeftAlone() {
+  void doesNotReconnectToARemovedMember() {
     var former = cluster.node(1);
     former.freeze();
     var unused = kv.get("a");
     await().until(() -> former.streams() == 0);
-    // The client would ask it for a sign of life within two seconds.
+    // If the node were still a member, the client would reconnect within two seconds.
     cluster.remove(former);
     await().until(() -> client.topology().nodes().size() == 2);
     former.thaw();
@@ -107,52 +109,55 @@ class FailoverTest {
   }
 
   @Test
-  void callersThatWaitForALeaderAreWokenByItsElection() {
+  void retriesWaitingCallsWhenALeaderIsElected() {
     cluster.elect(null);
     var puts = puts(256);
     await().until(() -> received(1) + received(2) + received(3) > 256);
     cluster.elect(cluster.node(2));
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     join(puts);
-    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     assertTrue(tookMs < 2_000, tookMs + " ms after the election");
     assertEquals(257, cluster.applied().size());
   }
 
   /**
-   * Left to their back-off the callers would come one by one; those that are woken come in one
-   * frame.
+   * Calls that wait out their backoff would arrive one by one, whereas calls that are woken
+   * together arrive in one frame.
    */
   @Test
-  void aPushedTopologyWakesAllThatWaitAtOnce() {
+  void topologyUpdateWakesAllWaitingCallsTogether() {
     var callers = 128;
     cluster.elect(null);
     var puts = puts(callers);
-    // By now all have used up their quick retries and wait for 400 ms and more.
+    // By now every call has used up its fast retries and backs off for 400 ms or more.
     await().until(() -> received(1) + received(2) + received(3) > 8L * callers);
     var before = cluster.node(2).frames().size();
     cluster.elect(cluster.node(2));
     join(puts);
     var frames = cluster.node(2).frames();
-    var together = Collections.max(frames.subList(before, frames.size()));
-    assertTrue(together >= callers / 2, "at most " + together + " of " + callers + " in one frame");
+    var largestFrame = Collections.max(frames.subList(before, frames.size()));
+    assertTrue(
+        largestFrame >= callers / 2,
+        "at most " + largestFrame + " of " + callers + " in one frame");
   }
 
   @Test
-  void aKilledLeaderCostsNoCall() {
+  void noCallFailsWhenTheLeaderIsKilled() {
     var puts = puts(200);
     cluster.node(1).kill();
     puts.addAll(puts(200));
     cluster.elect(cluster.node(3));
     join(puts);
-    assertEquals(401, cluster.applied().size(), "each once");
+    assertEquals(401, cluster.applied().size(), "each put should be applied exactly once");
   }
 
   @Test
-  void aFrozenLeaderCostsNoCall() {
+  void noCallFailsWhenTheLeaderIsFrozen() {
     cluster.node(1).freeze();
     var puts = puts(200);
-    // Silence is noticed, the others are asked and know no better until there is a new leader.
+    // The client notices the overdue responses and tries the other nodes, which reject the writes
+    // until there is a new leader.
     await().until(() -> received(2) + received(3) > 0);
     cluster.elect(cluster.node(2));
     join(puts);
@@ -160,12 +165,12 @@ class FailoverTest {
   }
 
   @Test
-  void aFrozenNodeIsLeftAloneAndUsedAgainWhenItLives() {
+  void avoidsAFrozenNodeUntilItRecovers() {
     var node = cluster.node(1);
     node.freeze();
     cluster.elect(cluster.node(2));
     await().until(() -> client.topology().leader().equals(leader(2)));
-    var secondaries = kv.withPreference(ReadPreference.SECONDARY);
+    var secondaries = kv.withReadPreference(ReadPreference.SECONDARY);
     for (var i = 0; i < 20; i++) {
       var unused = secondaries.get("a");
     }
@@ -173,7 +178,7 @@ class FailoverTest {
     for (var i = 0; i < 100; i++) {
       var unused = secondaries.get("a");
     }
-    assertTrue(node.received().size() <= tries + 1, "it was ejected");
+    assertTrue(node.received().size() <= tries + 1, "the frozen node should have been ejected");
     node.thaw();
     await()
         .atMost(Duration.ofSeconds(10))
@@ -185,38 +190,38 @@ class FailoverTest {
   }
 
   @Test
-  void aRestartedNodeIsUsedQuickly() {
+  void reconnectsQuicklyToARestartedNode() {
     for (var i = 1; i <= 3; i++) {
       cluster.node(i).kill();
     }
     var put = kv.async().withTimeout(Duration.ofSeconds(20)).put("a", "1");
     await().until(() -> client.topology().nodes().size() == 3);
     cluster.node(1).restart();
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     assertEquals(1, put.join().version());
-    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     assertTrue(tookMs < 2_500, tookMs + " ms");
   }
 
   @Test
-  void aSilentNodeDoesNotKeepTheStatusBack() {
+  void statusSucceedsDespiteAnUnresponsiveNode() {
     cluster.node(1).freeze();
     var status = client.admin().withTimeout(Duration.ofSeconds(20)).status();
     assertEquals("fake", status.cluster());
   }
 
   @Test
-  void aCommandThatTheNodeDoesNotKnowHadNoEffect() {
+  void unimplementedCommandIsNotApplied() {
     var failed = assertThrows(InvalidArgumentException.class, () -> client.admin().stepDown());
     assertEquals(Outcome.NOT_APPLIED, failed.outcome());
   }
 
   @Test
-  void whatNodesWaitForReachesTheCaller() {
+  void reportsWhyNodesAreNotServing() {
     for (var number = 1; number <= 2; number++) {
       cluster
           .node(number)
-          .refuse(
+          .reject(
               Error.newBuilder()
                   .setCode(ErrorCode.UNAVAILABLE)
                   .setMessage("waiting for n3")
@@ -235,7 +240,7 @@ class FailoverTest {
   }
 
   @Test
-  void moreMembersAreLearnedFromOneSeed() {
+  void discoversMembersFromOneSeed() {
     try (var other = QuorateClient.builder().endpoints(cluster.node(3).address()).build()) {
       other.awaitReady(Duration.ofSeconds(10));
       assertEquals(3, other.topology().nodes().size());
@@ -244,9 +249,9 @@ class FailoverTest {
     }
   }
 
-  /** As a node may that is called by its container's name. */
+  /** A node that is named after its container may advertise an invalid host name. */
   @Test
-  void aMemberWithAnAddressThatIsNoneDisturbsNobody() {
+  void toleratesAMemberWithAnInvalidAddress() {
     cluster.advertise("my_db:7400");
     try (var other = cluster.client().build()) {
       assertEquals(1, other.kv().put("a", "1").version());
@@ -259,21 +264,22 @@ class FailoverTest {
     var before = received(1) + received(2);
     var endpoint = cluster.node(3).address();
     try (var other = QuorateClient.builder().endpoints(endpoint).discover(false).build()) {
-      // Node 1 leads, and writes go to the leader where that may be used.
+      // Node 1 is the leader, so with discovery enabled this write would go there.
       assertEquals(1, other.kv().put("a", "1").version());
       assertEquals(leader(1), other.topology().leader());
       for (var preference : ReadPreference.values()) {
         if (preference != ReadPreference.PRIMARY) {
-          assertEquals("n3", served(other, preference));
+          assertEquals("n3", servingNode(other, preference));
         }
       }
-      var linked = cluster.node(1).streams() + cluster.node(2).streams();
-      assertEquals(2, linked, "the other client's alone");
+      var connections = cluster.node(1).streams() + cluster.node(2).streams();
+      assertEquals(
+          2, connections, "only the client with discovery should be connected to n1 and n2");
     }
     assertEquals(before, received(1) + received(2));
   }
 
-  private static String served(QuorateClient by, ReadPreference preference) {
-    return by.kv().withPreference(preference).get("a").evidence().node();
+  private static String servingNode(QuorateClient reader, ReadPreference preference) {
+    return reader.kv().withReadPreference(preference).get("a").header().node();
   }
 }

@@ -47,38 +47,39 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster without consensus: some {@link FakeNode}s in front of one map, with sessions that
- * remember results as the real one does. What each request meets is scripted with {@link #script}.
+ * An in-process cluster without consensus: several {@link FakeNode}s that share one map. Sessions
+ * deduplicate writes as in a real cluster. Tests control how each request is handled with {@link
+ * #script}.
  */
 final class FakeCluster implements AutoCloseable {
 
-  enum Answer {
+  enum ResponseMode {
     REPLY,
-    SILENCE,
+    NO_RESPONSE,
     CLOSE
   }
 
   /**
-   * What becomes of a request: whether it takes effect, whether it is answered, with which error,
-   * how late.
+   * How a node handles a request: whether it applies the request, whether it responds, and with
+   * which error and delay.
    */
-  record Reaction(boolean apply, Answer answer, @Nullable Error error, long delayMs) {
-    static final Reaction SERVE = new Reaction(true, Answer.REPLY, null, 0);
-    static final Reaction APPLY_SILENTLY = new Reaction(true, Answer.SILENCE, null, 0);
-    static final Reaction IGNORE = new Reaction(false, Answer.SILENCE, null, 0);
-    static final Reaction APPLY_AND_CLOSE = new Reaction(true, Answer.CLOSE, null, 0);
-    static final Reaction CLOSE = new Reaction(false, Answer.CLOSE, null, 0);
+  record Reaction(boolean apply, ResponseMode responseMode, @Nullable Error error, long delayMs) {
+    static final Reaction SERVE = new Reaction(true, ResponseMode.REPLY, null, 0);
+    static final Reaction APPLY_SILENTLY = new Reaction(true, ResponseMode.NO_RESPONSE, null, 0);
+    static final Reaction IGNORE = new Reaction(false, ResponseMode.NO_RESPONSE, null, 0);
+    static final Reaction APPLY_AND_CLOSE = new Reaction(true, ResponseMode.CLOSE, null, 0);
+    static final Reaction CLOSE = new Reaction(false, ResponseMode.CLOSE, null, 0);
 
     static Reaction error(ErrorCode code) {
       return error(Error.newBuilder().setCode(code).setMessage("scripted"));
     }
 
     static Reaction error(Error.Builder error) {
-      return new Reaction(false, Answer.REPLY, error.build(), 0);
+      return new Reaction(false, ResponseMode.REPLY, error.build(), 0);
     }
 
     static Reaction delayed(long ms) {
-      return new Reaction(true, Answer.REPLY, null, ms);
+      return new Reaction(true, ResponseMode.REPLY, null, ms);
     }
   }
 
@@ -98,16 +99,16 @@ final class FakeCluster implements AutoCloseable {
   private volatile @Nullable FakeNode leader;
   private volatile long term = 1;
 
-  /** These are too far behind to be read. */
-  private final Set<FakeNode> behind = ConcurrentHashMap.newKeySet();
+  /** The nodes that lag too far behind to serve reads. */
+  private final Set<FakeNode> lagging = ConcurrentHashMap.newKeySet();
 
-  /** The addresses that nodes advertise are of no use here. */
-  volatile boolean hidden;
+  /** Whether nodes advertise addresses that the client cannot reach. */
+  volatile boolean advertiseUnreachable;
 
-  /** How late a node says its first word on a new connection. */
-  volatile long greetingMs;
+  /** The delay before a node sends its first frame on a new connection. */
+  volatile long firstFrameDelayMs;
 
-  /** Puts are answered as tentative to callers that accept it. */
+  /** Whether puts are acknowledged before commit when the request allows it. */
   volatile boolean tentative;
 
   private long index;
@@ -147,14 +148,14 @@ final class FakeCluster implements AutoCloseable {
     return script.apply(node, request);
   }
 
-  /** Operations that took effect, in order, without repetitions. */
+  /** Returns the session writes that were applied, in order and without duplicates. */
   List<WriteRequest> applied() {
     synchronized (keys) {
       return List.copyOf(applied);
     }
   }
 
-  /** Requests with an operation of a user, on whichever node, in no order between nodes. */
+  /** Returns the session writes that all nodes received, grouped by node. */
   Stream<WriteRequest> received() {
     return nodes.stream()
         .flatMap(node -> node.received().stream())
@@ -163,37 +164,43 @@ final class FakeCluster implements AutoCloseable {
         .filter(write -> write.getSessionId() != 0);
   }
 
-  /** Nobody knows it yet: see {@link #elect}. */
+  /**
+   * Starts a new term with the given leader, or with no leader if null, and pushes the topology to
+   * clients.
+   */
   void elect(@Nullable FakeNode node) {
     term = topology().getTerm() + 1;
     leader = node;
     nodes.forEach(FakeNode::pushTopology);
   }
 
-  /** It goes on answering, and is no member any more; {@code n2} leads. */
+  /**
+   * Removes the node from the topology and makes {@code n2} the leader. The removed node keeps
+   * responding.
+   */
   void remove(FakeNode node) {
     removed.add(node);
     elect(node(2));
   }
 
-  /** The leader alone says that it is too far behind, or not any more. */
-  void lags(FakeNode node, boolean tooFar) {
-    if (tooFar) {
-      behind.add(node);
+  /** Marks the node as lagging or caught up. Only the leader reports the change. */
+  void setLagging(FakeNode node, boolean isLagging) {
+    if (isLagging) {
+      lagging.add(node);
     } else {
-      behind.remove(node);
+      lagging.remove(node);
     }
     Objects.requireNonNull(leader).pushTopology();
   }
 
-  /** A member that is not there. */
+  /** Adds a member to the topology that has no running node. */
   void advertise(String address) {
     advertised.add(address);
     nodes.forEach(FakeNode::pushTopology);
   }
 
-  /** All nodes are wiped, and found another cluster at their addresses. */
-  void foundAnew(String name) {
+  /** Wipes all nodes and bootstraps a new cluster at the same addresses. */
+  void recreate(String name) {
     nodes.forEach(FakeNode::kill);
     synchronized (keys) {
       keys.clear();
@@ -218,9 +225,11 @@ final class FakeCluster implements AutoCloseable {
   }
 
   Topology topology() {
-    var known = leader;
+    var currentLeader = leader;
     var topology =
-        Topology.newBuilder().setTerm(term).setLeader(known == null ? "" : known.advertised());
+        Topology.newBuilder()
+            .setTerm(term)
+            .setLeader(currentLeader == null ? "" : currentLeader.advertised());
     for (var node : nodes) {
       if (removed.contains(node)) {
         continue;
@@ -230,7 +239,7 @@ final class FakeCluster implements AutoCloseable {
               .setName(node.name())
               .setAddress(node.advertised())
               .setVoter(node.isVoter())
-              .setServing(!behind.contains(node))
+              .setServing(!lagging.contains(node))
               .setId("id-" + node.name()));
     }
     advertised.forEach(
@@ -243,10 +252,10 @@ final class FakeCluster implements AutoCloseable {
     return ClusterStatus.newBuilder().setCluster("fake").setTerm(term).setWritable(true).build();
   }
 
-  /** What a healthy cluster answers. */
+  /** Returns the response that a healthy cluster would send. */
   Reply serve(FakeNode node, Request request) {
-    var known = leader;
-    if (request.hasWrite() && (known == null || !known.isLiving())) {
+    var currentLeader = leader;
+    if (request.hasWrite() && (currentLeader == null || !currentLeader.isAlive())) {
       return Reply.newBuilder()
           .setError(
               Error.newBuilder().setCode(ErrorCode.UNAVAILABLE).setMessage("no leader").build())
@@ -268,9 +277,9 @@ final class FakeCluster implements AutoCloseable {
       var expired = Error.newBuilder().setCode(ErrorCode.SESSION_EXPIRED).setMessage("expired");
       return Reply.newBuilder().setError(expired).build();
     }
-    var known = session.get(request.getSequence());
-    if (known != null) {
-      return reply(known, true);
+    var recorded = session.get(request.getSequence());
+    if (recorded != null) {
+      return reply(recorded, true);
     }
     session.headMap(request.getAcknowledged(), true).clear();
     if (request.getSequence() <= request.getAcknowledged()) {
@@ -333,21 +342,26 @@ final class FakeCluster implements AutoCloseable {
   }
 
   private ResolveResult resolve(Operation operation) {
-    var asked = operation.getResolve();
-    var session = sessions.get(asked.getSessionId());
-    var known = session == null ? null : session.get(asked.getSequence());
-    if (known != null) {
-      return ResolveResult.newBuilder().setApplied(true).setResult(known).setIndex(index).build();
+    var request = operation.getResolve();
+    var session = sessions.get(request.getSessionId());
+    var recorded = session == null ? null : session.get(request.getSequence());
+    if (recorded != null) {
+      return ResolveResult.newBuilder()
+          .setApplied(true)
+          .setResult(recorded)
+          .setIndex(index)
+          .build();
     }
     if (session != null) {
       var tombstone = Rejected.newBuilder().setCode(ErrorCode.ABANDONED);
-      session.put(asked.getSequence(), OperationResult.newBuilder().setRejected(tombstone).build());
+      session.put(
+          request.getSequence(), OperationResult.newBuilder().setRejected(tombstone).build());
     }
     return ResolveResult.newBuilder().setIndex(index).build();
   }
 
-  private void grant(LeaseGrant asked, OperationResult.Builder result) {
-    var id = asked.getLeaseId() == 0 ? 7 : asked.getLeaseId();
+  private void grant(LeaseGrant request, OperationResult.Builder result) {
+    var id = request.getLeaseId() == 0 ? 7 : request.getLeaseId();
     if (!leases.add(id)) {
       result.setRejected(Rejected.newBuilder().setCode(ErrorCode.ALREADY_EXISTS));
       return;
@@ -355,17 +369,17 @@ final class FakeCluster implements AutoCloseable {
     result.setLease(
         LeaseResult.newBuilder()
             .setLeaseId(id)
-            .setTtlMs(asked.getTtlMs())
-            .setRemainingMs(asked.getTtlMs()));
+            .setTtlMs(request.getTtlMs())
+            .setRemainingMs(request.getTtlMs()));
   }
 
   private void put(Operation operation, OperationResult.Builder result) {
     var put = operation.getPut();
     var before = keys.get(put.getKey());
     var version = before == null ? 0 : before.getVersion();
-    var wanted = put.getPrecondition();
-    if ((wanted.getAbsent() && before != null)
-        || (wanted.getVersion() != 0 && wanted.getVersion() != version)) {
+    var precondition = put.getPrecondition();
+    if ((precondition.getAbsent() && before != null)
+        || (precondition.getVersion() != 0 && precondition.getVersion() != version)) {
       result.setRejected(
           Rejected.newBuilder()
               .setCode(ErrorCode.PRECONDITION_FAILED)
@@ -391,7 +405,7 @@ final class FakeCluster implements AutoCloseable {
   }
 
   private ReadReply read(FakeNode node, ReadRequest request) {
-    var reply = ReadReply.newBuilder().setEvidence(evidence(node));
+    var reply = ReadReply.newBuilder().setEvidence(header(node));
     switch (request.getKindCase()) {
       case MULTI_GET -> {
         var results = MultiGetResult.newBuilder();
@@ -405,7 +419,7 @@ final class FakeCluster implements AutoCloseable {
     return reply.build();
   }
 
-  /** Two at a time. */
+  /** Returns a page of at most two leases. */
   private LeaseListResult leases(long from) {
     var result = LeaseListResult.newBuilder();
     for (var id : leases.stream().filter(id -> id >= from).sorted().toList()) {
@@ -417,7 +431,7 @@ final class FakeCluster implements AutoCloseable {
     return result.build();
   }
 
-  private Evidence evidence(FakeNode node) {
+  private Evidence header(FakeNode node) {
     return Evidence.newBuilder()
         .setNode(node.name())
         .setRole(node == leader ? "leader" : node.isVoter() ? "follower" : "learner")
@@ -434,10 +448,10 @@ final class FakeCluster implements AutoCloseable {
         : GetResult.newBuilder().setFound(true).setKv(kv).build();
   }
 
-  /** Pages of two pairs; the page token is the next key. */
+  /** Returns a page of at most two pairs. The page token is the next key. */
   private ScanPage page(FakeNode node, ScanRequest scan) {
     var from = scan.getPage().isEmpty() ? scan.getStart() : scan.getPage();
-    var page = ScanPage.newBuilder().setEvidence(evidence(node));
+    var page = ScanPage.newBuilder().setEvidence(header(node));
     for (var kv : keys.tailMap(from, true).values()) {
       if (!scan.getEnd().isEmpty()
           && keys.comparator() != null
@@ -454,15 +468,15 @@ final class FakeCluster implements AutoCloseable {
   }
 
   void scan(FakeNode node, ScanRequest request, StreamObserver<ScanPage> out) {
-    var asked = Request.newBuilder().setRead(ReadRequest.newBuilder().setScan(request)).build();
+    var wrapped = Request.newBuilder().setRead(ReadRequest.newBuilder().setScan(request)).build();
     var next = request;
     while (true) {
-      var reaction = react(node, asked);
+      var reaction = react(node, wrapped);
       if (reaction.error() != null) {
         out.onError(failure(reaction.error()));
         return;
       }
-      if (reaction.answer() == Answer.CLOSE) {
+      if (reaction.responseMode() == ResponseMode.CLOSE) {
         out.onError(Status.UNAVAILABLE.asRuntimeException());
         return;
       }

@@ -13,8 +13,8 @@ import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.Outcome;
 
 /**
- * Says whose the nodes of a {@link FakeCluster} are, and refuses callers of others, as real ones
- * do.
+ * Sends the identity of a {@link FakeCluster} in response headers and rejects clients of other
+ * clusters, as real nodes do.
  */
 final class FakeGroup implements ServerInterceptor {
   private static final Metadata.Key<byte[]> GROUP =
@@ -22,7 +22,9 @@ final class FakeGroup implements ServerInterceptor {
   private static final Metadata.Key<byte[]> ERROR =
       Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
-  /** Empty = nodes of before 0.2.0, which neither say nor ask it. */
+  /**
+   * The group ID. An empty ID simulates nodes older than 0.2.0, which neither send nor check it.
+   */
   volatile String id = "first group";
 
   @Override
@@ -40,7 +42,7 @@ final class FakeGroup implements ServerInterceptor {
           Error.newBuilder()
               .setCode(ErrorCode.WRONG_CLUSTER)
               .setOutcome(Outcome.NOT_APPLIED)
-              .setMessage("this node is of " + id)
+              .setMessage("this node belongs to " + id)
               .build()
               .toByteArray());
       call.close(Status.FAILED_PRECONDITION, trailers);
@@ -49,9 +51,9 @@ final class FakeGroup implements ServerInterceptor {
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
-          public void sendHeaders(Metadata answer) {
-            answer.put(GROUP, own.toByteArray());
-            super.sendHeaders(answer);
+          public void sendHeaders(Metadata responseHeaders) {
+            responseHeaders.put(GROUP, own.toByteArray());
+            super.sendHeaders(responseHeaders);
           }
         },
         headers);
@@ -60,8 +62,8 @@ final class FakeGroup implements ServerInterceptor {
   private static GroupIdentity parse(byte[] header) {
     try {
       return GroupIdentity.parseFrom(header);
-    } catch (com.google.protobuf.InvalidProtocolBufferException damaged) {
-      throw new AssertionError(damaged);
+    } catch (com.google.protobuf.InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
     }
   }
 }

@@ -34,14 +34,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One node of a {@link FakeCluster}: a real gRPC server on a free port of 127.0.0.1. */
+/** One node of a {@link FakeCluster}, backed by a real gRPC server on a free loopback port. */
 final class FakeNode {
   private final FakeCluster cluster;
   private final String name;
   private final boolean voter;
   private final String host;
   private final ExecutorService executor = Executors.newSingleThreadExecutor();
-  private final ScheduledExecutorService later = Executors.newSingleThreadScheduledExecutor();
+  private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
   private final List<StreamObserver<ServerFrame>> streams = new CopyOnWriteArrayList<>();
   private final List<Request> received = Collections.synchronizedList(new ArrayList<>());
   private final int port;
@@ -49,7 +49,7 @@ final class FakeNode {
   private volatile boolean frozen;
   private volatile String region = "";
   private volatile int readWeight = 1;
-  private volatile @Nullable Error refusal;
+  private volatile @Nullable Error rejection;
   private volatile int largestFrame;
   private final List<Integer> frames = new CopyOnWriteArrayList<>();
 
@@ -69,16 +69,19 @@ final class FakeNode {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }
 
-  /** What it tells clients to use. */
+  /** Returns the address that this node advertises to clients. */
   String advertised() {
-    return cluster.hidden ? name + ".nowhere.invalid:7400" : address();
+    return cluster.advertiseUnreachable ? name + ".nowhere.invalid:7400" : address();
   }
 
   boolean isVoter() {
     return voter;
   }
 
-  /** All requests that arrived, frozen or not, but for the client's pings. */
+  /**
+   * Returns all requests received except pings, including those that arrived while the node was
+   * frozen.
+   */
   List<Request> received() {
     synchronized (received) {
       return List.copyOf(received);
@@ -89,7 +92,7 @@ final class FakeNode {
     return largestFrame;
   }
 
-  /** How many requests came in each frame. */
+  /** Returns the number of requests in each frame received. */
   List<Integer> frames() {
     return List.copyOf(frames);
   }
@@ -98,10 +101,10 @@ final class FakeNode {
     return streams.size();
   }
 
-  private int start(int wanted) {
+  private int start(int requestedPort) {
     try {
       var started =
-          NettyServerBuilder.forAddress(new InetSocketAddress(host, wanted))
+          NettyServerBuilder.forAddress(new InetSocketAddress(host, requestedPort))
               .executor(executor)
               .permitKeepAliveTime(5, TimeUnit.SECONDS)
               .intercept(cluster.group)
@@ -116,14 +119,14 @@ final class FakeNode {
     }
   }
 
-  /** Accepts connections and says nothing, as a stopped process does. */
+  /** Simulates a paused process: the node accepts connections but sends nothing. */
   void freeze() {
     frozen = true;
   }
 
-  /** Answers that it does not serve, as a node that looks for its group. */
-  void refuse(Error why) {
-    refusal = why;
+  /** Rejects streams with the given error, like a node that has not joined its group yet. */
+  void reject(Error error) {
+    rejection = error;
     closeStreams();
   }
 
@@ -131,11 +134,11 @@ final class FakeNode {
     frozen = false;
   }
 
-  boolean isLiving() {
+  boolean isAlive() {
     return !frozen && server != null;
   }
 
-  /** As kill -9. */
+  /** Stops the server abruptly, like {@code kill -9}. */
   void kill() {
     var running = server;
     if (running != null) {
@@ -154,7 +157,7 @@ final class FakeNode {
     var unused = start(port);
   }
 
-  /** Ends the streams but not the node. */
+  /** Closes all streams but keeps the server running. */
   void closeStreams() {
     for (var stream : streams) {
       synchronized (stream) {
@@ -167,12 +170,12 @@ final class FakeNode {
   void close() {
     kill();
     executor.shutdownNow();
-    later.shutdownNow();
+    scheduler.shutdownNow();
   }
 
-  /** It says so of itself from now on. */
-  void offers(String where, int weight) {
-    region = where;
+  /** Sets the region and read weight that this node reports for itself, and pushes the topology. */
+  void setReadSettings(String newRegion, int weight) {
+    region = newRegion;
     readWeight = weight;
     pushTopology();
   }
@@ -185,12 +188,12 @@ final class FakeNode {
 
   private ServerFrame topology() {
     var topology = cluster.topology().toBuilder().setSelf("id-" + name);
-    var leads = topology.getLeader().equals(advertised());
+    var isLeader = topology.getLeader().equals(advertised());
     for (var node : topology.getNodesBuilderList()) {
       if (node.getName().equals(name)) {
         node.setRegion(region).setReadWeight(readWeight).setServing(readWeight > 0);
-      } else if (!leads) {
-        node.setServing(true); // what it heard long ago
+      } else if (!isLeader) {
+        node.setServing(true); // a follower's stale view
       }
     }
     return ServerFrame.newBuilder().setTopology(topology).build();
@@ -204,7 +207,7 @@ final class FakeNode {
       synchronized (stream) {
         stream.onNext(frame);
       }
-    } catch (IllegalStateException | io.grpc.StatusRuntimeException gone) {
+    } catch (IllegalStateException | io.grpc.StatusRuntimeException e) {
       streams.remove(stream);
     }
   }
@@ -214,7 +217,7 @@ final class FakeNode {
     if (delayMs == 0) {
       send(stream, frame);
     } else {
-      var unused = later.schedule(() -> send(stream, frame), delayMs, TimeUnit.MILLISECONDS);
+      var unused = scheduler.schedule(() -> send(stream, frame), delayMs, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -236,27 +239,27 @@ final class FakeNode {
     var served =
         reaction.error() == null ? applied : Reply.newBuilder().setError(reaction.error()).build();
     var reply = served.toBuilder().setId(request.getId()).build();
-    switch (reaction.answer()) {
+    switch (reaction.responseMode()) {
       case REPLY -> reply(stream, reply, reaction.delayMs());
       case CLOSE -> closeStreams();
-      case SILENCE -> {}
+      case NO_RESPONSE -> {}
     }
   }
 
   private final class KvService extends KvGrpc.KvImplBase {
     @Override
     public StreamObserver<ClientFrame> stream(StreamObserver<ServerFrame> out) {
-      var refused = refusal;
-      if (refused != null) {
-        out.onError(FakeCluster.failure(refused));
+      var error = rejection;
+      if (error != null) {
+        out.onError(FakeCluster.failure(error));
       } else if (!frozen) {
         streams.add(out);
-        if (cluster.greetingMs == 0) {
+        if (cluster.firstFrameDelayMs == 0) {
           send(out, topology());
         } else {
           var unused =
-              later.schedule(
-                  () -> send(out, topology()), cluster.greetingMs, TimeUnit.MILLISECONDS);
+              scheduler.schedule(
+                  () -> send(out, topology()), cluster.firstFrameDelayMs, TimeUnit.MILLISECONDS);
         }
       }
       return new StreamObserver<>() {
@@ -286,12 +289,12 @@ final class FakeNode {
   }
 
   private final class ClusterService extends ClusterGrpc.ClusterImplBase {
-    /** Takes itself out of the topology at once, and answers a while later. */
+    /** Removes this node from the topology immediately, and responds 500 ms later. */
     @Override
     public void removeNode(NodeRequest request, StreamObserver<MembershipReply> out) {
       cluster.remove(FakeNode.this);
       var unused =
-          later.schedule(
+          scheduler.schedule(
               () -> {
                 out.onNext(MembershipReply.getDefaultInstance());
                 out.onCompleted();

@@ -43,7 +43,7 @@ class HttpEmbedderTest {
     server.stop(0);
   }
 
-  /** Returns each text as the content of its vector. */
+  /** Responds with one vector per text, whose only component is the text parsed as a number. */
   private void respond(HttpExchange exchange) throws IOException {
     var request =
         JsonParser.parseString(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
@@ -111,7 +111,8 @@ class HttpEmbedderTest {
   void manyTextsAreSentInBatches() {
     var vectors = embedder("/").embed(numbers(70));
     assertEquals(numbers(70), vectors.stream().map(vector -> "" + (int) vector[0]).toList());
-    assertEquals(List.of(32, 32, 6), received.stream().map(each -> each.texts().size()).toList());
+    assertEquals(
+        List.of(32, 32, 6), received.stream().map(request -> request.texts().size()).toList());
   }
 
   @Test

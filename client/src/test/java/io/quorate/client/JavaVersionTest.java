@@ -14,16 +14,16 @@ class JavaVersionTest {
   private static final int JAVA_17 = 61;
 
   @Test
-  void allClassesAreForJava17() throws IOException, URISyntaxException {
+  void allClassesTargetJava17() throws IOException, URISyntaxException {
     var root = Path.of(Kv.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     try (var files = Files.walk(root)) {
       var classes = files.filter(file -> file.toString().endsWith(".class")).toList();
       assertTrue(classes.size() > 100, classes.size() + " classes");
-      for (var each : classes) {
-        try (var file = new DataInputStream(Files.newInputStream(each))) {
+      for (var classFile : classes) {
+        try (var file = new DataInputStream(Files.newInputStream(classFile))) {
           assertEquals(0xCAFEBABE, file.readInt());
           file.readUnsignedShort(); // the minor version
-          assertEquals(JAVA_17, file.readUnsignedShort(), each::toString);
+          assertEquals(JAVA_17, file.readUnsignedShort(), classFile::toString);
         }
       }
     }

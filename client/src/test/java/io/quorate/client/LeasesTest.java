@@ -34,28 +34,32 @@ class LeasesTest {
   }
 
   @Test
-  void aLeaseIsKeptAliveUntilItIsGone() {
+  void renewsALeaseUntilItIsNotFound() {
     var lease = client.leases().grant(Duration.ofSeconds(1));
     assertEquals(7, lease.id());
-    try (var keeper = client.leases().autoKeepAlive(lease)) {
+    try (var keepAlive = client.leases().autoKeepAlive(lease)) {
       await().until(() -> renewals() >= 2);
-      assertFalse(keeper.ended().isDone());
+      assertFalse(keepAlive.completion().isDone());
       cluster.script(
           (node, request) ->
               request.getWrite().getOperation().hasLeaseKeepAlive()
                   ? Reaction.error(ErrorCode.NOT_FOUND)
                   : Reaction.SERVE);
-      await().until(() -> keeper.ended().isCompletedExceptionally());
+      await().until(() -> keepAlive.completion().isCompletedExceptionally());
     }
   }
 
-  /** Or a member that is away would cost a lease that is renewed all the time. */
+  /**
+   * With a stronger write concern, one unavailable member would cause the loss of a lease that is
+   * being renewed on time.
+   */
   @Test
-  void renewalsWaitForNobodyButTheMajority() {
-    try (var careful = cluster.client().concern(WriteConcern.ALL).build();
-        var keeper = careful.leases().autoKeepAlive(careful.leases().grant(TTL))) {
+  void renewalsWaitOnlyForAMajority() {
+    try (var concernAllClient = cluster.client().writeConcern(WriteConcern.ALL).build();
+        var keepAlive =
+            concernAllClient.leases().autoKeepAlive(concernAllClient.leases().grant(TTL))) {
       await().until(() -> renewals() >= 2);
-      assertFalse(keeper.ended().isDone());
+      assertFalse(keepAlive.completion().isDone());
     }
     assertTrue(
         cluster.applied().stream()
@@ -64,25 +68,29 @@ class LeasesTest {
   }
 
   @Test
-  void theHolderIsToldWhenItsLeaseMayHaveEnded() {
-    var silent = new AtomicBoolean();
+  void notifiesTheHolderWhenTheLeaseMayHaveExpired() {
+    var unresponsive = new AtomicBoolean();
     cluster.script(
         (node, request) ->
             request.getWrite().getOperation().hasLeaseGrant()
                 ? Reaction.delayed(600)
-                : silent.get() ? Reaction.IGNORE : Reaction.SERVE);
+                : unresponsive.get() ? Reaction.IGNORE : Reaction.SERVE);
     var lease = client.leases().grant(Duration.ofSeconds(1));
-    silent.set(true);
-    try (var keeper = client.leases().autoKeepAlive(lease)) {
-      var left = keeper.lease().remaining();
-      assertTrue(left.toMillis() <= 400, () -> "counted from the reply: " + left);
-      await().until(() -> keeper.ended().isCompletedExceptionally());
-      assertEquals(Duration.ZERO, keeper.lease().remaining());
+    unresponsive.set(true);
+    try (var keepAlive = client.leases().autoKeepAlive(lease)) {
+      var remaining = keepAlive.lease().remaining();
+      assertTrue(
+          remaining.toMillis() <= 400,
+          () ->
+              "the TTL should be counted from the request, not the response; remaining: "
+                  + remaining);
+      await().until(() -> keepAlive.completion().isCompletedExceptionally());
+      assertEquals(Duration.ZERO, keepAlive.lease().remaining());
     }
   }
 
   @Test
-  void anIdIsGrantedOnce() {
+  void rejectsADuplicateLeaseId() {
     assertEquals(5, client.leases().grant(5, Duration.ofMinutes(1)).id());
     var failed =
         assertThrows(
@@ -102,21 +110,21 @@ class LeasesTest {
   }
 
   @Test
-  void aKeeperEndsWithItsClient() {
+  void keepAliveStopsWhenTheClientCloses() {
     var lease = client.leases().grant(Duration.ofMinutes(1));
-    var keeper = client.leases().autoKeepAlive(lease);
-    // Renewed, and the next renewal is not due yet.
-    await().until(() -> keeper.lease().ttl().toSeconds() == 1);
+    var keepAlive = client.leases().autoKeepAlive(lease);
+    // Wait for the first renewal; the next one is not due yet.
+    await().until(() -> keepAlive.lease().ttl().toSeconds() == 1);
     client.close();
-    await().until(() -> keeper.ended().isDone());
-    keeper.ended().join();
-    client.leases().autoKeepAlive(lease).ended().join();
+    await().until(() -> keepAlive.completion().isDone());
+    keepAlive.completion().join();
+    client.leases().autoKeepAlive(lease).completion().join();
   }
 
   @Test
-  void aClosedKeeperRenewsNoMore() {
-    var keeper = client.leases().autoKeepAlive(client.leases().grant(Duration.ofSeconds(1)));
-    keeper.close();
-    assertTrue(keeper.ended().isDone());
+  void closingAKeepAliveStopsIt() {
+    var keepAlive = client.leases().autoKeepAlive(client.leases().grant(Duration.ofSeconds(1)));
+    keepAlive.close();
+    assertTrue(keepAlive.completion().isDone());
   }
 }

@@ -19,7 +19,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Bounds, deadlines, cancelling and closing: every call ends. */
+/**
+ * Tests that every call completes despite in-flight limits, deadlines, cancellation and client
+ * shutdown.
+ */
 class LimitsTest {
   private final FakeCluster cluster = new FakeCluster(1);
   private final QuorateClient client = cluster.client().maxInFlight(10).build();
@@ -35,27 +38,27 @@ class LimitsTest {
     return assertInstanceOf(QuorateException.class, failed.getCause());
   }
 
-  private void silence() {
+  private void stopResponding() {
     var unused = client.kv().put("opens", "the session");
     cluster.script((node, request) -> Reaction.IGNORE);
   }
 
   @Test
-  void asynchronousCallsBeyondTheLimitAreRefused() {
-    silence();
+  void rejectsAsyncCallsBeyondTheLimit() {
+    stopResponding();
     var kv = client.kv().async().withTimeout(Duration.ofMillis(300));
     var calls = new ArrayList<CompletableFuture<?>>();
     for (var i = 0; i < 10; i++) {
       calls.add(kv.put("a", "1"));
     }
-    var refused = assertInstanceOf(OverloadedException.class, failure(kv.put("a", "1")));
-    assertEquals(Outcome.NOT_APPLIED, refused.outcome());
+    var rejected = assertInstanceOf(OverloadedException.class, failure(kv.put("a", "1")));
+    assertEquals(Outcome.NOT_APPLIED, rejected.outcome());
     calls.forEach(call -> assertEquals(Outcome.UNKNOWN, failure(call).outcome()));
   }
 
   @Test
   void blockingCallsBeyondTheLimitWait() {
-    silence();
+    stopResponding();
     var kv = client.kv().async().withTimeout(Duration.ofMillis(300));
     for (var i = 0; i < 10; i++) {
       var unused = kv.put("a", "1");
@@ -65,22 +68,22 @@ class LimitsTest {
   }
 
   @Test
-  void deadlinesOfManySilentCallsAreKept() {
-    silence();
+  void manyUnansweredCallsTimeOutOnTime() {
+    stopResponding();
     var kv = client.kv().async().withTimeout(Duration.ofMillis(250));
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     var calls = new ArrayList<CompletableFuture<?>>();
     for (var i = 0; i < 10; i++) {
       calls.add(kv.get("a"));
     }
     calls.forEach(call -> assertEquals(ErrorCode.TIMEOUT, failure(call).code()));
-    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     assertTrue(tookMs >= 250 && tookMs < 1_250, tookMs + " ms");
   }
 
   @Test
-  void anInterruptEndsTheCallAndIsRestored() throws InterruptedException {
-    silence();
+  void interruptCancelsTheCallAndKeepsTheInterruptFlag() throws InterruptedException {
+    stopResponding();
     var seen = new AtomicReference<Throwable>();
     var restored = new AtomicReference<Boolean>();
     var caller =
@@ -102,9 +105,11 @@ class LimitsTest {
     assertEquals(true, restored.get());
   }
 
-  /** What was cancelled is reported as not applied, so it must not be sent later. */
+  /**
+   * A call cancelled before it was sent is reported as not applied, so it must not be sent later.
+   */
   @Test
-  void whatIsCancelledWhileItWaitsForASessionIsNeverSent() {
+  void callCancelledWhileWaitingForASessionIsNeverSent() {
     cluster.script((node, request) -> Reaction.error(io.quorate.proto.v1.ErrorCode.UNAVAILABLE));
     var kv = client.kv().async();
     var cancelled = kv.put("a", "1");
@@ -117,8 +122,8 @@ class LimitsTest {
   }
 
   @Test
-  void cancelledCallsMakeRoom() {
-    silence();
+  void cancelledCallsReleaseTheirPermits() {
+    stopResponding();
     var kv = client.kv().async().withTimeout(Duration.ofMinutes(1));
     for (var round = 0; round < 3; round++) {
       var calls = new ArrayList<CompletableFuture<?>>();
@@ -137,7 +142,7 @@ class LimitsTest {
   }
 
   @Test
-  void whatCannotBeEncodedTakesNoRoom() {
+  void encodingFailureReleasesItsPermit() {
     var leases = client.leases();
     var tooLong = ChronoUnit.FOREVER.getDuration();
     for (var i = 0; i < 10; i++) {
@@ -149,22 +154,22 @@ class LimitsTest {
 
   @Test
   @SuppressWarnings("NullAway")
-  void aCallThatCannotBeginKeepsNobodyBack() {
+  void callThatFailsToStartDoesNotBlockOthers() {
     var kv = client.kv().async();
     client.awaitReady(Duration.ofSeconds(10));
-    var unfit = kv.withPreference(null).get("a");
-    var behind = kv.get("a");
-    assertInstanceOf(InternalException.class, failure(unfit.orTimeout(10, TimeUnit.SECONDS)));
-    assertFalse(behind.join().found());
+    var invalid = kv.withReadPreference(null).get("a");
+    var next = kv.get("a");
+    assertInstanceOf(InternalException.class, failure(invalid.orTimeout(10, TimeUnit.SECONDS)));
+    assertFalse(next.join().found());
   }
 
   @Test
-  void anExecutorThatFailsLosesNoResult() {
+  void completesFuturesWhenTheCallbackExecutorFails() {
     Executor failing =
         task -> {
-          throw new IllegalStateException("no thread to be had");
+          throw new IllegalStateException("no thread available");
         };
-    try (var other = cluster.client().callbacks(failing).build()) {
+    try (var other = cluster.client().callbackExecutor(failing).build()) {
       var put = other.kv().async().put("a", "1");
       assertEquals(1, put.orTimeout(10, TimeUnit.SECONDS).join().version());
     }
@@ -178,8 +183,8 @@ class LimitsTest {
   }
 
   @Test
-  void closingFailsWhatIsPending() {
-    silence();
+  void closeFailsPendingCalls() {
+    stopResponding();
     var pending = client.kv().async().withTimeout(Duration.ofMinutes(1)).put("a", "1");
     await().until(() -> cluster.received().count() == 2);
     client.close();

@@ -27,9 +27,9 @@ class MetadataValuesTest {
   }
 
   private static void assertRejected(Object value) {
-    var refusal =
+    var failure =
         assertThrows(IllegalArgumentException.class, () -> Document.of("a").with("f", value));
-    assertTrue(refusal.toString().contains("\"f"), refusal::toString);
+    assertTrue(failure.toString().contains("\"f"), failure::toString);
     assertThrows(IllegalArgumentException.class, () -> Filter.in("f", value));
     assertThrows(IllegalArgumentException.class, () -> Filter.of(Map.of("f", value)));
   }

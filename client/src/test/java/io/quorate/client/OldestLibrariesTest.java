@@ -9,12 +9,12 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * A put and a scan. The build runs this once more, with the oldest gRPC and protobuf that the
- * client supports (see pom.xml).
+ * A smoke test that the build also runs against the oldest supported versions of gRPC and protobuf
+ * (see pom.xml).
  */
 class OldestLibrariesTest {
   @Test
-  void aPutAndAScan() {
+  void putsAndScans() {
     assertVersion(Message.class, System.getProperty("quorate.oldest.protobuf"));
     assertVersion(Channel.class, System.getProperty("quorate.oldest.grpc"));
     try (var cluster = new FakeCluster(1);

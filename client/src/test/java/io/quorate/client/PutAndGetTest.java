@@ -26,25 +26,25 @@ class PutAndGetTest {
   }
 
   @Test
-  void whatIsPutIsRead() {
+  void getReturnsTheValueThatWasPut() {
     var put = kv.put("a", "1");
     assertEquals(1, put.version());
     var got = kv.get("a");
     assertEquals("1", got.valueString().orElseThrow());
-    // The leader serves, once there is a connection to it.
-    await().until(() -> kv.get("a").evidence().node().equals("n1"));
+    // Reads go to the leader once the client has connected to it.
+    await().until(() -> kv.get("a").header().node().equals("n1"));
     assertFalse(kv.get("b").found());
     assertEquals(2, kv.multiGet("a", "b").kvs().size());
   }
 
   @Test
-  void aClosedClientIsNoReasonToTryAgain() {
+  void closedClientErrorIsNotRetryable() {
     client.close();
     assertFalse(assertThrows(QuorateException.class, () -> kv.get("a")).retryable());
   }
 
   @Test
-  void anEmptyRangeIsNotEverything() {
+  void rejectsRangeDeletesWithAnEmptyBound() {
     var some = Bytes.utf8("a");
     for (var range :
         List.<Executable>of(
@@ -62,7 +62,7 @@ class PutAndGetTest {
   }
 
   @Test
-  void aFailedPreconditionTellsTheVersion() {
+  void failedPreconditionReportsTheCurrentVersion() {
     var unused = kv.put("a", "1");
     var failed =
         assertThrows(
@@ -74,7 +74,7 @@ class PutAndGetTest {
   }
 
   @Test
-  void previousValuesAreReturnedWhenAsked() {
+  void returnsThePreviousValueOnRequest() {
     var unused = kv.put("a", "1");
     var put = kv.put("a", "2", PutOptions.defaults().withPrevious());
     assertEquals("1", put.previous().orElseThrow().valueString());
@@ -88,7 +88,7 @@ class PutAndGetTest {
   }
 
   @Test
-  void manyCallsInFlightAllEndAndSequencesAreUsedOnce() {
+  void concurrentPutsCompleteWithUniqueSequenceNumbers() {
     var puts = new ArrayList<CompletableFuture<PutResult>>();
     for (var i = 0; i < 5_000; i++) {
       puts.add(kv.async().put("k" + i, "v"));
@@ -97,7 +97,7 @@ class PutAndGetTest {
     assertEquals(5_000, cluster.applied().size());
     assertEquals(
         5_000, cluster.applied().stream().map(write -> write.getSequence()).distinct().count());
-    // All have ended, so the next write acknowledges them all.
+    // All earlier writes have completed, so the next write acknowledges all of them.
     var unused = kv.put("last", "1");
     assertEquals(5_000, cluster.applied().get(5_000).getAcknowledged());
   }
@@ -111,7 +111,7 @@ class PutAndGetTest {
     var found = new ArrayList<String>();
     try (var cursor = kv.scan(ScanOptions.prefix("a/"))) {
       cursor.forEach(pair -> found.add(pair.keyString()));
-      assertEquals("n1", cursor.evidence().node());
+      assertEquals("n1", cursor.header().node());
     }
     assertEquals(List.of("a/1", "a/2", "a/3", "a/4", "a/5"), found);
 
@@ -123,7 +123,7 @@ class PutAndGetTest {
   }
 
   @Test
-  void statusIsAskedOfAnyNode() {
+  void returnsClusterAndNodeStatus() {
     assertEquals("fake", client.admin().status().cluster());
     assertEquals("n2", client.admin().localStatus(cluster.node(2).address()).id());
   }

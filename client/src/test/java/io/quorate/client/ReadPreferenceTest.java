@@ -38,25 +38,25 @@ class ReadPreferenceTest {
   private Map<String, Integer> servedBy(ReadPreference preference, int reads) {
     var served = new HashMap<String, Integer>();
     for (var i = 0; i < reads; i++) {
-      var node = kv.withPreference(preference).get("a").evidence().node();
+      var node = kv.withReadPreference(preference).get("a").header().node();
       served.merge(node, 1, Integer::sum);
     }
     return served;
   }
 
   @Test
-  void primaryIsTheLeader() {
+  void primaryReadsGoToTheLeader() {
     assertEquals(Map.of("n1", 30), servedBy(ReadPreference.PRIMARY, 30));
     assertEquals(Map.of("n1", 30), servedBy(ReadPreference.PRIMARY_PREFERRED, 30));
   }
 
   @Test
-  void secondariesTakeTurnsLearnersIncluded() {
+  void secondaryReadsRotateOverFollowersAndLearners() {
     assertEquals(Map.of("n2", 10, "n3", 10, "n4", 10), servedBy(ReadPreference.SECONDARY, 30));
   }
 
   @Test
-  void nearestIsTheOneWithTheShortestRoundTrip() {
+  void nearestReadsPreferTheShortestRoundTrip() {
     cluster.script(
         (node, request) -> node == cluster.node(3) ? Reaction.SERVE : Reaction.delayed(30));
     var served = servedBy(ReadPreference.NEAREST, 60);
@@ -64,21 +64,21 @@ class ReadPreferenceTest {
   }
 
   @Test
-  void whoLagsTooFarIsNotReadUntilItHasCaughtUp() {
-    cluster.lags(cluster.node(3), true);
+  void skipsALaggingNodeUntilItCatchesUp() {
+    cluster.setLagging(cluster.node(3), true);
     await().until(() -> !serving("n3"));
     assertEquals(Map.of("n2", 10, "n4", 10), servedBy(ReadPreference.SECONDARY, 20));
     cluster.node(2).pushTopology();
     assertFalse(servedBy(ReadPreference.NEAREST, 20).containsKey("n3"));
-    cluster.lags(cluster.node(3), false);
+    cluster.setLagging(cluster.node(3), false);
     await().until(() -> serving("n3"));
     assertEquals(Map.of("n2", 10, "n3", 10, "n4", 10), servedBy(ReadPreference.SECONDARY, 30));
   }
 
   @Test
-  void withoutAReplicaToReadThePrimaryIsRead() {
+  void fallsBackToThePrimaryWhenAllReplicasLag() {
     for (var i = 2; i <= 4; i++) {
-      cluster.lags(cluster.node(i), true);
+      cluster.setLagging(cluster.node(i), true);
     }
     await().until(() -> !serving("n2") && !serving("n3") && !serving("n4"));
     assertEquals(Map.of("n1", 10), servedBy(ReadPreference.SECONDARY_PREFERRED, 10));
@@ -86,24 +86,24 @@ class ReadPreferenceTest {
 
   @Test
   void readsAreSpreadByWeightAndAStandbyGetsNone() {
-    cluster.node(3).offers("", 3);
-    cluster.node(4).offers("", 0);
+    cluster.node(3).setReadSettings("", 3);
+    cluster.node(4).setReadSettings("", 0);
     await().until(() -> !serving("n4") && node("n3").readWeight() == 3);
     assertEquals(Map.of("n2", 10, "n3", 30), servedBy(ReadPreference.SECONDARY, 40));
   }
 
   @Test
-  void aClientReadsInItsOwnRegionWhileItCan() {
-    cluster.node(2).offers("us-east-1", 1);
-    cluster.node(3).offers("eu-west-1", 1);
+  void prefersNodesInTheClientsRegion() {
+    cluster.node(2).setReadSettings("us-east-1", 1);
+    cluster.node(3).setReadSettings("eu-west-1", 1);
     try (var near = cluster.client().region("eu-west-1").build()) {
-      var reads = near.kv().withPreference(ReadPreference.SECONDARY);
-      await().until(() -> reads.get("a").evidence().node().equals("n3"));
+      var reads = near.kv().withReadPreference(ReadPreference.SECONDARY);
+      await().until(() -> reads.get("a").header().node().equals("n3"));
       for (var i = 0; i < 10; i++) {
-        assertEquals("n3", reads.get("a").evidence().node());
+        assertEquals("n3", reads.get("a").header().node());
       }
-      cluster.node(3).offers("eu-west-1", 0);
-      await().until(() -> !reads.get("a").evidence().node().equals("n3"));
+      cluster.node(3).setReadSettings("eu-west-1", 0);
+      await().until(() -> !reads.get("a").header().node().equals("n3"));
     }
   }
 
@@ -119,30 +119,30 @@ class ReadPreferenceTest {
   }
 
   @Test
-  void preferencesFallBack() {
+  void withoutALeaderPrimaryPreferredFallsBackAndPrimaryFails() {
     cluster.elect(null);
     await().until(() -> client.topology().leader().isEmpty());
     assertFalse(servedBy(ReadPreference.PRIMARY_PREFERRED, 4).isEmpty());
-    var primary = kv.withPreference(ReadPreference.PRIMARY).withTimeout(Duration.ofMillis(200));
+    var primary = kv.withReadPreference(ReadPreference.PRIMARY).withTimeout(Duration.ofMillis(200));
     var failed = assertThrows(UnavailableException.class, () -> primary.get("a"));
     assertEquals(Outcome.NOT_APPLIED, failed.outcome());
   }
 
   @Test
-  void aReadThatOneNodeRefusesGoesToAnother() {
+  void retriesARejectedReadOnAnotherNode() {
     cluster.script(
         (node, request) ->
             node == cluster.node(1) ? Reaction.error(ErrorCode.STALENESS_NOT_MET) : Reaction.SERVE);
     var read = kv.withConsistency(Consistency.bounded(Duration.ofMillis(100))).get("a");
-    assertFalse(read.evidence().node().equals("n1"));
+    assertFalse(read.header().node().equals("n1"));
   }
 
   @Test
   void sessionReadsCarryTheHighestTokenSeen() {
     var put = kv.put("a", "1");
     var session = kv.withConsistency(Consistency.SESSION);
-    var read = session.withPreference(ReadPreference.SECONDARY).get("a");
-    assertEquals(put.write().token(), read.evidence().token());
+    var read = session.withReadPreference(ReadPreference.SECONDARY).get("a");
+    assertEquals(put.write().token(), read.header().token());
     var sent =
         cluster.node(2).received().stream()
             .filter(request -> request.getRead().getOptions().getToken().getIndex() != 0)
@@ -159,7 +159,7 @@ class ReadPreferenceTest {
   }
 
   @Test
-  void aLostHistoryIsToldOnceAndTheSessionGoesOn() {
+  void reportsALostWriteOnceAndThenServesSessionReads() {
     var unused = kv.put("a", "1");
     cluster.script(
         (node, request) ->

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.FakeCluster.Answer;
 import io.quorate.client.FakeCluster.Reaction;
+import io.quorate.client.FakeCluster.ResponseMode;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import java.io.IOException;
@@ -31,7 +31,7 @@ class RecordHistoryTest {
       Pattern.compile(
           "\"process\":\\d+,|,\"(session|node|operation)\":\"[^\"]+\"|,\"(time|staleness_ms|attempts)\":\\d+");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final FakeCluster cluster = new FakeCluster(3);
 
   @AfterEach
@@ -40,7 +40,7 @@ class RecordHistoryTest {
   }
 
   private Path file() {
-    return folder.resolve("history.jsonl");
+    return directory.resolve("history.jsonl");
   }
 
   private List<String> record(HistoryRecording recording, Consumer<Kv> work) throws IOException {
@@ -51,14 +51,14 @@ class RecordHistoryTest {
     return Files.readAllLines(file());
   }
 
-  /** The file without what differs from run to run. */
+  /** Runs the workload and returns its history, without the fields that vary between runs. */
   private String record(Consumer<Kv> work) throws IOException {
     var lines = String.join("\n", record(HistoryRecording.to(file()), work)) + "\n";
     return VARYING.matcher(lines).replaceAll("");
   }
 
   @Test
-  void aTentativePutIsOfUnknownOutcome() throws IOException {
+  void recordsATentativePutAsUnknown() throws IOException {
     cluster.tentative = true;
     assertEquals(
         """
@@ -69,7 +69,7 @@ class RecordHistoryTest {
   }
 
   @Test
-  void whatIsPutAndReadIsRecordedWithVersions() throws IOException {
+  void recordsPutsAndReadsWithVersions() throws IOException {
     var history =
         record(
             kv -> {
@@ -91,7 +91,7 @@ class RecordHistoryTest {
   }
 
   @Test
-  void aRefusedWriteFailedAndAnUnansweredOneIsUnknown() throws IOException {
+  void recordsARejectedWriteAsFailedAndATimeoutAsUnknown() throws IOException {
     var history =
         record(
             kv -> {
@@ -118,7 +118,7 @@ class RecordHistoryTest {
   }
 
   @Test
-  void whatAPutExpectedAndWhatItMetInsteadIsRecorded() throws IOException {
+  void recordsExpectedAndActualVersions() throws IOException {
     var history =
         record(
             kv -> {
@@ -140,16 +140,21 @@ class RecordHistoryTest {
         history);
   }
 
-  /** The node applies writes, or does not, and says that members were missing. */
+  /**
+   * Makes every write fail with CONCERN_NOT_MET. {@code applied} controls whether the write takes
+   * effect.
+   */
   private void unmetConcerns(boolean applied) {
     var unmet = Error.newBuilder().setCode(ErrorCode.CONCERN_NOT_MET).build();
     cluster.script(
         (node, request) ->
-            request.hasWrite() ? new Reaction(applied, Answer.REPLY, unmet, 0) : Reaction.SERVE);
+            request.hasWrite()
+                ? new Reaction(applied, ResponseMode.REPLY, unmet, 0)
+                : Reaction.SERVE);
   }
 
   @Test
-  void aWriteWhoseConcernWasNotMetIsRecordedAsDone() throws IOException {
+  void recordsAWriteWithAnUnmetConcernAsOk() throws IOException {
     var history =
         record(
             kv -> {
@@ -171,7 +176,7 @@ class RecordHistoryTest {
   }
 
   @Test
-  void aRefusedWriteThatIsToldAsAppliedIsRecordedAsDone() throws IOException {
+  void recordsARejectedWriteAsOkIfTheServerReportsItApplied() throws IOException {
     var history =
         record(
             kv -> {
@@ -195,7 +200,7 @@ class RecordHistoryTest {
   }
 
   @Test
-  void howOftenACallWasSentIsRecordedWhenItWasNotOnce() throws IOException {
+  void recordsTheAttemptCountOfRetriedCalls() throws IOException {
     var sent = new AtomicInteger();
     var history =
         record(
@@ -215,7 +220,7 @@ class RecordHistoryTest {
   }
 
   @Test
-  void aLeaseMayTakeItsKeyAlongAnyTime() throws IOException {
+  void recordsLeaseExpiryAsADeleteOfUnknownOutcome() throws IOException {
     var history =
         record(
             kv -> {
@@ -232,7 +237,7 @@ class RecordHistoryTest {
   }
 
   @Test
-  void callsThatOverlapAreOfDifferentProcesses() throws IOException {
+  void recordsConcurrentCallsAsDifferentProcesses() throws IOException {
     var history =
         record(
             HistoryRecording.to(file()),
@@ -257,7 +262,7 @@ class RecordHistoryTest {
   void onlySampledKeysAreRecordedAndValuesAreHashed() throws IOException {
     var history =
         record(
-            HistoryRecording.to(file()).sampling(0.5).hashingValues(),
+            HistoryRecording.to(file()).withSampleRatio(0.5).withHashedValues(),
             kv -> {
               for (var i = 0; i < 40; i++) {
                 var put = kv.put("k" + i, "secret");
@@ -265,21 +270,21 @@ class RecordHistoryTest {
                 assertTrue(put.version() == 1 && got.found());
               }
             });
-    // A put and a get of each key, two lines each.
+    // Each sampled key has one put and one get, and each operation takes two lines.
     var size = history.size();
     assertTrue(size > 20 && size < 140 && size % 4 == 0, size + " lines");
     assertFalse(String.join("", history).contains("secret"));
   }
 
   @Test
-  void aHistoryThatCannotBeWrittenIsToldAtOnce() throws IOException {
+  void buildFailsIfTheHistoryFileCannotBeCreated() throws IOException {
     Files.createFile(file());
     var builder = cluster.client().recordHistory(file());
     assertThrows(UncheckedIOException.class, builder::build);
   }
 
   @Test
-  void aRangeDeleteIsOneOperation() throws IOException {
+  void recordsARangeDeleteAsOneOperation() throws IOException {
     var history =
         record(
             kv -> {

@@ -52,19 +52,19 @@ class ScanTest {
   }
 
   @Test
-  void aRefusedScanIsTriedElsewhere() {
+  void retriesARejectedScanOnAnotherNode() {
     script(1, Reaction.error(ErrorCode.UNAVAILABLE));
     assertEquals(List.of("a", "b", "c", "d", "e"), scan());
   }
 
   @Test
-  void aScanThatBreaksBeforeItsFirstPageIsTriedElsewhere() {
+  void retriesAScanThatDisconnectsBeforeItsFirstPage() {
     script(1, Reaction.CLOSE);
     assertEquals(List.of("a", "b", "c", "d", "e"), scan());
   }
 
   @Test
-  void aNodeWithTooManyScansIsNotAskedAgain() {
+  void retriesOnAnotherNodeWhenOneIsOverloaded() {
     cluster.script(
         (node, request) ->
             request.getRead().hasScan() && node == cluster.node(1)
@@ -74,19 +74,19 @@ class ScanTest {
   }
 
   @Test
-  void aScanGoesOnWhenItsConnectionBreaks() {
+  void resumesAScanAfterAReconnect() {
     script(2, Reaction.CLOSE);
     assertEquals(List.of("a", "b", "c", "d", "e"), scan());
   }
 
   @Test
-  void aScanThatLosesItsStateSaysSo() {
+  void failsWhenTheSnapshotHasExpired() {
     script(2, Reaction.error(ErrorCode.PAGE_EXPIRED));
     assertThrows(PageExpiredException.class, this::scan);
   }
 
   @Test
-  void aScanThatFailedDoesNotLookComplete() {
+  void failedScanDoesNotAppearComplete() {
     script(2, Reaction.error(ErrorCode.PAGE_EXPIRED));
     try (var cursor = kv.scan(ScanOptions.all())) {
       var pairs = cursor.iterator();
@@ -96,7 +96,7 @@ class ScanTest {
   }
 
   @Test
-  void aScanThatIsClosedOrHasEnoughIsReleased() {
+  void releasesTheSnapshotOnCloseOrAtTheLimit() {
     try (var cursor = kv.scan(ScanOptions.all().withLimit(2))) {
       assertEquals(2, cursor.stream().count());
     }
@@ -113,19 +113,19 @@ class ScanTest {
   }
 
   @Test
-  void pagesGoToTheNodeThatPinnedThem() {
-    var secondaries = kv.withPreference(ReadPreference.SECONDARY);
+  void readsAllPagesFromTheSameNode() {
+    var secondaries = kv.withReadPreference(ReadPreference.SECONDARY);
     var page = secondaries.scanPage(ScanOptions.all());
-    var node = page.evidence().node();
+    var node = page.header().node();
     for (var i = 0; i < 2; i++) {
       page = secondaries.scanPage(ScanOptions.all(), page.next().orElseThrow());
-      assertEquals(node, page.evidence().node());
+      assertEquals(node, page.header().node());
     }
     assertTrue(page.next().isEmpty());
   }
 
   @Test
-  void aCursorIsReadOnce() {
+  void cursorCanBeIteratedOnlyOnce() {
     try (var cursor = kv.scan(ScanOptions.all())) {
       assertEquals(5, cursor.stream().count());
       assertThrows(IllegalStateException.class, cursor::iterator);

@@ -13,7 +13,10 @@ import java.util.LinkedHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a read of consistency SESSION must reach: every state that a reply has shown before. */
+/**
+ * Tests that a SESSION read requires at least the highest log position seen in any earlier
+ * response.
+ */
 class SessionReadsTest {
   private final FakeCluster cluster = new FakeCluster(1);
   private final QuorateClient client = cluster.client().build();
@@ -27,7 +30,7 @@ class SessionReadsTest {
   }
 
   @Test
-  void everyReplyCounts() {
+  void everyResponseAdvancesTheSessionToken() {
     var kv = client.kv();
     var calls = new LinkedHashMap<String, Runnable>();
     for (var level :
@@ -44,22 +47,24 @@ class SessionReadsTest {
     calls.put("page", () -> kv.scanPage(ScanOptions.all()));
     calls.put("put", () -> kv.put("a", "1"));
     calls.put(
-        "refused put",
+        "rejected put",
         () ->
             assertThrows(
                 PreconditionFailedException.class,
                 () -> kv.put("a", "2", PutOptions.defaults().ifAbsent())));
-    calls.put("unmet concern", () -> assertThrows(ConcernNotMetException.class, this::unmet));
+    calls.put(
+        "unmet concern",
+        () -> assertThrows(ConcernNotMetException.class, this::putWithUnmetConcern));
     calls.forEach(
         (name, call) -> {
-          var shown = other.kv().put("elsewhere", name).write().token();
+          var expected = other.kv().put("elsewhere", name).write().token();
           call.run();
           var unused = kv.withConsistency(Consistency.SESSION).get("a");
-          assertTrue(reached() >= shown.index(), name);
+          assertTrue(lastRequestedIndex() >= expected.index(), name);
         });
   }
 
-  private PutResult unmet() {
+  private PutResult putWithUnmetConcern() {
     var now = other.kv().put("elsewhere", "and the write").write().token();
     var token = io.quorate.proto.v1.Token.newBuilder().setEpoch(now.epoch()).setTerm(now.term());
     var write = WriteReply.newBuilder().setToken(token.setIndex(now.index()));
@@ -72,8 +77,8 @@ class SessionReadsTest {
     }
   }
 
-  /** The index that the last read was told to reach. */
-  private long reached() {
+  /** Returns the minimum log index that the last read requested. */
+  private long lastRequestedIndex() {
     var requests = cluster.node(1).received().stream().filter(Request::hasRead).toList();
     return requests.get(requests.size() - 1).getRead().getOptions().getToken().getIndex();
   }

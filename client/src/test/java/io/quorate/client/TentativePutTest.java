@@ -18,7 +18,7 @@ class TentativePutTest {
   private final Kv kv = client.kv();
 
   @BeforeEach
-  void answerEarly() {
+  void acknowledgeBeforeCommit() {
     cluster.tentative = true;
   }
 
@@ -29,13 +29,13 @@ class TentativePutTest {
   }
 
   @Test
-  void concernCommittedAsksForTheModeAndTakesNoTentativeAnswer() {
-    assertEquals(1, kv.withConcern(WriteConcern.parse("committed")).put("a", "1").version());
+  void committedConcernUsesTheModeDefaultAndWaitsForCommit() {
+    assertEquals(1, kv.withWriteConcern(WriteConcern.parse("committed")).put("a", "1").version());
     assertFalse(cluster.received().anyMatch(WriteRequest::hasConcern));
   }
 
   @Test
-  void itHasNoVersionToCompareWith() {
+  void tentativePutHasNoVersion() {
     var put = kv.put("a", "1");
     assertTrue(put.tentative());
     assertThrows(IllegalStateException.class, put::version);
@@ -44,20 +44,20 @@ class TentativePutTest {
   }
 
   @Test
-  void aCheckThatFailsProvesNothing() {
+  void repeatsALostWriteCheckThatFailed() {
     assertTrue(kv.put("a", "1").tentative());
     cluster.elect(cluster.node(2));
-    checksMeet(ErrorCode.INVALID_ARGUMENT);
+    failChecksWith(ErrorCode.INVALID_ARGUMENT);
     assertThrows(QuorateException.class, () -> kv.get("a"));
     assertEquals(
         Outcome.NOT_APPLIED,
         assertThrows(QuorateException.class, () -> kv.put("b", "1")).outcome());
-    checksMeet(ErrorCode.WRITE_LOST);
+    failChecksWith(ErrorCode.WRITE_LOST);
     assertThrows(WriteLostException.class, () -> kv.get("a"));
     assertFalse(kv.get("b").found());
   }
 
-  private void checksMeet(ErrorCode code) {
+  private void failChecksWith(ErrorCode code) {
     cluster.script(
         (node, request) ->
             request.getRead().getOptions().hasToken() ? Reaction.error(code) : Reaction.SERVE);

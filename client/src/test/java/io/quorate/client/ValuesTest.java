@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ValuesTest {
   @Test
-  void tokensSurviveText() {
+  void tokensRoundTripThroughText() {
     var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3);
     assertEquals(token, ConsistencyToken.parse(token.toString()));
     assertThrows(IllegalArgumentException.class, () -> ConsistencyToken.parse("nonsense!"));
@@ -27,17 +27,17 @@ class ValuesTest {
   }
 
   @Test
-  void operationIdsSurviveText() {
+  void operationIdsRoundTripThroughText() {
     var id = new OperationId(4711, 12);
     assertEquals("4711-12", id.toString());
     assertEquals(id, OperationId.parse("4711-12"));
-    for (var wrong : List.of("", "4711", "-1", "a-b", "1-")) {
-      assertThrows(IllegalArgumentException.class, () -> OperationId.parse(wrong));
+    for (var invalid : List.of("", "4711", "-1", "a-b", "1-")) {
+      assertThrows(IllegalArgumentException.class, () -> OperationId.parse(invalid));
     }
   }
 
   @Test
-  void choicesSurviveText() {
+  void optionsRoundTripThroughText() {
     for (var text : List.of("local", "majority", "all", "3", "all:applied", "2:applied")) {
       assertEquals(text, WriteConcern.parse(text).toString());
     }
@@ -55,7 +55,7 @@ class ValuesTest {
   }
 
   @Test
-  void aTransactionLosesNoOperation() {
+  void transactionBuilderKeepsAllOperations() {
     var transaction =
         Transaction.when(Compare.exists("a"))
             .then(Op.delete("a"))
@@ -68,7 +68,7 @@ class ValuesTest {
   }
 
   @Test
-  void prefixesEndWhereTheyShould() {
+  void computesTheEndOfAPrefixRange() {
     assertEquals(Bytes.utf8("b"), Bytes.utf8("a").prefixEnd());
     assertEquals(Bytes.utf8("b"), Bytes.of(new byte[] {'a', (byte) 0xFF}).prefixEnd());
     assertEquals(Bytes.EMPTY, Bytes.of(new byte[] {(byte) 0xFF}).prefixEnd());

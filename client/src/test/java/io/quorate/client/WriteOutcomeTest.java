@@ -27,11 +27,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a write says of itself when nodes, replies and streams get lost: never NOT_APPLIED for what
- * may have been applied.
+ * Tests the outcome that a write reports when nodes, responses or streams are lost. A write that
+ * may have been applied must never be reported as NOT_APPLIED.
  */
 class WriteOutcomeTest {
-  private static final Duration SHORT = Duration.ofMillis(400);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(400);
 
   private final FakeCluster cluster = new FakeCluster(3);
   private final QuorateClient client = cluster.client().build();
@@ -54,7 +54,10 @@ class WriteOutcomeTest {
     return request.hasWrite() && request.getWrite().getSessionId() != 0;
   }
 
-  /** The first write meets one reaction, all others another. */
+  /**
+   * Scripts the cluster to handle the first session write with {@code first} and all later ones
+   * with {@code others}.
+   */
   private void script(Reaction first, Reaction others) {
     cluster.script(
         (node, request) ->
@@ -73,7 +76,7 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void aLostReplyIsRetriedWithTheSameSequenceAndAppliedOnce() {
+  void retriesAfterALostResponseAndAppliesOnce() {
     script(Reaction.APPLY_SILENTLY, Reaction.SERVE);
     var put = kv.put("a", "1");
     assertTrue(put.write().duplicate());
@@ -83,7 +86,7 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void aStreamThatEndsMidFlightIsRetriedWithTheSameSequence() {
+  void retriesWithTheSameSequenceWhenTheStreamCloses() {
     script(Reaction.APPLY_AND_CLOSE, Reaction.SERVE);
     var put = kv.put("a", "1");
     assertTrue(put.write().duplicate());
@@ -92,43 +95,51 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void whatIsNeverAnsweredEndsUnknownAtTheDeadline() {
+  void unansweredWriteTimesOutWithUnknownOutcome() {
     script(Reaction.IGNORE, Reaction.IGNORE);
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     var failed =
-        assertThrows(QuorateTimeoutException.class, () -> kv.withTimeout(SHORT).put("a", "1"));
-    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+        assertThrows(
+            QuorateTimeoutException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
+    var tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     assertEquals(Outcome.UNKNOWN, failed.outcome());
     assertTrue(failed.operationId().isPresent());
     assertFalse(failed.attempts().isEmpty());
-    assertTrue(failed.toString().contains(": not done within 400 ms"), failed::toString);
-    assertTrue(tookMs >= SHORT.toMillis() && tookMs < SHORT.toMillis() + 1_000, tookMs + " ms");
+    assertTrue(failed.toString().contains(": timed out after 400 ms"), failed::toString);
+    assertTrue(
+        tookMs >= SHORT_TIMEOUT.toMillis() && tookMs < SHORT_TIMEOUT.toMillis() + 1_000,
+        tookMs + " ms");
   }
 
   @Test
-  void unknownIsNotMadeCertainByLaterRefusals() {
+  void outcomeStaysUnknownAfterLaterRejections() {
     script(Reaction.CLOSE, Reaction.error(ErrorCode.UNAVAILABLE));
-    var failed = assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT).put("a", "1"));
+    var failed =
+        assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
     assertEquals(Outcome.UNKNOWN, failed.outcome());
-    assertTrue(writes.get() > 1, "retried");
+    assertTrue(writes.get() > 1, "the write should have been retried");
   }
 
   @Test
-  void aFinalRefusalAfterALostAttemptIsUnknownToo() {
+  void permanentRejectionAfterALostAttemptIsUnknown() {
     script(Reaction.CLOSE, Reaction.error(ErrorCode.TOO_LARGE));
     var failed = assertThrows(TooLargeException.class, () -> kv.put("a", "1"));
     assertEquals(Outcome.UNKNOWN, failed.outcome());
   }
 
-  /** Where the deadline does not fall into an attempt, whose outcome nobody knows then. */
+  /**
+   * If the deadline passes while an attempt is in flight, the outcome is unknown, so the test
+   * repeats the call until the deadline falls between attempts.
+   */
   @Test
-  void whatWasOnlyRefusedIsNotApplied() {
-    var refusal = Reaction.error(ErrorCode.UNAVAILABLE);
-    script(refusal, refusal);
+  void writeRejectedOnEveryAttemptIsNotApplied() {
+    var rejection = Reaction.error(ErrorCode.UNAVAILABLE);
+    script(rejection, rejection);
     var calls = 0;
     QuorateException failed;
     do {
-      failed = assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT).put("a", "1"));
+      failed =
+          assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
     } while (failed.outcome() == Outcome.UNKNOWN && ++calls < 20);
     assertInstanceOf(UnavailableException.class, failed);
     assertEquals(Outcome.NOT_APPLIED, failed.outcome());
@@ -136,20 +147,20 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void whatCouldNeverBeSentIsNotApplied() {
+  void unsentWriteIsNotApplied() {
     cluster.node(1).kill();
     cluster.node(2).kill();
     cluster.node(3).kill();
-    // After this the client knows that nobody is there.
-    assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT).get("a"));
+    // This read makes the client notice that all nodes are down.
+    assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).get("a"));
     var failed =
-        assertThrows(UnavailableException.class, () -> kv.withTimeout(SHORT).put("a", "1"));
+        assertThrows(UnavailableException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
     assertEquals(Outcome.NOT_APPLIED, failed.outcome());
     assertFalse(failed.attempts().isEmpty());
   }
 
   @Test
-  void whatIsTooLargeIsRefusedHereAndDisturbsNobody() {
+  void rejectsAnOversizedWriteLocallyWithoutAffectingOthers() {
     var failed = assertThrows(TooLargeException.class, () -> kv.put("a", new byte[5 << 20]));
     assertEquals(Outcome.NOT_APPLIED, failed.outcome());
     var puts = new ArrayList<CompletableFuture<PutResult>>();
@@ -157,19 +168,20 @@ class WriteOutcomeTest {
       puts.add(kv.async().put(Bytes.utf8("big" + i), Bytes.of(new byte[1 << 20])));
     }
     puts.forEach(put -> assertEquals(1, put.join().version()));
-    assertTrue(cluster.node(1).largestFrame() < 4 << 20, "what a gRPC server accepts");
+    assertTrue(
+        cluster.node(1).largestFrame() < 4 << 20, "frames must stay below gRPC's 4 MiB limit");
   }
 
   @Test
-  void anAnswerToSomethingElseIsNoAcknowledgement() {
-    var nothing = new Reaction(false, FakeCluster.Answer.REPLY, null, 0);
-    script(nothing, nothing);
+  void mismatchedResponseIsNotAnAcknowledgment() {
+    var emptyReply = new Reaction(false, FakeCluster.ResponseMode.REPLY, null, 0);
+    script(emptyReply, emptyReply);
     var failed = assertThrows(InternalException.class, () -> kv.put("a", "1"));
     assertEquals(Outcome.UNKNOWN, failed.outcome());
   }
 
   @Test
-  void aRecordedRejectionSettlesEarlierAttempts() {
+  void recordedRejectionAlsoCoversEarlierAttempts() {
     var unused = kv.put("a", "1");
     script(Reaction.CLOSE, Reaction.SERVE);
     var failed =
@@ -187,17 +199,18 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void aConcernThatWasNotMetIsAppliedAndTellsTheResult() {
+  void unmetConcernReportsAppliedWithTheResult() {
     var result =
         OperationResult.newBuilder()
             .setPut(io.quorate.proto.v1.PutResult.newBuilder().setVersion(5));
     script(Reaction.error(unmet(result).setIndex(42).setWanted(3)), Reaction.SERVE);
     var failed =
         assertThrows(
-            ConcernNotMetException.class, () -> kv.withConcern(WriteConcern.ALL).put("a", "1"));
+            ConcernNotMetException.class,
+            () -> kv.withWriteConcern(WriteConcern.ALL).put("a", "1"));
     assertEquals(Outcome.APPLIED, failed.outcome());
     assertEquals(42, failed.index());
-    assertEquals(3, failed.wanted());
+    assertEquals(3, failed.requiredMembers());
     assertEquals(new OpResult.Put(5, 0, Optional.empty()), failed.result().orElseThrow());
     assertEquals(failed.operationId(), failed.write().map(WriteInfo::operationId));
     assertEquals(1, writes.get());
@@ -215,44 +228,47 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void aRangeOfWhichKeysRemainIsNotToldAsDeleted() {
+  void partialRangeDeleteIsNotReportedAsApplied() {
     script(Reaction.error(unmet(deleted(1000, true))), Reaction.SERVE);
-    var part = assertThrows(OutcomeUnknownException.class, () -> kv.deletePrefix("a"));
-    assertEquals(Outcome.UNKNOWN, part.outcome());
-    assertTrue(part.toString().contains(": 1000 keys had been deleted"), part::toString);
+    var partial = assertThrows(OutcomeUnknownException.class, () -> kv.deletePrefix("a"));
+    assertEquals(Outcome.UNKNOWN, partial.outcome());
+    assertTrue(partial.toString().contains(": 1000 keys had been deleted"), partial::toString);
 
     writes.set(0);
     script(Reaction.error(unmet(deleted(30, false))), Reaction.SERVE);
-    var whole = assertThrows(ConcernNotMetException.class, () -> kv.deletePrefix("a"));
-    assertEquals(Outcome.APPLIED, whole.outcome());
-    assertEquals(30, ((OpResult.DeleteRange) whole.result().orElseThrow()).deleted());
+    var complete = assertThrows(ConcernNotMetException.class, () -> kv.deletePrefix("a"));
+    assertEquals(Outcome.APPLIED, complete.outcome());
+    assertEquals(30, ((OpResult.DeleteRange) complete.result().orElseThrow()).deleted());
   }
 
   @Test
-  void resolveTellsThatItWasApplied() {
+  void resolveReportsAnAppliedWrite() {
     script(Reaction.APPLY_SILENTLY, Reaction.IGNORE);
     var failed =
-        assertThrows(QuorateTimeoutException.class, () -> kv.withTimeout(SHORT).put("a", "1"));
+        assertThrows(
+            QuorateTimeoutException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
     var resolution = client.resolve(failed.operationId().orElseThrow());
     assertTrue(resolution.applied());
     assertEquals(1, ((OpResult.Put) resolution.result().orElseThrow()).version());
   }
 
   @Test
-  void resolveTellsThatItNeverWill() {
+  void resolveReportsAWriteThatWasNotApplied() {
     script(Reaction.IGNORE, Reaction.IGNORE);
     var failed =
-        assertThrows(QuorateTimeoutException.class, () -> kv.withTimeout(SHORT).put("a", "1"));
+        assertThrows(
+            QuorateTimeoutException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
     var resolution = client.resolve(failed.operationId().orElseThrow());
     assertEquals(Outcome.NOT_APPLIED, resolution.outcome());
     assertFalse(kv.get("a").found());
   }
 
   @Test
-  void anUnknownOperationKeepsItsResultUntilItIsResolved() {
+  void retainsAnUnknownWritesResultUntilResolved() {
     script(Reaction.APPLY_SILENTLY, Reaction.IGNORE);
     var failed =
-        assertThrows(QuorateTimeoutException.class, () -> kv.withTimeout(SHORT).put("a", "1"));
+        assertThrows(
+            QuorateTimeoutException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
     var operation = failed.operationId().orElseThrow();
     cluster.script((node, request) -> Reaction.SERVE);
     for (var i = 0; i < 10; i++) {
@@ -270,7 +286,7 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void anExpiredSessionFailsOneCallAsUnknownAndTheNextOpensAnother() {
+  void expiredSessionFailsOneCallAndIsThenReplaced() {
     var before = kv.put("a", "1").write().operationId().sessionId();
     cluster.expireSessions();
     var failed = assertThrows(SessionExpiredException.class, () -> kv.put("a", "2"));
@@ -280,7 +296,7 @@ class WriteOutcomeTest {
   }
 
   @Test
-  void aWriteThatWaitedForASessionInVainIsNotOfUnknownOutcome() {
+  void writeThatGetsNoSessionIsNotApplied() {
     cluster.script(
         (node, request) ->
             request.getWrite().getOperation().hasOpenSession()
@@ -288,58 +304,59 @@ class WriteOutcomeTest {
                 : Reaction.SERVE);
     try (var fresh = cluster.client().build()) {
       var failed =
-          assertThrows(QuorateException.class, () -> fresh.kv().withTimeout(SHORT).put("a", "1"));
+          assertThrows(
+              QuorateException.class, () -> fresh.kv().withTimeout(SHORT_TIMEOUT).put("a", "1"));
       assertEquals(Outcome.NOT_APPLIED, failed.outcome());
       assertInstanceOf(UnavailableException.class, failed);
-      assertTrue(failed.toString().contains("no session could be opened"), failed::toString);
+      assertTrue(failed.toString().contains("could not open a session"), failed::toString);
     }
   }
 
-  /** A user's callback holds the client's thread. */
+  /** An application callback blocks the client's event loop. */
   @Test
-  void aStalledClientTellsWhatItKnows() {
+  void reportsOutcomesWhenTheEventLoopIsBlocked() {
     var stalled = new AtomicBoolean();
-    var over = new CompletableFuture<Void>();
+    var unblock = new CompletableFuture<Void>();
     Runnable stall =
         () -> {
           stalled.set(true);
-          over.join();
+          unblock.join();
         };
-    try (var held = cluster.client().callbacks(Runnable::run).build()) {
-      var unused = held.kv().put("opens", "the session");
+    try (var blockedClient = cluster.client().callbackExecutor(Runnable::run).build()) {
+      var unused = blockedClient.kv().put("opens", "the session");
       cluster.script(
           (node, request) -> {
             if (!isUserWrite(request)) {
               return Reaction.SERVE;
             }
-            var unusedRead = held.kv().async().get("a").thenRun(stall);
+            var unusedRead = blockedClient.kv().async().get("a").thenRun(stall);
             return Reaction.IGNORE;
           });
       try {
-        var brief = held.kv().withTimeout(SHORT);
-        var write = assertThrows(QuorateException.class, () -> brief.put("a", "1"));
+        var shortTimeoutKv = blockedClient.kv().withTimeout(SHORT_TIMEOUT);
+        var write = assertThrows(QuorateException.class, () -> shortTimeoutKv.put("a", "1"));
         assertEquals(Outcome.UNKNOWN, write.outcome());
         assertTrue(write.operationId().isPresent());
         await().until(stalled::get);
-        var read = assertThrows(QuorateException.class, () -> brief.get("a"));
+        var read = assertThrows(QuorateException.class, () -> shortTimeoutKv.get("a"));
         assertEquals(Outcome.NOT_APPLIED, read.outcome());
       } finally {
-        over.complete(null);
+        unblock.complete(null);
       }
     }
   }
 
   @Test
-  void anOverloadedNodeIsGivenTheTimeItAsksFor() {
+  void honorsRetryAfterFromAnOverloadedNode() {
     var error = Error.newBuilder().setCode(ErrorCode.OVERLOADED).setRetryAfterMs(150);
     script(Reaction.error(error), Reaction.SERVE);
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     assertEquals(1, kv.put("a", "1").version());
-    assertTrue(System.nanoTime() - began >= TimeUnit.MILLISECONDS.toNanos(150));
+    assertTrue(System.nanoTime() - startNanos >= TimeUnit.MILLISECONDS.toNanos(150));
   }
 
   @Test
-  void whatCannotBeTriedAgainInTimeIsOverloadedAtOnce() {
+  void failsImmediatelyWhenRetryAfterExceedsTheDeadline() {
     var error = Error.newBuilder().setCode(ErrorCode.OVERLOADED).setRetryAfterMs(60_000);
     script(Reaction.error(error), Reaction.SERVE);
     var failed = assertThrows(OverloadedException.class, () -> kv.put("a", "1"));

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A client stays in the cluster that it reached first, whoever answers at its nodes' addresses. */
+/**
+ * Tests that a client stays bound to the first cluster it reached, even if another cluster takes
+ * over the same addresses.
+ */
 class WrongClusterTest {
   private final FakeCluster cluster = new FakeCluster(3);
   private final QuorateClient client = cluster.client().timeout(Duration.ofSeconds(60)).build();
@@ -32,20 +35,21 @@ class WrongClusterTest {
   }
 
   @Test
-  void aClusterThatWasMadeAnewIsAnother() {
-    cluster.foundAnew("second group");
+  void rejectsARecreatedCluster() {
+    cluster.recreate("second group");
     try (var other = cluster.client().build()) {
       for (var i = 0; i < 9; i++) {
-        var unused = other.kv().put("k" + i, "v"); // in a session of the same id
+        var unused = other.kv().put("k" + i, "v"); // reuses the first client's session ID
       }
-      var began = System.nanoTime();
+      var startNanos = System.nanoTime();
       var failed =
           assertThrows(
               WrongClusterException.class, () -> client.kv().put("mine", "not the other's result"));
       assertEquals(Outcome.NOT_APPLIED, failed.outcome());
       assertTrue(failed.toString().contains("second group"), failed::toString);
       assertTrue(
-          System.nanoTime() - began < Duration.ofSeconds(30).toNanos(), "long before its deadline");
+          System.nanoTime() - startNanos < Duration.ofSeconds(30).toNanos(),
+          "the call should fail well before its deadline");
       assertThrows(WrongClusterException.class, () -> client.kv().get("k1"));
       assertThrows(WrongClusterException.class, () -> client.admin().status());
       assertThrows(
@@ -60,36 +64,36 @@ class WrongClusterTest {
   }
 
   @Test
-  void itIsSaidOnceWhereSomeNodesAreSilent() {
-    cluster.foundAnew("second group");
+  void namesTheWrongClusterOnceWhenSomeNodesAreDown() {
+    cluster.recreate("second group");
     cluster.node(1).kill();
     var kv = client.kv().withTimeout(Duration.ofSeconds(1));
     String message;
     do {
       message = assertThrows(QuorateException.class, () -> kv.get("k")).toString();
       assertTrue(message.split("second group", -1).length <= 2, message);
-    } while (message.contains("not done within"));
+    } while (message.contains("timed out after"));
     assertTrue(message.contains("second group"), message);
   }
 
   @Test
-  void whatMayHaveReachedTheFormerClusterStaysUnknown() {
+  void writeSentToTheOldClusterStaysUnknown() {
     cluster.script((node, request) -> request.hasWrite() ? Reaction.IGNORE : Reaction.SERVE);
     var before = cluster.received().count();
     var put = client.kv().async().put("k", "v");
     await().until(() -> cluster.received().count() > before);
     cluster.script((node, request) -> Reaction.SERVE);
-    cluster.foundAnew("second group");
+    cluster.recreate("second group");
     var failed = assertThrows(CompletionException.class, put::join);
     var cause = assertInstanceOf(WrongClusterException.class, failed.getCause());
     assertEquals(Outcome.UNKNOWN, cause.outcome());
   }
 
   @Test
-  void ofTwoClustersInItsListAClientUsesOne() {
+  void usesOneClusterWhenEndpointsSpanTwo() {
     try (var second = new FakeCluster(1)) {
       second.group.id = "second group";
-      second.node(1).freeze(); // so that the first one answers first
+      second.node(1).freeze(); // so that the first cluster responds first
       var both = new ArrayList<>(cluster.endpoints());
       both.addAll(second.endpoints());
       try (var mixed =
@@ -111,8 +115,8 @@ class WrongClusterTest {
   }
 
   @Test
-  void nodesThatDoNotSayWhoseTheyAreAreTaken() {
-    cluster.foundAnew("");
+  void acceptsNodesThatSendNoClusterIdentity() {
+    cluster.recreate("");
     try (var other = cluster.client().build()) {
       var unused = other.kv().put("k", "v");
       cluster.group.id = "upgraded";

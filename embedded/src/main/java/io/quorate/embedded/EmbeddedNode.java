@@ -12,75 +12,102 @@ import io.quorate.server.node.Node;
 import java.util.Optional;
 
 /**
- * A node that runs in this JVM, with a client of its cluster. Any thread.
+ * Runs a Quorate node in this JVM, together with a client of its cluster. Start a node with {@link
+ * Quorate#embedded}. Thread-safe.
  *
- * <p>Several of them, of one cluster or of many, do not disturb each other.
+ * <p>A JVM can run several independent nodes, of the same cluster or of different clusters.
  */
 public final class EmbeddedNode implements AutoCloseable {
   private final NodeConfig config;
   private final Node node;
   private final QuorateClient client;
-  private final Resources opened;
+  private final Resources resources;
 
   /**
-   * @param node has started
-   * @param opened all that ends with the node, which is among it
+   * Wraps a running node.
+   *
+   * @param config the node's configuration
+   * @param node the node, already started
+   * @param client a client of the node's cluster
+   * @param resources the resources to release on close, including the node itself
    */
-  EmbeddedNode(NodeConfig config, Node node, QuorateClient client, Resources opened) {
+  EmbeddedNode(NodeConfig config, Node node, QuorateClient client, Resources resources) {
     this.config = config;
     this.node = node;
     this.client = client;
-    this.opened = opened;
+    this.resources = resources;
   }
 
-  /** In its cluster. */
+  /** {@return the name of this node in its cluster} */
   public String name() {
     return config.node().name();
   }
 
-  /** {@code host:port} for clients, and for nodes that join. */
+  /** {@return the {@code host:port} to which clients and joining nodes connect} */
   public String address() {
     return config.grpcAddress();
   }
 
-  /** Closed with the node. It knows the other nodes of the cluster, too, and uses them. */
+  /**
+   * {@return a client of this node's cluster} The client also discovers and uses the other members,
+   * and is closed with this node.
+   */
   public QuorateClient client() {
     return client;
   }
 
-  /** Whether this node leads its cluster and takes writes. */
+  /** {@return whether this node is the leader and is ready to accept writes} */
   public boolean isLeader() {
     return node.status().getLeaderReady();
   }
 
-  /** Name of the node that this one takes for the leader; empty while there is none. */
+  /**
+   * {@return the name of the leader as known to this node, or an empty optional if there is none}
+   */
   public Optional<String> currentLeader() {
     return Optional.of(node.status().getLeader()).filter(leader -> !leader.isEmpty());
   }
 
-  /** Has the cluster's leader, this node or another, hand over to another voter. */
+  /**
+   * Makes the cluster's leader, which need not be this node, transfer leadership to another voter.
+   *
+   * @return the previous and the new leader
+   * @throws io.quorate.client.QuorateException if the call fails or times out
+   */
   public LeaderChange stepDown() {
     return client.admin().stepDown();
   }
 
   /**
-   * Makes this replica the primary of its cluster; {@link io.quorate.client.Replication#promote}
-   * can accept losses, too.
+   * Promotes this replica to primary without losing acknowledged writes. To accept a loss, use
+   * {@link io.quorate.client.Replication#promote}.
+   *
+   * @return the new epoch and its primary
+   * @throws io.quorate.client.UnsafeOperationException if acknowledged writes could be lost;
+   *     nothing has changed
+   * @throws io.quorate.client.QuorateException if the call fails or times out
    */
   public PromotionResult promoteToPrimary() {
     return client.replication().promote(name(), false);
   }
 
   /**
-   * Makes this primary a replica of another node.
+   * Demotes this primary to a replica by promoting another node.
    *
-   * @param successor name or address of a replica, which becomes the primary
+   * @param successor the name or address of the replica that becomes the primary
+   * @return the new epoch and its primary
+   * @throws io.quorate.client.UnsafeOperationException if acknowledged writes could be lost;
+   *     nothing has changed
+   * @throws io.quorate.client.QuorateException if the call fails or times out
    */
   public PromotionResult demoteToReplica(String successor) {
     return client.replication().promote(successor, false);
   }
 
-  /** How far this node is behind the leader; by its own reckoning when it has lost touch. */
+  /**
+   * {@return how far this node is behind the leader} If the node has lost contact with the leader,
+   * the lag is its own estimate.
+   */
   public ReplicationLag replicationLag() {
     NodeStatus status = node.status();
     return status.getLeaderReady()
@@ -91,17 +118,23 @@ public final class EmbeddedNode implements AutoCloseable {
             status.hasLagMs() ? status.getLagMs() : -1);
   }
 
-  /** As the cluster sees itself. */
+  /**
+   * Returns the cluster's status, as reported by any reachable node.
+   *
+   * @return the status of the cluster and of each member
+   * @throws io.quorate.client.QuorateException if the call fails or times out
+   */
   public ClusterStatus clusterStatus() {
     return client.admin().status();
   }
 
   /**
-   * Hands leadership over where others can take it, and ends the node with its threads and ports;
-   * its data goes when the folder was a temporary one. Idempotent.
+   * Stops the node and its threads, and releases its ports. A leader first transfers leadership if
+   * another node can take it. A temporary data directory is deleted. Calling this method again has
+   * no effect.
    */
   @Override
   public void close() {
-    opened.close();
+    resources.close();
   }
 }

@@ -17,16 +17,29 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the settings of an {@link EmbeddedNode}. Not for several threads at a time. */
+/**
+ * Configures and starts an {@link EmbeddedNode}. Obtain a builder from {@link Quorate#embedded}.
+ * Not thread-safe.
+ *
+ * <pre>{@code
+ * try (EmbeddedNode primary = Quorate.embedded().name("n1").primary().start();
+ *     EmbeddedNode replica = Quorate.embedded().name("n2").replicaOf(primary.address()).start()) {
+ *   primary.client().kv().put("greeting", "hello");
+ * }
+ * }</pre>
+ */
 public final class EmbeddedNodeBuilder {
   private static final String NAME = "node.name";
   private static final String MEMBERS = "members";
   private static final String ROLE = "replication.role";
   private static final String HOST = "listen.host";
 
-  private static final Duration LOOK = Duration.ofMillis(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
-  /** Small, patient with a busy machine, and without what only a machine of its own has use for. */
+  /**
+   * Defaults that keep the node small, tolerate a busy machine, and disable features that only help
+   * on a dedicated host.
+   */
   private static final Map<String, String> DEFAULTS =
       Map.ofEntries(
           Map.entry("preset", "ci"),
@@ -36,171 +49,200 @@ public final class EmbeddedNodeBuilder {
 
   private final Map<String, String> settings = new TreeMap<>(DEFAULTS);
   private @Nullable Path dataDir;
-  private @Nullable String contact;
+  private @Nullable String joinAddress;
 
   EmbeddedNodeBuilder() {}
 
-  /** Unique in the cluster. Unless said otherwise the name of the data folder. */
+  /**
+   * Sets the node's name. The default is the name of the data directory.
+   *
+   * @param name a name that is unique in the cluster
+   * @return this builder
+   */
   public EmbeddedNodeBuilder name(String name) {
     return set(NAME, name);
   }
 
   /**
-   * Where the node keeps its data, and finds it when it starts again. Unless said otherwise a
-   * temporary folder, which {@link EmbeddedNode#close} deletes.
+   * Sets the directory in which the node keeps its data across restarts. The default is a temporary
+   * directory, which {@link EmbeddedNode#close} deletes.
+   *
+   * @param directory the data directory
+   * @return this builder
    */
-  public EmbeddedNodeBuilder dataDir(Path folder) {
-    dataDir = folder;
+  public EmbeddedNodeBuilder dataDir(Path directory) {
+    dataDir = directory;
     return this;
   }
 
   /**
-   * Where the node listens. Unless said otherwise on free ports of 127.0.0.1.
+   * Sets the address on which the node listens. By default, the node uses free ports on 127.0.0.1.
    *
-   * @param port for clients and other nodes; the next two are for Raft and HTTP
+   * @param host the host name or IP address; an address other than loopback also requires the
+   *     {@code insecure} setting
+   * @param port the port for clients and other nodes, 1 to 65,533; Raft and HTTP use the next two
+   *     ports
+   * @return this builder
    */
   public EmbeddedNodeBuilder listen(String host, int port) {
     return set(HOST, host).set("listen.base_port", Integer.toString(port));
   }
 
   /**
-   * Makes the node a primary, which founds a cluster that replicas join. A write waits for one of
-   * them, unless {@code replication.mode} is set to another mode.
+   * Makes the node a primary, which bootstraps a cluster that replicas can join. Writes wait for
+   * one replica, unless {@code replication.mode} selects another mode.
+   *
+   * @return this builder
    */
   public EmbeddedNodeBuilder primary() {
     return set(ROLE, "primary");
   }
 
   /**
-   * Makes the node a replica, which copies what the primary writes.
+   * Makes the node a replica, which copies the primary's writes.
    *
-   * @param member {@code host:port} of the primary, or of any other member
+   * @param member the {@code host:port} of the primary or of any other member
+   * @return this builder
    */
   public EmbeddedNodeBuilder replicaOf(String member) {
     return set(ROLE, "replica").set("replication.primary_address", member);
   }
 
   /**
-   * Makes the node a witness: it votes, so that one of two nodes with data can take over by itself,
-   * and keeps no data. Its client works with the others' data.
+   * Makes the node a witness, which votes but stores no data. A witness enables automatic failover
+   * between two data nodes. Its client reads and writes through the other members.
    *
-   * @param member {@code host:port} of any other member
+   * @param member the {@code host:port} of any other member
+   * @return this builder
    */
   public EmbeddedNodeBuilder witnessOf(String member) {
     return set(ROLE, "witness").set("replication.primary_address", member);
   }
 
   /**
-   * Makes the node one of the voters that found a cluster together; each is started with the same
-   * members, and {@link #start} returns when all are there.
+   * Makes the node one of several voters that bootstrap a cluster together. Start every voter with
+   * the same list; {@link #start} returns once all of them are running.
    *
-   * @param members {@code name=host:port}, this node among them
+   * @param members the initial members, including this node, each as {@code name=host:port}
+   * @return this builder
    */
   public EmbeddedNodeBuilder members(String... members) {
     return set(MEMBERS, String.join(",", members));
   }
 
   /**
-   * Makes the node a further voter of a cluster that runs.
+   * Makes the node join a running cluster as an additional voter.
    *
-   * @param member {@code host:port} of any of its nodes
+   * @param member the {@code host:port} of any member of that cluster
+   * @return this builder
    */
   public EmbeddedNodeBuilder join(String member) {
-    contact = member;
+    joinAddress = member;
     return this;
   }
 
-  /** Sets a key of the node's configuration; {@code quorate config explain} lists them. */
+  /**
+   * Sets any configuration setting of the node. {@code quorate config explain} lists the settings.
+   * They are validated when the node starts.
+   *
+   * @param key the name of the setting, such as {@code replication.mode}
+   * @param value the value of the setting
+   * @return this builder
+   */
   public EmbeddedNodeBuilder set(String key, String value) {
     settings.put(key, value);
     return this;
   }
 
   /**
-   * Starts the node and blocks until it serves clients, which takes a leader: a node that is a
-   * cluster of its own leads by then, any other waits for the nodes that it needs.
+   * Starts the node and blocks until it serves clients, which requires a leader. A single-node
+   * cluster elects itself; any other node waits for the members that it needs.
    *
    * <p>A restarted primary is the exception. It cannot serve until a replica has confirmed its
-   * epoch, so this method returns once it is waiting for that, and the caller can start the
-   * replicas. Calls of its client are retried until their timeout.
+   * epoch, so this method returns once the primary is waiting for that confirmation, and the caller
+   * can start the replicas. Calls through its client are retried until they time out.
    *
-   * @throws RuntimeException when the node cannot start or has halted; the message says why, and
-   *     what to do
+   * @return the running node, which the caller must close
+   * @throws RuntimeException if the node cannot start or has halted; the message says why, and what
+   *     to do
    */
   public EmbeddedNode start() {
-    Resources opened = new Resources();
+    Resources resources = new Resources();
     try {
-      return start(opened);
+      return start(resources);
     } catch (IOException | InterruptedException | RuntimeException e) {
-      opened.close();
+      resources.close();
       throw unchecked(e);
     }
   }
 
-  private EmbeddedNode start(Resources opened) throws IOException, InterruptedException {
-    NodeConfig config = config(dataDir == null ? temporaryFolder(opened) : dataDir);
-    Node node = opened.add(new Node(config));
+  private EmbeddedNode start(Resources resources) throws IOException, InterruptedException {
+    NodeConfig config = config(dataDir == null ? createTemporaryDirectory(resources) : dataDir);
+    Node node = resources.add(new Node(config));
     String name = config.node().name();
     QuorateClient client =
-        opened.add(
+        resources.add(
             QuorateClient.builder().endpoints(config.grpcAddress()).clientName(name).build());
     node.listen();
-    // A JVM needs a while for its first call of any kind: that one ends while the node starts.
-    CompletableFuture<?> called =
+    // The first gRPC call in a JVM is slow, so make it while the node is still starting.
+    CompletableFuture<?> warmUpCall =
         CompletableFuture.runAsync(() -> client.admin().localStatus(config.grpcAddress()));
     node.serve();
     while (node.notReadyReason().isPresent()) {
       var status = node.status();
-      if (node.retiredBecause().isPresent() || status.getState().equals("halted")) {
-        throw new StartupException(node.retiredBecause().orElse(status.getReason()));
+      if (node.retiredReason().isPresent() || status.getState().equals("halted")) {
+        throw new StartupException(node.retiredReason().orElse(status.getReason()));
       }
       if (status.getState().equals(EpochConfirmation.STATE)) {
         break;
       }
-      Thread.sleep(LOOK);
+      Thread.sleep(POLL_INTERVAL);
     }
-    var _ = called.handle((status, notServing) -> status).join();
-    return new EmbeddedNode(config, node, client, opened);
+    var _ = warmUpCall.handle((status, error) -> status).join();
+    return new EmbeddedNode(config, node, client, resources);
   }
 
-  private static Path temporaryFolder(Resources opened) throws IOException {
-    Path folder = Files.createTempDirectory("quorate-");
-    opened.add(() -> DurableFiles.deleteTree(folder));
-    return folder;
+  private static Path createTemporaryDirectory(Resources resources) throws IOException {
+    Path directory = Files.createTempDirectory("quorate-");
+    resources.add(() -> DurableFiles.deleteTree(directory));
+    return directory;
   }
 
   private static RuntimeException unchecked(Exception failure) {
     return switch (failure) {
-      case RuntimeException known -> known;
-      case IOException trouble -> new UncheckedIOException(trouble);
+      case RuntimeException unchecked -> unchecked;
+      case IOException e -> new UncheckedIOException(e);
       default -> {
         Thread.currentThread().interrupt();
-        yield new IllegalStateException("interrupted before the node had started", failure);
+        yield new IllegalStateException("interrupted while waiting for the node to start", failure);
       }
     };
   }
 
-  /** Does not look at the environment: that is the program's. */
-  private NodeConfig config(Path folder) throws IOException {
-    Map<String, String> all = new TreeMap<>(settings);
-    all.put("node.data_dir", folder.toString());
-    all.putIfAbsent(NAME, folder.toAbsolutePath().getFileName().toString());
-    if (!all.containsKey("listen.base_port")) {
-      all.putAll(FreePorts.of(all.getOrDefault(HOST, "127.0.0.1")));
-      all.putIfAbsent("membership.found_after", "0s"); // nobody can know an address just drawn
+  /**
+   * Builds the node's configuration. Environment variables are ignored, because they belong to the
+   * host application.
+   */
+  private NodeConfig config(Path directory) throws IOException {
+    Map<String, String> effective = new TreeMap<>(settings);
+    effective.put("node.data_dir", directory.toString());
+    effective.putIfAbsent(NAME, directory.toAbsolutePath().getFileName().toString());
+    if (!effective.containsKey("listen.base_port")) {
+      effective.putAll(FreePorts.of(effective.getOrDefault(HOST, "127.0.0.1")));
+      effective.putIfAbsent("membership.found_after", "0s"); // no peer knows these ports yet
     }
-    if (contact != null) {
-      all.put(MEMBERS, nameAt(contact) + "=" + contact);
+    if (joinAddress != null) {
+      effective.put(MEMBERS, fetchNodeName(joinAddress) + "=" + joinAddress);
     }
-    NodeConfig config = NodeConfig.load(null, Map.of(), all);
-    if (all.containsKey(MEMBERS) || all.containsKey(ROLE)) {
+    NodeConfig config = NodeConfig.load(null, Map.of(), effective);
+    if (effective.containsKey(MEMBERS) || effective.containsKey(ROLE)) {
       return config;
     }
-    all.put(MEMBERS, config.node().name() + "=" + config.grpcAddress());
-    return NodeConfig.load(null, Map.of(), all);
+    effective.put(MEMBERS, config.node().name() + "=" + config.grpcAddress());
+    return NodeConfig.load(null, Map.of(), effective);
   }
 
-  private static String nameAt(String address) {
+  private static String fetchNodeName(String address) {
     try (QuorateClient client = QuorateClient.builder().endpoints(address).build()) {
       return client.admin().localStatus(address).id();
     }

@@ -8,19 +8,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Ports for a node that nobody listens on at this moment. */
+/** Finds ports that are currently free for a node's gRPC, Raft and HTTP listeners. */
 final class FreePorts {
   private static final List<String> KEYS =
       List.of("listen.grpc_port", "listen.raft_port", "listen.http_port");
 
   private FreePorts() {}
 
-  /** By configuration key. */
+  /** Returns three distinct free ports on the host, keyed by setting name. */
   static Map<String, String> of(String host) throws IOException {
     Map<String, String> ports = new TreeMap<>();
-    try (Resources open = new Resources()) { // until all are known: no port comes twice
+    try (Resources sockets = new Resources()) { // held open so the ports are distinct
       for (String key : KEYS) {
-        ServerSocket socket = open.add(new ServerSocket());
+        ServerSocket socket = sockets.add(new ServerSocket());
         socket.bind(new InetSocketAddress(host, 0));
         ports.put(key, Integer.toString(socket.getLocalPort()));
       }

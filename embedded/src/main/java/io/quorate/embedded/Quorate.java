@@ -1,13 +1,22 @@
 package io.quorate.embedded;
 
-/** Where a program gets a node of its own. */
+/**
+ * Creates embedded nodes, which run inside the application's JVM. Thread-safe.
+ *
+ * <pre>{@code
+ * try (EmbeddedNode node = Quorate.embedded().start()) {
+ *   node.client().kv().put("greeting", "hello");
+ * }
+ * }</pre>
+ */
 public final class Quorate {
   private Quorate() {}
 
   /**
-   * A node that runs in this JVM after {@link EmbeddedNodeBuilder#start}. Unless said otherwise it
-   * is a cluster of its own, listens on free ports of loopback, and keeps its data in a temporary
-   * folder.
+   * Returns a builder for an embedded node. By default, the node forms a single-node cluster,
+   * listens on free loopback ports, and keeps its data in a temporary directory.
+   *
+   * @return a new builder; call {@link EmbeddedNodeBuilder#start} to start the node
    */
   public static EmbeddedNodeBuilder embedded() {
     return new EmbeddedNodeBuilder();

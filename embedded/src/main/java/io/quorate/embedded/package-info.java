@@ -1,6 +1,9 @@
 /**
- * A node inside a program: {@link io.quorate.embedded.Quorate#embedded} begins it. It is the node
- * that {@code quorate server} runs, with its ports on loopback, and needs Java 25 as that does.
+ * Runs a Quorate node inside an application. Start with {@link
+ * io.quorate.embedded.Quorate#embedded}.
+ *
+ * <p>An embedded node is the same node that {@code quorate server} runs, and likewise requires Java
+ * 25. It listens on loopback by default.
  */
 @NullMarked
 package io.quorate.embedded;

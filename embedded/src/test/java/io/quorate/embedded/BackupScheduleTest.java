@@ -20,42 +20,43 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class BackupScheduleTest {
   @Test
-  void aReportUrlWithoutASchemeIsRejected() {
+  void rejectsAReportUrlWithoutAScheme() {
     var builder = Quorate.embedded().set("backup.report_url", "hc-ping.com/check");
     var failure = assertThrows(RuntimeException.class, () -> builder.start().close());
     assertTrue(String.valueOf(failure.getMessage()).contains("https://"), failure::toString);
   }
 
   @Test
-  void aNodeMakesBackupsByItselfAndTellsTheMonitor(@TempDir Path place) throws Exception {
-    var told = new CountDownLatch(1);
+  void runsScheduledBackupsAndNotifiesTheMonitor(@TempDir Path repository) throws Exception {
+    var notified = new CountDownLatch(1);
     var monitor = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     monitor.createContext(
         "/",
-        call -> {
-          try (call) {
-            call.sendResponseHeaders(204, -1);
+        exchange -> {
+          try (exchange) {
+            exchange.sendResponseHeaders(204, -1);
           }
-          told.countDown();
+          notified.countDown();
         });
     monitor.start();
-    Files.createFile(place.resolve("LOCK")); // as the first backup leaves it, which is made by hand
+    // The first backup is manual and leaves this file behind.
+    Files.createFile(repository.resolve("LOCK"));
     try (var node =
         Quorate.embedded()
-            .set("backup.to", place.toString())
+            .set("backup.to", repository.toString())
             .set("backup.every", "1m")
             .set("backup.report_url", "http://127.0.0.1:" + monitor.getAddress().getPort())
             .start()) {
-      assertEquals(true, told.await(60, TimeUnit.SECONDS));
+      assertEquals(true, notified.await(60, TimeUnit.SECONDS));
       var status = node.client().admin().status().backup().orElseThrow();
       assertEquals(
-          BackupStore.at(place.toString(), null, ProgressListener.NONE).newest().id(),
+          BackupStore.open(repository.toString(), null, ProgressListener.NONE).newest().id(),
           status.latestId());
       assertTrue(status.age().isPresent());
     } finally {
       monitor.stop(0);
     }
-    var backups = BackupStore.at(place.toString(), null, ProgressListener.NONE);
+    var backups = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
     backups.verify(backups.newest());
   }
 }

@@ -20,27 +20,34 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two histories meet at the start of a node, and one is chosen as docs/runbooks.md says. */
+/**
+ * Tests that a starting node detects diverged histories, and that the procedure in docs/runbooks.md
+ * keeps the history that the operator chooses.
+ */
 @Timeout(180)
 @Tag("integration")
 class DivergedHistoryTest {
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
 
   @Test
-  void theNodeDoesNotStartAndItsHistoryCanBeKept() throws IOException {
-    try (var nodes = new ReplicatedNodes(folder, "async", 3)) {
+  void divergedNodeFailsToStartAndItsHistoryCanBeKept() throws IOException {
+    try (var nodes = new ReplicatedNodes(tempDir, "async", 3)) {
       nodes.startAll();
       List.of("n3", "n2", "n1").forEach(nodes::stop);
-      goOnAlone(nodes, "n2");
+      forcePromotionAndWrite(nodes, "n2");
       nodes.stop("n2");
-      goOnAlone(nodes, "n3");
-      var why = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
-      assertTrue(why.contains("two histories") && why.contains("n3 is in epoch 2"), why);
+      forcePromotionAndWrite(nodes, "n3");
+      var firstError = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
+      assertTrue(
+          firstError.contains("two diverged histories") && firstError.contains("n3 is in epoch 2"),
+          firstError);
       nodes.stop("n3");
-      var again = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
-      assertTrue(again.contains("two histories") && again.contains("HALTED"), again);
+      var secondError = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
+      assertTrue(
+          secondError.contains("two diverged histories") && secondError.contains("HALTED"),
+          secondError);
       for (var name : nodes.names()) {
-        Files.deleteIfExists(folder.resolve(name).resolve("HALTED"));
+        Files.deleteIfExists(tempDir.resolve(name).resolve("HALTED"));
       }
 
       nodes.start("n3");
@@ -49,26 +56,30 @@ class DivergedHistoryTest {
       }
       assertEquals(List.of("by/n3"), keys(nodes, "n3"));
       nodes.stop("n3");
-      DurableFiles.deleteTree(folder.resolve("n1"));
-      DurableFiles.deleteTree(folder.resolve("n3"));
+      DurableFiles.deleteTree(tempDir.resolve("n1"));
+      DurableFiles.deleteTree(tempDir.resolve("n3"));
       nodes.start("n2");
       try (var client = nodes.client("n2").build()) {
         client.replication().promote("n2", true);
       }
       nodes.set("membership.allow_bootstrap", "false");
       List.of("n1", "n3").forEach(nodes::start);
-      nodes.awaitWhole("n2");
+      nodes.awaitHealthy("n2");
       try (var client = nodes.client("n2").build()) {
         soon()
             .ignoreExceptions()
             .untilAsserted(
-                () -> client.kv().withConcern(WriteConcern.parse("all:applied")).put("end", "1"));
+                () ->
+                    client
+                        .kv()
+                        .withWriteConcern(WriteConcern.parse("all:applied"))
+                        .put("end", "1"));
       }
       assertEquals(List.of("by/n2", "end"), keys(nodes, "n3"));
     }
   }
 
-  private static void goOnAlone(ReplicatedNodes nodes, String name) {
+  private static void forcePromotionAndWrite(ReplicatedNodes nodes, String name) {
     var starting = CompletableFuture.runAsync(() -> nodes.start(name));
     try (var client = nodes.client(name).build()) {
       soon().ignoreExceptions().until(() -> !client.replication().planPromotion(name).done());

@@ -39,7 +39,10 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** Writes through Java and HTTP either keep the user's data or are rejected. */
+/**
+ * Tests that document writes through the Java and HTTP APIs either preserve the user's data or are
+ * rejected.
+ */
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocumentSafetyTest {
@@ -166,7 +169,7 @@ class DocumentSafetyTest {
     for (var different :
         List.of(
             options.withIndexes("x"),
-            options.withTexts("t"),
+            options.withTextFields("t"),
             CollectionOptions.vectors(3, DistanceMetric.DOT).withIndexes("x", "y"),
             CollectionOptions.vectors(2, DistanceMetric.COSINE).withIndexes("x", "y"))) {
       assertThrows(PreconditionFailedException.class, () -> other.createIfAbsent(different));
@@ -190,7 +193,7 @@ class DocumentSafetyTest {
 
   @Test
   void textsAreInsertedWithTheirMetadata() {
-    var texts = documents.withTexts(Embedder.spelling(2), "text");
+    var texts = documents.withEmbeddings(Embedder.hashing(2), "text");
     texts.insertAll(List.of(Document.of("b").with("text", "hello").with("lang", "de")));
     var found = documents.get("b").orElseThrow();
     assertEquals(Map.of("text", "hello", "lang", "de"), found.metadata());
@@ -241,7 +244,7 @@ class DocumentSafetyTest {
   }
 
   @Test
-  void httpPutRemovesAVectorOnlyWhenAskedTo() {
+  void httpPutRemovesAVectorOnlyOnExplicitRequest() {
     assertContains(
         "/documents/update", post(400, "put", "'documents':[{'id':'a','metadata':{'n':1}}]"));
     post(400, "put", "'documents':[{'id':'b'},{'id':'a','vector':null}]");
@@ -304,12 +307,12 @@ class DocumentSafetyTest {
             Filter.of(Map.of("$or", List.of(Map.of()))),
             Filter.of(Map.of("$or", List.of())).not(),
             Filter.of(Map.of("lang", Map.of())))) {
-      var refusal =
+      var rejection =
           assertThrows(
               IllegalArgumentException.class,
               () -> documents.deleteWhere(filter),
               filter::toString);
-      assertContains("Filter.all()", refusal);
+      assertContains("Filter.all()", rejection);
     }
     assertEquals(0, documents.deleteWhere(Filter.in("lang")).deleted());
     assertEquals(0, documents.deleteWhere(empty.not()).deleted());
@@ -398,7 +401,7 @@ class DocumentSafetyTest {
   @Test
   void textIsNotStoredWithoutAVector() {
     Embedder broken = texts -> texts.stream().map(text -> new float[0]).toList();
-    var texts = documents.withTexts(broken, "text");
+    var texts = documents.withEmbeddings(broken, "text");
     assertThrows(IllegalStateException.class, () -> texts.insert("b", "hello", Map.of()));
     assertThrows(IllegalStateException.class, () -> texts.insertAll(Map.of("b", "hello")));
     assertEquals(Optional.empty(), documents.get("b"));

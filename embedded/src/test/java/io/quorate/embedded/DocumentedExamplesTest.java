@@ -15,16 +15,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples of docs/embedded.md, word for word. */
+/**
+ * Runs the examples in docs/embedded.md and checks that the page matches this source line by line.
+ */
 @Timeout(120)
 @Tag("integration")
 class DocumentedExamplesTest {
   private static final Path PAGE = Path.of("../docs/embedded.md");
-  private static final Path THIS =
+  private static final Path SOURCE_FILE =
       Path.of("src/test/java/io/quorate/embedded/DocumentedExamplesTest.java");
 
   @Test
-  void aNodeOfOnesOwn() {
+  void singleNode() {
     try (EmbeddedNode node = Quorate.embedded().start()) {
       Kv kv = node.client().kv();
       kv.put("user:1", "Ada");
@@ -33,7 +35,7 @@ class DocumentedExamplesTest {
   }
 
   @Test
-  void aPrimaryWithAReplica() {
+  void primaryWithOneReplica() {
     try (EmbeddedNode primary = Quorate.embedded().primary().start();
         EmbeddedNode replica = Quorate.embedded().replicaOf(primary.address()).start()) {
       primary.client().kv().put("user:1", "Ada");
@@ -52,8 +54,8 @@ class DocumentedExamplesTest {
   }
 
   @Test
-  void thePageShowsWhatRunsHere() throws IOException {
-    var source = Files.readString(THIS).lines().map(String::strip).toList();
+  void documentedExamplesMatchThisSource() throws IOException {
+    var source = Files.readString(SOURCE_FILE).lines().map(String::strip).toList();
     var examples =
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
             .matcher(Files.readString(PAGE))
@@ -62,7 +64,9 @@ class DocumentedExamplesTest {
             .toList();
     assertFalse(examples.isEmpty());
     for (var example : examples) {
-      assertTrue(Collections.indexOfSubList(source, example) >= 0, "not here: " + example);
+      assertTrue(
+          Collections.indexOfSubList(source, example) >= 0,
+          "documented example is missing from this test: " + example);
     }
   }
 }

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** What the client promises of documents, with a server behind it. */
+/** Tests the client's document API against an embedded server. */
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocumentsTest {
@@ -63,7 +63,7 @@ class DocumentsTest {
   }
 
   @Test
-  void aDocumentIsWhatWasWritten() {
+  void readsBackAnInsertedDocument() {
     var metadata = Map.of("lang", "en", "year", 2024, "price", 9.5, "tags", List.of("a", "b"));
     var written = documents.insert("doc1", new float[] {1, 0.5f, -0.25f}, metadata);
     var found = documents.get("doc1").orElseThrow();
@@ -78,7 +78,7 @@ class DocumentsTest {
   }
 
   @Test
-  void conditionsHoldOrNothingIsWritten() {
+  void writesNothingIfAConditionFails() {
     documents.insert(Document.of("a"));
     var both = List.of(Document.of("b"), Document.of("a"));
     assertThrows(PreconditionFailedException.class, () -> documents.insert(both));
@@ -90,7 +90,7 @@ class DocumentsTest {
   }
 
   @Test
-  void keysAndDocumentsChangeTogether() {
+  void transactionChangesKeysAndDocumentsAtomically() {
     var name = documents.name();
     var first =
         Transaction.when(Compare.absent(name, "a"))
@@ -101,7 +101,7 @@ class DocumentsTest {
     var second = client.kv().transaction(first);
     assertFalse(second.succeeded());
     assertEquals(List.of(new OpResult.DeleteDocuments(1)), second.results());
-    // The vector does not fit: the key stays, too.
+    // The vector has the wrong number of dimensions, so the key must not change either.
     var broken =
         Transaction.when()
             .then(Op.put("count", "2"), Op.upsert(name, Document.of("b").withVector(1)));
@@ -125,7 +125,7 @@ class DocumentsTest {
   }
 
   @Test
-  void pagesHaveEachDocumentOnceInOrder() {
+  void paginationReturnsEachDocumentOnceInOrder() {
     insertMany(250);
     for (var query :
         List.of(
@@ -144,7 +144,7 @@ class DocumentsTest {
   }
 
   @Test
-  void theNearestThatMatchAreFoundWithTheirScores() {
+  void searchReturnsNearestMatchesWithScores() {
     insertMany(20);
     var found = documents.search(new float[] {1, 3, 0}, 2, Filter.eq("lang", "en"));
     assertEquals(List.of("d0004", "d0002"), ids(found));
@@ -161,7 +161,7 @@ class DocumentsTest {
   }
 
   @Test
-  void allThatMatchAreDeletedHoweverMany() {
+  void deleteWhereDeletesThousandsOfMatches() {
     insertMany(2_500);
     assertEquals(1_250, documents.deleteWhere(Filter.eq("lang", "en")).deleted());
     assertEquals(1_250, documents.describe().orElseThrow().documents());
@@ -170,7 +170,7 @@ class DocumentsTest {
   }
 
   @Test
-  void aDroppedCollectionIsGoneAndItsNameIsFree() {
+  void dropDeletesTheCollectionAndFreesItsName() {
     insertMany(2_100);
     assertEquals(2_100, documents.drop().documents());
     assertThrows(NotFoundException.class, () -> documents.get("d0001"));
@@ -183,35 +183,36 @@ class DocumentsTest {
   }
 
   @Test
-  void thereMayBeHundredsOfCollections() {
+  void supportsHundredsOfCollections() {
     var many = IntStream.range(0, 300).mapToObj(i -> client.collection("many" + i)).toList();
     var before = client.collections().size();
     many.parallelStream()
-        .forEach(each -> each.create(CollectionOptions.vectors(4096, DistanceMetric.DOT)));
+        .forEach(
+            collection -> collection.create(CollectionOptions.vectors(4096, DistanceMetric.DOT)));
     assertEquals(before + 300, client.collections().size());
     many.parallelStream().forEach(DocumentCollection::drop);
     assertEquals(before, client.collections().size());
   }
 
   @Test
-  void whatDoesNotFitSaysWhy() {
-    assertRefused("3", () -> documents.insert("a", new float[] {1}, Map.of()));
-    assertRefused("zero", () -> documents.insert("a", new float[3], Map.of()));
-    assertRefused("finite", () -> documents.insert("a", new float[] {1, Float.NaN, 0}, Map.of()));
-    assertRefused("$exists", () -> documents.query(Filter.of(Map.of("a", Map.of("$near", 1)))));
-    assertRefused("3", () -> documents.search(new float[] {1}, 10));
-    assertRefused("1000", () -> documents.search(new float[] {1, 0, 0}, 5000));
+  void rejectsInvalidArgumentsWithAReason() {
+    assertRejected("3", () -> documents.insert("a", new float[] {1}, Map.of()));
+    assertRejected("zero", () -> documents.insert("a", new float[3], Map.of()));
+    assertRejected("finite", () -> documents.insert("a", new float[] {1, Float.NaN, 0}, Map.of()));
+    assertRejected("$exists", () -> documents.query(Filter.of(Map.of("a", Map.of("$near", 1)))));
+    assertRejected("3", () -> documents.search(new float[] {1}, 10));
+    assertRejected("1000", () -> documents.search(new float[] {1, 0, 0}, 5000));
   }
 
-  private static void assertRefused(String expected, Runnable call) {
-    var refusal = assertThrows(InvalidArgumentException.class, call::run);
+  private static void assertRejected(String expected, Runnable call) {
+    var rejection = assertThrows(InvalidArgumentException.class, call::run);
     assertTrue(
-        String.valueOf(refusal.getMessage()).contains(expected),
-        String.valueOf(refusal.getMessage()));
+        String.valueOf(rejection.getMessage()).contains(expected),
+        String.valueOf(rejection.getMessage()));
   }
 
   @Test
-  void manyConditionsJoinWithoutEnd() {
+  void supportsLongChainsOfOrConditions() {
     insertMany(30);
     var any = Filter.eq("number", 0);
     for (var i = 1; i < 30; i++) {

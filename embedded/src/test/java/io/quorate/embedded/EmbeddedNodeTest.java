@@ -44,7 +44,7 @@ class EmbeddedNodeTest {
   private static final Bytes VALUE = Bytes.utf8("Ada");
 
   @Test
-  void aNodeIsAClusterOfItsOwn() {
+  void singleNodeFormsACluster() {
     try (var node = Quorate.embedded().start()) {
       assertTrue(node.isLeader());
       assertEquals(Optional.of(node.name()), node.currentLeader());
@@ -57,27 +57,30 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void dataInAFolderOfItsOwnIsThereAfterARestart(@TempDir Path folder) {
-    try (var node = Quorate.embedded().name("n1").dataDir(folder).start()) {
+  void dataInAnExplicitDirectorySurvivesARestart(@TempDir Path dataDir) {
+    try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
       node.client().kv().put(KEY, VALUE);
     }
-    try (var node = Quorate.embedded().name("n1").dataDir(folder).start()) {
+    try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
       assertEquals(Optional.of(VALUE), node.client().kv().get(KEY).value());
     }
   }
 
-  /** Else it would topple each leader that takes it, or keep nodes from starting. */
+  /**
+   * An oversized log entry would bring down every leader that accepts it, or prevent nodes from
+   * starting.
+   */
   @Test
-  void whatIsTooLargeIsRefusedBeforeTheLog(@TempDir Path folder) {
+  void rejectsAnOversizedTransactionBeforeLoggingIt(@TempDir Path dataDir) {
     var half = new byte[1 << 20];
-    new Random(1).nextBytes(half); // does not compress
+    new Random(1).nextBytes(half); // incompressible data
     var largest =
         Transaction.when()
             .then(
                 Op.put(Bytes.utf8("a"), Bytes.of(Arrays.copyOf(half, half.length - 1))),
                 Op.put(Bytes.utf8("b"), Bytes.of(Arrays.copyOf(half, half.length - 1))));
     var tooLarge = largest.then(Op.put("c", "more"));
-    try (var node = Quorate.embedded().name("n1").dataDir(folder).start()) {
+    try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
       var term = node.clusterStatus().term();
       var kv = node.client().kv();
       kv.transaction(largest);
@@ -85,75 +88,78 @@ class EmbeddedNodeTest {
       assertEquals(Outcome.NOT_APPLIED, failure.outcome());
       assertEquals(term, node.clusterStatus().term());
     }
-    try (var node = Quorate.embedded().name("n1").dataDir(folder).start()) {
+    try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
       assertEquals(half.length - 1, node.client().kv().get("b").value().orElseThrow().size());
       assertFalse(node.client().kv().get("c").found());
     }
   }
 
   @Test
-  void aReplicaHasWhatItsPrimaryWrites() {
+  void replicaReceivesThePrimarysWrites() {
     try (var primary = Quorate.embedded().primary().start();
         var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
       assertTrue(primary.isLeader());
       assertFalse(replica.isLeader());
       assertEquals(Optional.of(primary.name()), replica.currentLeader());
-      primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
+      primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
       var read =
           replica
               .client()
               .kv()
-              .withPreference(ReadPreference.SECONDARY)
+              .withReadPreference(ReadPreference.SECONDARY)
               .withConsistency(Consistency.EVENTUAL)
               .get(KEY);
       assertEquals(Optional.of(VALUE), read.value());
-      assertEquals(replica.name(), read.evidence().node());
+      assertEquals(replica.name(), read.header().node());
 
       await().until(() -> replica.replicationLag().operations().equals(OptionalLong.of(0)));
       var replication = replica.client().replication();
       await().until(() -> replication.status().connectedReplicas() == 1);
       assertEquals(primary.address(), replication.status().address());
       assertEquals(primary.name(), replication.status().primary());
-      var seen = replication.replicas().getFirst();
-      assertEquals(replica.name(), seen.name());
-      assertEquals(replica.address(), seen.address());
+      var replicaStatus = replication.replicas().getFirst();
+      assertEquals(replica.name(), replicaStatus.name());
+      assertEquals(replica.address(), replicaStatus.address());
       await().until(() -> replication.stats().bytesSent() > 0);
     }
   }
 
-  /** Each starts on free ports, so the second time they are others. */
+  /** Each node starts on free ports, so its address changes on the second start. */
   @Test
-  void whoMovesKeepsItsRole(@TempDir Path folder) {
-    var first = Quorate.embedded().primary().dataDir(folder.resolve("p"));
-    var second = Quorate.embedded().dataDir(folder.resolve("r"));
+  void nodesKeepTheirRolesAfterAnAddressChange(@TempDir Path dataDir) {
+    var first = Quorate.embedded().primary().dataDir(dataDir.resolve("p"));
+    var second = Quorate.embedded().dataDir(dataDir.resolve("r"));
     for (int start = 0; start < 2; start++) {
       try (var primary = first.start();
           var _ = second.replicaOf(primary.address()).start()) {
-        primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
+        primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
         awaitVotes(primary, Map.of("p", true, "r", false));
       }
     }
   }
 
   @Test
-  void aPrimaryWhoseOnlyReplicaWasRemovedAsksForAnother() {
+  void statusAdvisesANewReplicaAfterTheOnlyOneIsRemoved() {
     try (var primary = Quorate.embedded().primary().name("p").start()) {
       try (var _ = Quorate.embedded().replicaOf(primary.address()).name("gone").start()) {
         await().until(() -> primary.clusterStatus().replication().orElseThrow().members() == 2);
       }
       primary.client().admin().removeNode("gone", true);
 
-      await().until(() -> primary.clusterStatus().reason().endsWith("start another one"));
+      await().until(() -> primary.clusterStatus().reason().endsWith("start another replica"));
     }
   }
 
-  /** The primary cannot tell two replicas that are down from two that have taken over. */
+  /**
+   * The primary cannot distinguish two replicas that are down from two replicas that have promoted
+   * one of themselves.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aReplicaIsReplacedOnceTheOtherOneIsBackOrRemoved(boolean comesBack, @TempDir Path folder) {
+  void replicaIsReplacedOnceTheOtherReturnsOrIsRemoved(boolean comesBack, @TempDir Path dataDir) {
     var replaceable = Quorate.embedded().primary().set("membership.replace_after", "1s");
     try (var primary = replaceable.name("p").start()) {
-      var down = Quorate.embedded().replicaOf(primary.address()).name("down").dataDir(folder);
+      var down = Quorate.embedded().replicaOf(primary.address()).name("down").dataDir(dataDir);
       var wiped = Quorate.embedded().replicaOf(primary.address()).name("wiped");
       try (var _ = down.start();
           var _ = wiped.start()) {
@@ -179,12 +185,15 @@ class EmbeddedNodeTest {
       }
       try (var _ = comesBack ? down.start() : null;
           var _ = starting.join()) {
-        kv.withConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
+        kv.withWriteConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
       }
     }
   }
 
-  /** Either may stop, and writes go on: both count. */
+  /**
+   * Waits until both replicas count toward the write quorum, so that either can stop without
+   * blocking writes.
+   */
   private static void awaitSpareReplica(EmbeddedNode primary) {
     var admin = primary.client().admin();
     await()
@@ -196,7 +205,10 @@ class EmbeddedNodeTest {
                     && admin.okToStop("wiped").ok());
   }
 
-  /** By name: whether the node has a vote. */
+  /**
+   * Waits until the cluster status matches {@code votes}, which maps each node name to whether the
+   * node is a voter.
+   */
   private static void awaitVotes(EmbeddedNode primary, Map<String, Boolean> votes) {
     await()
         .atMost(Duration.ofMinutes(1))
@@ -209,24 +221,24 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void replicationSettingsAreKeptForTheNextStart(@TempDir Path folder) {
-    try (var node = Quorate.embedded().primary().dataDir(folder).start()) {
+  void replicationSettingsTakeEffectOnTheNextStart(@TempDir Path dataDir) {
+    try (var node = Quorate.embedded().primary().dataDir(dataDir).start()) {
       var replication = node.client().replication();
       var settings = ReplicationSettings.primary().withLogSize(5000);
-      var said = replication.configure(node.address(), settings);
-      assertTrue(said.contains("restart"), said);
+      var response = replication.configure(node.address(), settings);
+      assertTrue(response.contains("restart"), response);
       assertThrows(
           InvalidArgumentException.class,
           () -> replication.configure(node.address(), ReplicationSettings.replicaOf("other:7400")));
       assertEquals(1_000_000, replication.status().logSize());
     }
-    try (var node = Quorate.embedded().primary().dataDir(folder).start()) {
+    try (var node = Quorate.embedded().primary().dataDir(dataDir).start()) {
       assertEquals(5000, node.client().replication().status().logSize());
     }
   }
 
   @Test
-  void votersThatJoinTakeOver() {
+  void joinedVoterBecomesLeaderAfterAStepDown() {
     try (var first = Quorate.embedded().name("n1").start();
         var second = Quorate.embedded().name("n2").join(first.address()).start();
         var third = Quorate.embedded().name("n3").join(second.address()).start()) {
@@ -244,7 +256,7 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void clustersOfOneProgramDoNotDisturbEachOther() {
+  void clustersInOneJvmAreIndependent() {
     try (var one = Quorate.embedded().start()) {
       try (var other = Quorate.embedded().start()) {
         one.client().kv().put(KEY, VALUE);
@@ -257,34 +269,36 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void nothingIsLeftOfANodeThatIsClosed() throws Exception {
+  void closeReleasesDirectoryPortAndThreads() throws Exception {
     var threads = threads();
-    Path folder;
+    Path dataDir;
     String address;
     try (var node = Quorate.embedded().start()) {
-      folder = Path.of(System.getProperty("java.io.tmpdir"), node.name());
-      assertTrue(Files.exists(folder), folder + " is named as the node");
+      dataDir = Path.of(System.getProperty("java.io.tmpdir"), node.name());
+      assertTrue(Files.exists(dataDir), dataDir + " should exist and be named after the node");
       address = node.address();
       node.client().kv().put(KEY, VALUE);
     }
-    assertFalse(Files.exists(folder));
+    assertFalse(Files.exists(dataDir));
     try (var socket = new ServerSocket(Integer.parseInt(address.replaceFirst(".*:", "")))) {
       assertTrue(socket.isBound());
     }
-    // gRPC's own threads, which all clients of a program share, end when they were idle for a
-    // while.
+    // The gRPC threads shared by all clients in the JVM exit only after an idle period.
     await()
         .pollInSameThread()
         .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () -> {
-              var left = threads();
-              left.removeAll(threads);
-              assertEquals(Set.of(), left, "threads that did not end");
+              var leaked = threads();
+              leaked.removeAll(threads);
+              assertEquals(Set.of(), leaked, "leaked threads");
             });
   }
 
-  /** Those of the JDK's own pools stay, whoever used them first. */
+  /**
+   * Returns all live threads except those of the JDK's shared pools, which outlive the code that
+   * first used them.
+   */
   private static Set<Thread> threads() {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> !thread.getName().startsWith("ForkJoinPool"))
@@ -293,14 +307,14 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void aNodeThatWasRemovedSaysSo(@TempDir Path folder) {
+  void removedNodeFailsToStartWithAClearError(@TempDir Path dataDir) {
     try (var first = Quorate.embedded().start()) {
       var second =
           Quorate.embedded()
               .name("n2")
-              .dataDir(folder)
+              .dataDir(dataDir)
               .join(first.address())
-              .set("node.intended", "learner"); // a leader of two voters could not remove it alone
+              .set("node.intended", "learner"); // a 2-voter leader cannot remove it alone
       second.start().close();
       first.client().admin().removeNode("n2", true);
       var failure = assertThrows(RuntimeException.class, second::start);
@@ -309,7 +323,7 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void aNodeThatCannotStartSaysWhy() {
+  void startupErrorNamesTheInvalidSetting() {
     var failure =
         assertThrows(
             RuntimeException.class, () -> Quorate.embedded().set("raft.logs", "many").start());

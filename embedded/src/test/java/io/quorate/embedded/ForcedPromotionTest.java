@@ -43,96 +43,106 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The primary ends under load with writes that the next one lacks, again and again. What the
- * promotion says and what is written down is compared with what the writers were told.
+ * Repeatedly stops the primary under load while it has writes that its successor lacks. The data
+ * loss reported by the promotion and the contents of the rollback files are compared with the
+ * acknowledgments that the writers received.
  *
- * <p>A replica is cut off from the log by a seal, as a promoter that dies leaves it.
+ * <p>To stop replication to a replica, the test seals it, which is the state that a crashed
+ * promotion coordinator leaves behind.
  */
 @Timeout(3600)
 @Tag("integration")
 class ForcedPromotionTest {
-  /** Promotions by force; half of them in each mode. */
+  /** The number of forced promotions, split evenly between async and semi-sync mode. */
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", 2);
 
   private static final long SEED = Long.getLong("quorate.seed", System.nanoTime());
   private static final int WRITERS = 4;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Pattern NUMBER = Pattern.compile("(At least )?(\\d+) acknowledged writes");
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Pattern LOST_WRITE_COUNT =
+      Pattern.compile("(At least )?(\\d+) acknowledged writes");
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final Random random = new Random(SEED);
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
   private String primary = "n1";
 
-  /** No key is put twice, or deleted twice; none is deleted in the round that puts it. */
+  /**
+   * A put or delete. No key is put twice or deleted twice, and no key is deleted in the round that
+   * puts it.
+   */
   private record Write(String operation, String key) {
-    boolean isIn(Set<String> keys) {
+    boolean isReflectedIn(Set<String> keys) {
       return keys.contains(key) == operation.equals("put");
     }
   }
 
   @Test
-  void afterAnAsynchronousPrimary() throws IOException {
+  void reportsLostWritesAfterAnAsyncPrimaryFails() throws IOException {
     run("async", ROUNDS - ROUNDS / 2);
   }
 
-  /** Each third round keeps the replica that has all, and needs no force. */
+  /**
+   * In every third round, the up-to-date replica stays running, so the promotion does not need to
+   * be forced.
+   */
   @Test
-  void afterASemiSynchronousPrimaryAndTheReplicaThatHadAll() throws IOException {
+  void reportsLostWritesAfterASemiSyncPrimaryAndItsInSyncReplicaFail() throws IOException {
     run("semi-sync", ROUNDS / 2);
   }
 
   private void run(String mode, int rounds) throws IOException {
     System.out.println("-Dquorate.seed=" + SEED);
-    try (var nodes = new ReplicatedNodes(folder, mode, 3);
+    try (var nodes = new ReplicatedNodes(tempDir, mode, 3);
         var channels = new NodeChannels()) {
       nodes.startAll();
-      var calls = new PromotionClient(channels);
+      var promotionClient = new PromotionClient(channels);
       for (int round = 1, forced = 0; forced < rounds; round++) {
-        var began = System.nanoTime();
+        var startNanos = System.nanoTime();
         var replicas = new ArrayList<>(nodes.names());
         replicas.remove(primary);
         Collections.shuffle(replicas, random);
         var async = mode.equals("async");
-        var bothStay = async ? random.nextBoolean() : round % 3 == 1;
-        var ended = bothStay ? List.of(primary) : List.of(replicas.getLast(), primary);
-        var cut = async ? replicas.reversed() : List.of(replicas.getFirst());
+        var bothReplicasStayUp = async ? random.nextBoolean() : round % 3 == 1;
+        var stoppedNodes =
+            bothReplicasStayUp ? List.of(primary) : List.of(replicas.getLast(), primary);
+        var replicasToSeal = async ? replicas.reversed() : List.of(replicas.getFirst());
 
         var load = new Load(nodes, "r" + round + "/");
-        for (var replica : cut) {
+        for (var replica : replicasToSeal) {
           load.awaitAcknowledged(1 + random.nextInt(40));
-          seal(calls, nodes.address(replica), replica);
+          seal(promotionClient, nodes.address(replica), replica);
         }
         load.awaitAcknowledged(WRITERS + 1 + random.nextInt(60));
-        ended.forEach(nodes::stop);
+        stoppedNodes.forEach(nodes::stop);
         load.stop();
-        var isForced = async || !bothStay;
-        var said = promoteAndCheck(nodes, replicas.getFirst(), isForced, ended, load);
+        var isForced = async || !bothReplicasStayUp;
+        var summary = promoteAndCheck(nodes, replicas.getFirst(), isForced, stoppedNodes, load);
         forced += isForced ? 1 : 0;
         System.out.printf(
             "%s, round %d, forced %d, %d ms: %s%n",
-            mode, round, forced, (System.nanoTime() - began) / 1_000_000, said);
+            mode, round, forced, (System.nanoTime() - startNanos) / 1_000_000, summary);
       }
     }
   }
 
-  private void seal(PromotionClient calls, String address, String name) {
+  private void seal(PromotionClient promotionClient, String address, String name) {
     var request = TakeOverRequest.newBuilder();
     request.getLookBuilder().setBriefly(true);
-    var group = calls.ask(address, request.build(), PATIENCE).join().getGroup();
+    var group = promotionClient.send(address, request.build(), TIMEOUT).join().getGroup();
     request.setClusterId(group.getGroupId());
     request
         .getSealBuilder()
         .getBallotBuilder()
         .setEpoch(group.getEpoch() + 1)
         .setId(UUID.randomUUID().toString());
-    assertTrue(calls.ask(address, request.build(), PATIENCE).join().getSealed(), name);
+    assertTrue(promotionClient.send(address, request.build(), TIMEOUT).join().getSealed(), name);
   }
 
   private String promoteAndCheck(
-      ReplicatedNodes nodes, String next, boolean forced, List<String> ended, Load load)
+      ReplicatedNodes nodes, String next, boolean forced, List<String> stoppedNodes, Load load)
       throws IOException {
-    try (var client = nodes.client(next).timeout(PATIENCE).build()) {
+    try (var client = nodes.client(next).timeout(TIMEOUT).build()) {
       var replication = client.replication();
       var statement = replication.planPromotion(next).message();
       if (forced) {
@@ -144,28 +154,34 @@ class ForcedPromotionTest {
       primary = next;
       var kept = keys(client);
       var missing =
-          load.acknowledged.stream().filter(each -> !each.isIn(kept)).collect(Collectors.toSet());
-      assertIsTrue(statement, missing.size());
-      assertEquals(forced, !statement.contains("Nothing"), statement);
+          load.acknowledged.stream()
+              .filter(each -> !each.isReflectedIn(kept))
+              .collect(Collectors.toSet());
+      assertLossReportIsAccurate(statement, missing.size());
+      assertEquals(forced, !statement.contains("No acknowledged writes"), statement);
 
-      ended.stream()
+      stoppedNodes.stream()
           .map(
               name ->
                   CompletableFuture.runAsync(() -> nodes.start(name), Thread.ofPlatform()::start))
           .toList()
           .forEach(CompletableFuture::join);
-      nodes.awaitWhole(next);
+      nodes.awaitHealthy(next);
       var rollbacks = replication.rollbacks().stream().filter(each -> !each.replayed()).toList();
-      var ofFormer = Set.<Write>of();
+      var formerPrimaryWrites = Set.<Write>of();
       for (var rollback : rollbacks) {
         var writes = writes(rollback);
         for (var write : writes) {
-          assertFalse(write.isIn(kept), () -> write + " is written down, but is not lost");
+          assertFalse(
+              write.isReflectedIn(kept), () -> write + " is in a rollback file but was not lost");
           assertTrue(
               missing.contains(write) || load.unknown.contains(write),
-              () -> write + " is written down, but was neither acknowledged nor unknown");
+              () ->
+                  write
+                      + " is in a rollback file but was neither acknowledged nor of unknown"
+                      + " outcome");
         }
-        ofFormer = rollback.node().equals(former) ? writes : ofFormer;
+        formerPrimaryWrites = rollback.node().equals(former) ? writes : formerPrimaryWrites;
         for (var skipped : replication.replay(rollback)) {
           assertTrue(
               skipped.status() == ReplayStatus.SETTLED
@@ -175,27 +191,28 @@ class ForcedPromotionTest {
       }
       assertEquals(
           List.of(),
-          missing.stream().filter(Predicate.not(ofFormer::contains)).toList(),
-          "not written down");
-      client.kv().withConcern(WriteConcern.parse("all")).put("round", "over");
+          missing.stream().filter(Predicate.not(formerPrimaryWrites::contains)).toList(),
+          "lost writes missing from the rollback file");
+      client.kv().withWriteConcern(WriteConcern.parse("all")).put("round", "over");
       var replayed = keys(client);
-      load.acknowledged.forEach(write -> assertTrue(write.isIn(replayed), write::toString));
-      return "%d acknowledged, %d of them lost, %d unknown, %d written down; %s"
+      load.acknowledged.forEach(
+          write -> assertTrue(write.isReflectedIn(replayed), write::toString));
+      return "%d acknowledged, %d of them lost, %d unknown, %d in the rollback file; %s"
           .formatted(
               load.acknowledged.size(),
               missing.size(),
               load.unknown.size(),
-              ofFormer.size(),
+              formerPrimaryWrites.size(),
               statement);
     }
   }
 
-  private static void assertIsTrue(String statement, int lost) {
-    var number = NUMBER.matcher(statement);
-    var message = lost + " are lost: " + statement;
+  private static void assertLossReportIsAccurate(String statement, int lost) {
+    var number = LOST_WRITE_COUNT.matcher(statement);
+    var message = lost + " writes were lost, but the promotion reported: " + statement;
     if (number.find()) {
-      var said = Integer.parseInt(number.group(2));
-      assertTrue(number.group(1) == null ? said == lost : said <= lost, message);
+      var reported = Integer.parseInt(number.group(2));
+      assertTrue(number.group(1) == null ? reported == lost : reported <= lost, message);
     } else {
       assertTrue(lost == 0 || statement.contains("Acknowledged writes may be lost"), message);
     }
@@ -219,11 +236,11 @@ class ForcedPromotionTest {
     return keys;
   }
 
-  /** Writers, each with a client of its own, and what they were told. */
+  /** Runs concurrent writers, each with its own client, and records the outcome of every write. */
   private final class Load {
     final Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
     final Set<Write> unknown = ConcurrentHashMap.newKeySet();
-    private final Queue<String> earlier;
+    private final Queue<String> deletableKeys;
     private final List<QuorateClient> clients;
     private final List<CompletableFuture<Void>> writers = new ArrayList<>();
     private volatile boolean stopped;
@@ -231,20 +248,20 @@ class ForcedPromotionTest {
     Load(ReplicatedNodes nodes, String prefix) {
       clients =
           IntStream.range(0, WRITERS)
-              .mapToObj(_ -> nodes.client(primary).timeout(PATIENCE).build())
+              .mapToObj(_ -> nodes.client(primary).timeout(TIMEOUT).build())
               .toList();
-      earlier = new ConcurrentLinkedQueue<>(keys(clients.getFirst()));
+      deletableKeys = new ConcurrentLinkedQueue<>(keys(clients.getFirst()));
       for (var client : clients) {
-        var own = prefix + writers.size() + "/";
+        var writerPrefix = prefix + writers.size() + "/";
         writers.add(
             CompletableFuture.runAsync(
-                () -> write(client, own), Thread.ofPlatform().daemon()::start));
+                () -> write(client, writerPrefix), Thread.ofPlatform().daemon()::start));
       }
     }
 
     private void write(QuorateClient client, String prefix) {
       for (var count = 0; !stopped; count++) {
-        var old = count % 2 == 0 ? null : earlier.poll();
+        var old = count % 2 == 0 ? null : deletableKeys.poll();
         var write = old == null ? new Write("put", prefix + count) : new Write("delete", old);
         try {
           if (old == null) {
@@ -266,7 +283,10 @@ class ForcedPromotionTest {
       soon().until(() -> acknowledged.size() >= goal);
     }
 
-    /** Ends the calls under way, which would else be sent again to the next primary. */
+    /**
+     * Stops the writers and aborts their in-flight calls, which would otherwise be retried on the
+     * next primary.
+     */
     void stop() {
       stopped = true;
       clients.stream()

@@ -51,17 +51,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A running cluster goes back to one of its backups. */
+/** Tests restoring a running cluster in place from one of its backups. */
 @Timeout(300)
 @Tag("integration")
 class InPlaceRestoreTest {
   private static final WriteConcern ALL = WriteConcern.parse("all:applied");
 
   private final List<EmbeddedNode> nodes = new ArrayList<>();
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    var node = builder.name(name).dataDir(folder.resolve(name)).start();
+    var node = builder.name(name).dataDir(tempDir.resolve(name)).start();
     nodes.add(node);
     return node;
   }
@@ -71,7 +71,7 @@ class InPlaceRestoreTest {
     nodes.parallelStream().forEach(EmbeddedNode::close);
   }
 
-  private void startThreeThatElect() {
+  private void startThreeVoters() {
     var first = start("n1", Quorate.embedded());
     start("n2", Quorate.embedded().join(first.address()));
     start("n3", Quorate.embedded().join(first.address()));
@@ -86,16 +86,16 @@ class InPlaceRestoreTest {
   }
 
   @Test
-  void membersThatElectTheirLeaderGoBack() throws Exception {
-    startThreeThatElect();
-    goBack();
+  void restoresAConsensusCluster() throws Exception {
+    startThreeVoters();
+    restoreAndVerify();
     awaitThreeVoters();
   }
 
   @Test
-  void aPrimaryAndItsReplicasGoBack() throws Exception {
+  void restoresAPrimaryAndItsReplicas() throws Exception {
     startAPrimaryAndReplicas();
-    goBack();
+    restoreAndVerify();
   }
 
   private void startAPrimaryAndReplicas() {
@@ -105,49 +105,49 @@ class InPlaceRestoreTest {
     await().until(() -> primary.client().replication().status().connectedReplicas() == 2);
   }
 
-  private void goBack() throws Exception {
+  private void restoreAndVerify() throws Exception {
     try (var client = clientOf(nodes);
         var other = clientOf(nodes)) {
-      client.kv().withConcern(ALL).put("key", "old");
+      client.kv().withWriteConcern(ALL).put("key", "old");
       var backup = backup(client);
       for (var i = 0; i < 100; i++) {
         client.kv().put("later/" + i, "lost");
       }
-      var token = client.kv().withConcern(ALL).put("key", "new").write().token();
+      var token = client.kv().withWriteConcern(ALL).put("key", "new").write().token();
       assertEquals("new", other.kv().get("key").valueString().orElseThrow());
       var scan = ScanOptions.prefix("later/").withPageBytes(100);
       var page = other.kv().scanPage(scan).next().orElseThrow();
-      requireDamageIsFoundBefore(client, backup);
+      assertDamagedBackupIsRejected(client, backup);
       var later = backup(client);
 
       restore(client, backup);
       assertThrows(WriteLostException.class, () -> client.kv().put("next", "1"));
-      client.kv().withConcern(ALL).put("next", "2");
-      for (var each : List.of(client, other)) {
-        assertEquals("old", each.kv().get("key").valueString().orElseThrow());
-        assertEquals(Optional.empty(), each.kv().get("later/7").value());
-        assertEquals("2", each.kv().get("next").valueString().orElseThrow());
+      client.kv().withWriteConcern(ALL).put("next", "2");
+      for (var reader : List.of(client, other)) {
+        assertEquals("old", reader.kv().get("key").valueString().orElseThrow());
+        assertEquals(Optional.empty(), reader.kv().get("later/7").value());
+        assertEquals("2", reader.kv().get("next").valueString().orElseThrow());
       }
       assertThrows(PageExpiredException.class, () -> other.kv().scanPage(scan, page));
       assertThrows(WriteLostException.class, () -> other.kv().withToken(token).get("key"));
-      awaitWell(client);
+      awaitHealthy(client);
 
       assertEquals(backup.index(), client.admin().planRestore(point(later)));
-      restore(client, later); // which was given up
+      restore(client, later); // from the abandoned timeline
       await()
           .ignoreExceptionsInstanceOf(WriteLostException.class)
           .untilAsserted(
               () -> assertEquals("new", client.kv().get("key").valueString().orElseThrow()));
       assertEquals("lost", client.kv().get("later/7").valueString().orElseThrow());
       assertEquals(Optional.empty(), client.kv().get("next").value());
-      client.kv().withConcern(ALL).put("next", "3");
-      awaitWell(client);
+      client.kv().withWriteConcern(ALL).put("next", "3");
+      awaitHealthy(client);
     }
   }
 
-  private void requireDamageIsFoundBefore(QuorateClient client, BackupManifest backup)
+  private void assertDamagedBackupIsRejected(QuorateClient client, BackupManifest backup)
       throws Exception {
-    var file = place().resolve("objects").resolve(backup.files().getLast().sha256());
+    var file = repository().resolve("objects").resolve(backup.files().getLast().sha256());
     var good = Files.readAllBytes(file);
     var bad = good.clone();
     bad[bad.length / 2]++;
@@ -165,19 +165,20 @@ class InPlaceRestoreTest {
   }
 
   @Test
-  void theOthersServeTheBackupWhenItsFounderDies() throws Exception {
-    startThreeThatElect();
-    founderDies(copies -> {});
+  void restoreCompletesWhenTheLeaderDies() throws Exception {
+    startThreeVoters();
+    stopLeaderDuringRestore(copies -> {});
   }
 
   @Test
-  void oneOfThemMayHaveLostItsCopy() throws Exception {
-    startThreeThatElect();
-    founderDies(
+  void restoreCompletesWhenTheLeaderDiesAndAFollowerLostItsCopy() throws Exception {
+    startThreeVoters();
+    stopLeaderDuringRestore(
         copies -> {
           if (copies.values().stream().allMatch(copy -> copy.state() == ResyncStatus.State.DONE)) {
-            var loser = nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
-            deleteCopy(folder.resolve(loser.name()));
+            var follower =
+                nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
+            deleteCopy(tempDir.resolve(follower.name()));
           }
         });
   }
@@ -193,77 +194,78 @@ class InPlaceRestoreTest {
   }
 
   @Test
-  void aReplicaGoesOnWhenThePrimaryDies() throws Exception {
+  void restoreCompletesWhenThePrimaryDies() throws Exception {
     startAPrimaryAndReplicas();
-    founderDies(copies -> {});
+    stopLeaderDuringRestore(copies -> {});
   }
 
-  private void founderDies(Consumer<Map<String, ResyncStatus>> progress) throws Exception {
-    var founder = nodes.stream().filter(EmbeddedNode::isLeader).findFirst().orElseThrow();
-    var others = nodes.stream().filter(node -> !node.equals(founder)).toList();
+  private void stopLeaderDuringRestore(Consumer<Map<String, ResyncStatus>> progress)
+      throws Exception {
+    var leader = nodes.stream().filter(EmbeddedNode::isLeader).findFirst().orElseThrow();
+    var others = nodes.stream().filter(node -> !node.equals(leader)).toList();
     try (var client = clientOf(others)) {
       var backup = backupBeforeTheLastWrite(client);
-      var given = folder.resolve(founder.name()).resolve("checkpoints");
-      DurableFiles.deleteTree(given);
-      Files.createFile(given); // so nobody gets the state from it before it is gone
+      var checkpoints = tempDir.resolve(leader.name()).resolve("checkpoints");
+      DurableFiles.deleteTree(checkpoints);
+      Files.createFile(checkpoints); // blocks state transfer from this node
       var restored =
           CompletableFuture.runAsync(() -> client.admin().restore(point(backup), progress));
       await()
           .pollInterval(Duration.ofMillis(1))
-          .until(() -> restored.isDone() || isInSecondEpoch(founder));
-      founder.close();
+          .until(() -> restored.isDone() || hasEnteredRestoredEpoch(leader));
+      leader.close();
       restored.join();
       awaitOldValue(client);
       client.kv().put("next", "2");
     }
   }
 
-  private boolean isInSecondEpoch(EmbeddedNode node) throws Exception {
-    return Files.readString(folder.resolve(node.name()).resolve("node.json"))
+  private boolean hasEnteredRestoredEpoch(EmbeddedNode node) throws Exception {
+    return Files.readString(tempDir.resolve(node.name()).resolve("node.json"))
         .replace(" ", "")
         .contains("\"restored\":true");
   }
 
   @Test
-  void aNodeThatWasAwayFollows() throws Exception {
-    startThreeThatElect();
-    var away = nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
-    var others = nodes.stream().filter(node -> !node.equals(away)).toList();
-    var name = away.name();
+  void nodeThatMissedTheRestoreCatchesUp() throws Exception {
+    startThreeVoters();
+    var offline = nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
+    var others = nodes.stream().filter(node -> !node.equals(offline)).toList();
+    var name = offline.name();
     try (var client = clientOf(others)) {
       var backup = backupBeforeTheLastWrite(client);
-      away.close();
-      nodes.remove(away);
+      offline.close();
+      nodes.remove(offline);
       restore(client, backup);
       awaitOldValue(client);
       client.kv().put("next", "2");
       start(name, Quorate.embedded().join(others.getFirst().address()));
-      awaitWell(client);
+      awaitHealthy(client);
       assertTrue(
           client.replication().rollbacks().stream().anyMatch(lost -> lost.node().equals(name)),
-          "what it had is written down");
-      others.getFirst().close(); // now its vote is needed, and what it has
+          "the returning node's discarded writes should be in a rollback file");
+      others.getFirst().close(); // now the restarted node is needed for quorum
       awaitOldValue(client);
       assertEquals("2", client.kv().get("next").valueString().orElseThrow());
     }
   }
 
   @Test
-  void whoCameOrWentSinceTheBackupIsKnown() throws Exception {
-    startThreeThatElect();
-    var gone = start("n4", Quorate.embedded().join(nodes.getFirst().address()));
+  void restoreKeepsMembershipChangesMadeAfterTheBackup() throws Exception {
+    startThreeVoters();
+    var removed = start("n4", Quorate.embedded().join(nodes.getFirst().address()));
     try (var client = clientOf(nodes.subList(0, 3))) {
       awaitVoters(client, "n1", "n2", "n3", "n4");
       var backup = backupBeforeTheLastWrite(client);
-      gone.close(); // its folder has it as a member
-      nodes.remove(gone);
+      removed.close(); // its data directory still lists it as a member
+      nodes.remove(removed);
       client.admin().removeNode("n4", true);
       start("n5", Quorate.embedded().join(nodes.getFirst().address()));
       awaitVoters(client, "n1", "n2", "n3", "n5");
       restore(client, backup);
       awaitOldValue(client);
       awaitVoters(client, "n1", "n2", "n3", "n5");
-      client.kv().withConcern(ALL).put("next", "2");
+      client.kv().withWriteConcern(ALL).put("next", "2");
 
       var again = Quorate.embedded().join(nodes.getFirst().address());
       var failure = assertThrows(RuntimeException.class, () -> start("n4", again));
@@ -272,7 +274,9 @@ class InPlaceRestoreTest {
     }
   }
 
-  /** And nobody else is known. */
+  /**
+   * Waits until the named nodes are running voters and are the only nodes in the cluster status.
+   */
   private static void awaitVoters(QuorateClient client, String... names) {
     await()
         .atMost(Duration.ofMinutes(1))
@@ -293,29 +297,32 @@ class InPlaceRestoreTest {
                         .toList()));
   }
 
-  /** It was killed when the backup was its state and the log still there; the others stayed. */
+  /**
+   * Simulates a node that was killed after it installed the backup as its state but before it
+   * removed its old log, while the other nodes did not restore that backup.
+   */
   @Test
-  void noLogIsAppliedToTheBackupOfAnotherHistory() throws Exception {
-    startThreeThatElect();
-    var away = nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
-    var others = nodes.stream().filter(node -> !node.equals(away)).toList();
+  void doesNotReplayTheLogOntoABackupFromAnotherTimeline() throws Exception {
+    startThreeVoters();
+    var offline = nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
+    var others = nodes.stream().filter(node -> !node.equals(offline)).toList();
     try (var client = clientOf(others)) {
       var first = backupBeforeTheLastWrite(client);
       var second = backup(client);
       restore(client, first);
       awaitOldValue(client);
       for (var i = 0; i < 20; i++) {
-        client.kv().withConcern(ALL).put("next", "" + i);
+        client.kv().withWriteConcern(ALL).put("next", "" + i);
       }
-      away.close();
-      nodes.remove(away);
-      stopWithTheStateOf(second, away.name());
-      client.replication().autoFailover(false);
-      client.replication().autoFailover(true); // in an epoch later than that one
-      var back = start(away.name(), Quorate.embedded().join(others.getFirst().address()));
-      awaitWell(client);
-      try (var its = clientOf(List.of(back))) {
-        var eventual = its.kv().withConsistency(Consistency.EVENTUAL);
+      offline.close();
+      nodes.remove(offline);
+      stopWithTheStateOf(second, offline.name());
+      client.replication().setAutoFailover(false);
+      client.replication().setAutoFailover(true); // enters an epoch after the simulated one
+      var restarted = start(offline.name(), Quorate.embedded().join(others.getFirst().address()));
+      awaitHealthy(client);
+      try (var restartedClient = clientOf(List.of(restarted))) {
+        var eventual = restartedClient.kv().withConsistency(Consistency.EVENTUAL);
         assertEquals("19", eventual.get("next").valueString().orElseThrow());
         assertEquals("old", eventual.get("key").valueString().orElseThrow());
       }
@@ -323,33 +330,34 @@ class InPlaceRestoreTest {
   }
 
   private void stopWithTheStateOf(BackupManifest backup, String name) throws IOException {
-    var copy = folder.resolve("copy");
-    new RestoreJob(BackupStore.at(place().toString(), null, ProgressListener.NONE), backup)
+    var copy = tempDir.resolve("copy");
+    new RestoreJob(BackupStore.open(repository().toString(), null, ProgressListener.NONE), backup)
         .copyTo(copy, 0);
-    try (var directory = DataDirectory.open(folder.resolve(name), backup.cluster(), name)) {
-      var last = directory.formed().orElseThrow();
+    try (var directory = DataDirectory.open(tempDir.resolve(name), backup.cluster(), name)) {
+      var last = directory.enteredGroup().orElseThrow();
       var end = new TermIndex(backup.term(), backup.index());
-      var lineage =
+      var history =
           new EpochHistory(
               UUID.randomUUID().toString(),
-              EpochHistory.upTo(end, last).orElseThrow(),
+              EpochHistory.ancestorsUpTo(end, last).orElseThrow(),
               Objects.requireNonNull(last.lineage()).founding(),
               List.of(),
               true,
               true);
-      var next = new GroupSpec(last.groupId(), last.epoch() + 1, last.peers(), lineage);
-      directory.succeed(next);
-      var group = directory.folder(last.groupId());
+      var next = new GroupSpec(last.groupId(), last.epoch() + 1, last.peers(), history);
+      directory.enterEpoch(next);
+      var group = directory.groupDirectory(last.groupId());
       group.markInstalled(end.index());
       new StateDirectory(group.state()).install(Checkpoint.read(copy));
-      assertEquals(end, GroupManager.standing(directory, next).end(), "the log does not count");
+      assertEquals(
+          end, GroupManager.standing(directory, next).end(), "the old log should be ignored");
     }
   }
 
   private BackupManifest backupBeforeTheLastWrite(QuorateClient client) throws Exception {
-    client.kv().withConcern(ALL).put("key", "old");
+    client.kv().withWriteConcern(ALL).put("key", "old");
     var backup = backup(client);
-    client.kv().withConcern(ALL).put("key", "new");
+    client.kv().withWriteConcern(ALL).put("key", "new");
     return backup;
   }
 
@@ -370,7 +378,7 @@ class InPlaceRestoreTest {
         copies::toString);
   }
 
-  private void awaitWell(QuorateClient client) {
+  private void awaitHealthy(QuorateClient client) {
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(QuorateException.class)
@@ -380,19 +388,20 @@ class InPlaceRestoreTest {
                     .allMatch(node -> node.state().equals("running") && node.lagEntries() == 0));
   }
 
-  private Path place() {
-    return folder.resolve("backups");
+  private Path repository() {
+    return tempDir.resolve("backups");
   }
 
   private RestorePoint point(BackupManifest backup) {
-    return new RestorePoint(place().toString(), backup.id(), backup.term(), backup.index());
+    return new RestorePoint(repository().toString(), backup.id(), backup.term(), backup.index());
   }
 
   private BackupManifest backup(QuorateClient client) throws Exception {
     var status = client.admin().status();
     var node = status.nodes().getLast();
     try (var source = new BackupSource()) {
-      return new BackupJob(BackupStore.at(place().toString(), null, ProgressListener.NONE), source)
+      return new BackupJob(
+              BackupStore.open(repository().toString(), null, ProgressListener.NONE), source)
           .run(
               new BackupJob.Source(
                   status.cluster(),

@@ -17,7 +17,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Counters and error messages of a primary with one replica. */
+/** Tests the counters and error messages that an operator sees on a primary with one replica. */
 @Timeout(60)
 class OperatorMessagesTest {
   @Test
@@ -25,7 +25,7 @@ class OperatorMessagesTest {
     try (var primary = Quorate.embedded().primary().set("replication.compression", "true").start();
         var _ = Quorate.embedded().replicaOf(primary.address()).start()) {
       var client = primary.client();
-      client.kv().withConcern(WriteConcern.parse("all")).put("k", "x".repeat(500_000));
+      client.kv().withWriteConcern(WriteConcern.parse("all")).put("k", "x".repeat(500_000));
       await()
           .during(Duration.ofMillis(500)) // the primary refreshes the statistic periodically
           .until(() -> client.replication().stats().bytesSent(), sent -> sent > 0 && sent < 50_000);
@@ -37,14 +37,14 @@ class OperatorMessagesTest {
     try (var primary = Quorate.embedded().primary().start();
         var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
       var admin = primary.client().admin();
-      primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put("k", "v");
+      primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
       long before = 0;
       for (int round = 0; round < 2; round++) {
         // A replica that has just reopened its group may not reach its primary yet.
         soon()
             .ignoreException(UnavailableException.class)
-            .untilAsserted(() -> admin.beginResync(replica.name()));
-        soon().until(() -> admin.resync(replica.name()).state() == ResyncStatus.State.DONE);
+            .untilAsserted(() -> admin.startResync(replica.name()));
+        soon().until(() -> admin.resyncStatus(replica.name()).state() == ResyncStatus.State.DONE);
         long received = admin.localStatus(replica.address()).bytesReceived();
         assertTrue(received > before, received + " after " + before);
         before = received;
@@ -62,7 +62,7 @@ class OperatorMessagesTest {
           .until(
               () -> assertThrows(UnsafeOperationException.class, primary::stepDown).toString(),
               message -> message.contains("quorate replication promote"));
-      primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put("k", "v");
+      primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
       primary.close();
       var admin = replica.client().admin().withTimeout(Duration.ofSeconds(3));
       await().ignoreExceptions().until(() -> !admin.status().writable());

@@ -40,16 +40,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Another member becomes the primary. */
+/** Tests promoting a replica to primary, both as a planned switchover and after a failure. */
 @Timeout(60)
 @Tag("integration")
 class PromotionTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
   private int lastRange = 21_000;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    var node = builder.name(name).dataDir(folder.resolve(name)).set("preset", "lan").start();
+    var node = builder.name(name).dataDir(tempDir.resolve(name)).set("preset", "lan").start();
     nodes.add(node);
     return node;
   }
@@ -62,13 +62,16 @@ class PromotionTest {
     return start(name, Quorate.embedded().replicaOf(primary.address()));
   }
 
-  /** The mode's rule is in force with two members. */
+  /**
+   * Waits until {@code count} replicas are connected and have stored a write. The mode's write
+   * quorum takes effect once the group has two members.
+   */
   private void awaitReplicas(int count) {
     var client = nodes.getFirst().client();
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> client.replication().status().connectedReplicas() == count);
-    client.kv().withConcern(WriteConcern.parse("all")).put("begin", "1");
+    client.kv().withWriteConcern(WriteConcern.parse("all")).put("begin", "1");
   }
 
   private QuorateClient clientOfAll() {
@@ -82,14 +85,14 @@ class PromotionTest {
     nodes.parallelStream().forEach(EmbeddedNode::close);
   }
 
-  private static void assertHas(Kv kv, int count) {
+  private static void assertHasKeys(Kv kv, int count) {
     for (var i = 0; i < count; i++) {
       assertEquals("v" + i, kv.get("key/" + i).valueString().orElse("nothing"), "key/" + i);
     }
   }
 
   @Test
-  void nodesStopAtOnceAlsoWhenThePrimaryHasChanged() {
+  void nodesStopPromptlyAfterPromotions() {
     var n1 = primary("semi-sync");
     var n2 = replica("n2", n1);
     replica("n3", n1);
@@ -97,17 +100,17 @@ class PromotionTest {
     for (var next : List.of(n2, n1, n2)) {
       assertTrue(next.promoteToPrimary().done());
     }
-    n1.client().replication().autoFailover(true);
+    n1.client().replication().setAutoFailover(true);
     for (var node : nodes) {
-      var began = System.nanoTime();
+      var startNanos = System.nanoTime();
       node.close();
-      var took = Duration.ofNanos(System.nanoTime() - began);
-      assertTrue(took.compareTo(Duration.ofMillis(2500)) < 0, took::toString);
+      var elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      assertTrue(elapsed.compareTo(Duration.ofMillis(2500)) < 0, elapsed::toString);
     }
   }
 
   @Test
-  void aPlannedSwitchLosesNothingAndClientsGoOn() throws Exception {
+  void switchoverLosesNoWritesAndClientsContinue() throws Exception {
     var n1 = primary("semi-sync");
     var n2 = replica("n2", n1);
     replica("n3", n1);
@@ -125,7 +128,8 @@ class PromotionTest {
               });
       await().until(() -> written.size() > 50);
       var plan = n2.client().replication().planPromotion("n2");
-      assertEquals("n2 takes over from n1. Nothing acknowledged is lost", plan.message());
+      assertEquals(
+          "n2 will replace n1 as the primary. No acknowledged writes will be lost", plan.message());
       var promotion = n2.promoteToPrimary();
       assertTrue(promotion.done(), promotion::toString);
       assertEquals("n2", promotion.to());
@@ -135,26 +139,26 @@ class PromotionTest {
       await().until(() -> written.size() > before + 50);
       stop.set(true);
       writer.join();
-      assertHas(client.kv(), written.size());
+      assertHasKeys(client.kv(), written.size());
       await().until(() -> n2.client().replication().status().connectedReplicas() == 2);
       assertTrue(n2.isLeader());
-      client.kv().withConcern(WriteConcern.parse("all:applied")).put("end", "1");
-      // And back.
+      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("end", "1");
+      // Switch back to the original primary.
       var back = n2.demoteToReplica("n1");
       assertEquals(3, back.epoch());
       System.out.println(back.message());
-      assertHas(client.kv(), written.size());
-      client.kv().withConcern(WriteConcern.parse("all:applied")).put("end", "2");
+      assertHasKeys(client.kv(), written.size());
+      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("end", "2");
     }
   }
 
   @Test
-  void replicasGoOnWithoutADeadPrimaryWhichFollowsWhenItIsBack() throws IOException {
+  void deadPrimaryIsReplacedAndRejoinsAsAReplica() throws IOException {
     var first = primary("semi-sync");
     var n2 = replica("n2", first);
     replica("n3", first);
     awaitReplicas(2);
-    first.close(); // its state on the disk has it as the primary, and lacks what follows
+    first.close(); // persists state that names n1 as the primary
     nodes.remove(first);
     var n1 = start("n1", Quorate.embedded().primary());
     IntStream.range(0, 300).forEach(i -> n2.client().kv().put("key/" + i, "v" + i));
@@ -163,30 +167,30 @@ class PromotionTest {
     var promotion = n2.client().replication().promote("", false);
     System.out.println(promotion.message());
     var primary = promotion.to().equals("n2") ? n2 : nodes.getLast();
-    assertHas(primary.client().kv(), 300);
+    assertHasKeys(primary.client().kv(), 300);
     primary.client().kv().put("after", "1");
     var former = start("n1", Quorate.embedded().primary());
     assertFalse(former.isLeader());
-    primary.client().kv().withConcern(WriteConcern.parse("all:applied")).put("after", "2");
+    primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "2");
     assertEquals(Optional.of(primary.name()), former.currentLeader());
     assertTrue(primary.isLeader());
   }
 
   @Test
-  void whatAnAsynchronousPrimaryTookAloneIsWrittenDownWhenItReturns() throws IOException {
-    var port = freeRange();
+  void unreplicatedWritesGoToARollbackFileWhenAnAsyncPrimaryReturns() throws IOException {
+    var port = freePortRange();
     var n1 = primary("async");
-    var led = folder.resolve("led");
+    var hookOutput = tempDir.resolve("led");
     var builder =
         Quorate.embedded()
             .replicaOf(n1.address())
             .listen("127.0.0.1", port)
-            .set("replication.on_promotion", "echo $QUORATE_NODE $QUORATE_EPOCH >" + led);
+            .set("replication.on_promotion", "echo $QUORATE_NODE $QUORATE_EPOCH >" + hookOutput);
     var n2 = start("n2", builder);
     awaitReplicas(1);
     n1.client()
         .collection("documents")
-        .withConcern(WriteConcern.parse("all"))
+        .withWriteConcern(WriteConcern.parse("all"))
         .create(CollectionOptions.documents());
     n2.close();
     var writer = QuorateClient.builder().endpoints(n1.address(), "127.0.0.1:" + port).build();
@@ -194,28 +198,29 @@ class PromotionTest {
     writer.kv().put("alone", "lost");
     kill(n1);
     nodes.clear();
-    var starting = CompletableFuture.supplyAsync(() -> start("n2", builder)); // needs a primary
+    var starting = CompletableFuture.supplyAsync(() -> start("n2", builder)); // awaits promotion
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
       var replication = client.replication().withTimeout(Duration.ofSeconds(30));
       await()
           .ignoreExceptionsMatching(failure -> !(failure instanceof UnsafeOperationException))
           .untilAsserted(
               () -> {
-                var refusal =
+                var rejection =
                     assertThrows(
                         UnsafeOperationException.class, () -> replication.promote("n2", false));
-                assertTrue(String.valueOf(refusal.getMessage()).contains("accept-loss"));
+                assertTrue(String.valueOf(rejection.getMessage()).contains("accept-loss"));
               });
       replication.promote("n2", true);
       starting.join();
-      await().until(() -> Files.exists(led) && Files.readString(led).equals("n2 2\n"));
+      await()
+          .until(() -> Files.exists(hookOutput) && Files.readString(hookOutput).equals("n2 2\n"));
       client.kv().put("after", "1");
       assertThrows(WriteLostException.class, () -> writer.kv().put("next", "not applied"));
       assertTrue(writer.kv().get("next").value().isEmpty());
       writer.kv().put("next", "1");
       writer.close();
       start("n1", Quorate.embedded().primary().set("replication.mode", "async"));
-      client.kv().withConcern(WriteConcern.parse("all:applied")).put("after", "2");
+      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "2");
       assertTrue(client.kv().get("alone").value().isEmpty());
       var lost = replication.rollbacks().getFirst();
       assertEquals(2, lost.operations(), lost::toString);
@@ -223,27 +228,27 @@ class PromotionTest {
       assertTrue(Files.readString(Path.of(lost.file())).contains("\"key\":\"alone\""));
       client.kv().put("alone", "newer");
       assertEquals(Optional.empty(), client.collection("documents").get("alone"));
-      var left = (RolledBackKey) replication.replay(lost).getFirst();
+      var conflict = (RolledBackKey) replication.replay(lost).getFirst();
       assertEquals(true, client.collection("documents").get("alone").orElseThrow().get("lost"));
-      assertEquals(Optional.of(Bytes.utf8("newer")), left.now());
-      replication.replay(left);
+      assertEquals(Optional.of(Bytes.utf8("newer")), conflict.current());
+      replication.replay(conflict);
       assertEquals(Bytes.utf8("lost"), client.kv().get("alone").value().orElseThrow());
       assertTrue(replication.rollbacks().getFirst().replayed());
     }
   }
 
   @Test
-  void withAutomaticFailoverTheMembersElectAndGoOnWithoutAMajorityWhenTold() {
+  void automaticFailoverElectsALeaderAndForcedRecoveryWorksWithoutAMajority() {
     var n1 = primary("semi-sync");
     replica("n2", n1);
     awaitReplicas(1);
-    var third = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freeRange());
-    start("n3", third); // gets its vote last
+    var third = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freePortRange());
+    start("n3", third); // becomes a voter last
     n1.client().kv().put("key/0", "v0");
-    var misplaced =
+    var wrongCommand =
         assertThrows(UnsafeOperationException.class, () -> n1.client().admin().recover(true));
-    assertTrue(String.valueOf(misplaced.getMessage()).contains("quorate replication promote"));
-    var on = n1.client().replication().autoFailover(true);
+    assertTrue(String.valueOf(wrongCommand.getMessage()).contains("quorate replication promote"));
+    var on = n1.client().replication().setAutoFailover(true);
     System.out.println(on.message());
     assertTrue(on.done());
     n1.client().kv().put("key/1", "v1");
@@ -253,12 +258,14 @@ class PromotionTest {
     nodes.remove(n1);
     var n2 = others.getFirst();
     n2.client().kv().put("key/2", "v2");
-    assertTrue(others.stream().anyMatch(EmbeddedNode::isLeader), "one was elected");
+    assertTrue(
+        others.stream().anyMatch(EmbeddedNode::isLeader),
+        "a remaining node should have been elected");
     var lost = others.getLast();
     lost.close();
     nodes.remove(lost);
     var admin = n2.client().admin().withTimeout(Duration.ofSeconds(30));
-    // For a moment it does not know that it is alone.
+    // The node needs a moment to detect that the other members are down.
     var plan =
         await()
             .ignoreException(UnsafeOperationException.class)
@@ -269,17 +276,17 @@ class PromotionTest {
     n2.client().kv().put("key/3", "v3");
     start("n3", third);
     start("n1", Quorate.embedded().primary());
-    n2.client().kv().withConcern(WriteConcern.parse("all:applied")).put("key/4", "v4");
-    assertHas(n2.client().kv(), 5);
+    n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("key/4", "v4");
+    assertHasKeys(n2.client().kv(), 5);
     await().until(() -> n2.client().admin().status().failureTolerance() == 1);
-    var off = n2.client().replication().autoFailover(false);
+    var off = n2.client().replication().setAutoFailover(false);
     System.out.println(off.message());
-    n2.client().kv().withConcern(WriteConcern.parse("all:applied")).put("key/5", "v5");
-    assertHas(n2.client().kv(), 6);
+    n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("key/5", "v5");
+    assertHasKeys(n2.client().kv(), 6);
   }
 
   @Test
-  void modeAndQuorumOutlastADeathAndAutomaticFailover() {
+  void modeAndQuorumSurvivePrimaryFailureAndAutomaticFailover() {
     var sync = Quorate.embedded().primary().set("replication.mode", "sync");
     var first = start("n1", sync.set("replication.sync_quorum", "2"));
     var n2 = replica("n2", first);
@@ -289,24 +296,24 @@ class PromotionTest {
     var replication = client.replication().withTimeout(Duration.ofSeconds(30));
     first.close();
     nodes.remove(first);
-    var lowered = replication.promote("n2", false); // whose configuration says nothing of them
+    var lowered = replication.promote("n2", false); // n2 configures no mode or quorum
     assertTrue(lowered.message().contains("2 members instead of 3 until n1"), lowered::toString);
     assertEquals(2, n2.clusterStatus().replication().orElseThrow().members());
     var n1 = start("n1", sync);
     await().until(() -> n2.clusterStatus().replication().orElseThrow().members() == 3);
-    replication.autoFailover(true);
+    replication.setAutoFailover(true);
     client.admin().transferLeadership("n3", Duration.ofSeconds(20));
-    var off = replication.autoFailover(false);
-    var rule = n3.clusterStatus().replication().orElseThrow();
+    var off = replication.setAutoFailover(false);
+    var quorum = n3.clusterStatus().replication().orElseThrow();
     assertEquals(
         List.of("n3", "sync", 2, 3),
-        List.of(off.to(), rule.mode(), rule.syncQuorum(), rule.members()));
-    replication.autoFailover(true);
+        List.of(off.to(), quorum.mode(), quorum.syncQuorum(), quorum.members()));
+    replication.setAutoFailover(true);
     client.kv().put("all", "1");
     n1.close();
     nodes.remove(n1);
-    var hasty = client.kv().withTimeout(Duration.ofSeconds(1));
-    assertThrows(QuorateException.class, () -> hasty.put("two", "1"));
+    var shortTimeoutKv = client.kv().withTimeout(Duration.ofSeconds(1));
+    assertThrows(QuorateException.class, () -> shortTimeoutKv.put("two", "1"));
     n3.close();
     nodes.remove(n3);
     var admin = client.admin().withTimeout(Duration.ofSeconds(30));
@@ -315,18 +322,18 @@ class PromotionTest {
   }
 
   @Test
-  void aNodeThatJoinsWhileThePrimaryIsReplacedJoinsAgain() throws IOException {
+  void nodeJoiningDuringAPromotionRetriesTheJoin() throws IOException {
     var n1 = primary("semi-sync");
     var n2 = replica("n2", n1);
     awaitReplicas(1);
     admit("late", n2);
     await().until(() -> n1.clusterStatus().replication().orElseThrow().members() == 2);
-    n1.client().kv().put("key/0", "v0"); // so n2 knows that it counts
+    n1.client().kv().put("key/0", "v0"); // tells n2 it is in the in-sync set
     n1.close();
     nodes.remove(n1);
-    var port = freeRange();
+    var port = freePortRange();
     var late = Quorate.embedded().replicaOf(n2.address()).listen("127.0.0.1", port);
-    var starting = // needs a primary
+    var starting = // blocks until a promotion
         CompletableFuture.supplyAsync(
             () -> start("late", late), Thread.ofPlatform().daemon()::start);
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
@@ -337,20 +344,24 @@ class PromotionTest {
     }
     assertTrue(n2.promoteToPrimary().done());
     starting.join();
-    awaitCopy("late", n2);
+    awaitCaughtUp("late", n2);
   }
 
-  /** Leaves the data folder of a node that was admitted, and that no primary has added yet. */
+  /**
+   * Creates the data directory of a node that has been admitted to the cluster but not yet added to
+   * the group by a primary.
+   */
   private void admit(String name, EmbeddedNode member) throws IOException {
     var json = new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
-    var known = json.readTree(folder.resolve(member.name()).resolve("node.json").toFile());
+    var known = json.readTree(tempDir.resolve(member.name()).resolve("node.json").toFile());
     var group = json.treeToValue(known.get("formed"), GroupSpec.class);
-    try (var data = DataDirectory.open(folder.resolve(name), known.get("cluster").asText(), name)) {
+    try (var data =
+        DataDirectory.open(tempDir.resolve(name), known.get("cluster").asText(), name)) {
       data.enter(group.withLearner(new PeerAddress(data.nodeId(), name, "", "", "")));
     }
   }
 
-  private static void awaitCopy(String name, EmbeddedNode primary) {
+  private static void awaitCaughtUp(String name, EmbeddedNode primary) {
     primary.client().kv().put("after", "1");
     var written = primary.clusterStatus().commitIndex();
     await()
@@ -361,8 +372,8 @@ class PromotionTest {
                     .anyMatch(node -> node.id().equals(name) && node.appliedIndex() >= written));
   }
 
-  /** Three ports in a row that nobody has. */
-  private int freeRange() {
+  /** Returns the first of three consecutive free ports. */
+  private int freePortRange() {
     for (var port = lastRange + 3; ; port += 3) {
       try (var first = new ServerSocket(port);
           var second = new ServerSocket(port + 1);
@@ -370,16 +381,16 @@ class PromotionTest {
         lastRange = port;
         return Math.min(
             first.getLocalPort(), Math.min(second.getLocalPort(), third.getLocalPort()));
-      } catch (IOException taken) {
-        // the next ones
+      } catch (IOException e) {
+        // Try the next range.
       }
     }
   }
 
-  /** Ends the node, and leaves its data folder as it would be after a kill. */
+  /** Stops the node and leaves its data directory in the state that a kill would leave it in. */
   private void kill(EmbeddedNode node) throws IOException {
-    var data = folder.resolve(node.name());
-    var killed = folder.resolve("killed");
+    var data = tempDir.resolve(node.name());
+    var killed = tempDir.resolve("killed");
     try (var files = Files.walk(data)) {
       for (var file : files.toList()) {
         Files.copy(file, killed.resolve(data.relativize(file).toString()));
@@ -391,18 +402,18 @@ class PromotionTest {
   }
 
   @Test
-  void aReplicaThatWasRemovedStaysOutAfterAPromotion() {
+  void removedReplicaCannotRejoinAfterAPromotion() {
     var n1 = primary("semi-sync");
     var n2 = replica("n2", n1);
     replica("n3", n1);
-    var fourth = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freeRange());
-    var gone = start("n4", fourth);
+    var fourth = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freePortRange());
+    var removed = start("n4", fourth);
     awaitReplicas(3);
-    gone.close(); // its folder has it as a member
-    nodes.remove(gone);
+    removed.close(); // its data directory still lists it as a member
+    nodes.remove(removed);
     n1.client().admin().removeNode("n4", true);
     assertTrue(n2.promoteToPrimary().done());
-    n2.client().kv().withConcern(WriteConcern.parse("all:applied")).put("after", "1");
+    n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "1");
 
     var failure = assertThrows(RuntimeException.class, () -> start("n4", fourth));
     assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);

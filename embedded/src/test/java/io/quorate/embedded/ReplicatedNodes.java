@@ -22,17 +22,20 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.awaitility.core.ConditionFactory;
 
-/** A primary, n1, with its replicas in this JVM. Each node keeps its folder and its address. */
+/**
+ * Runs a primary, n1, and its replicas in this JVM. Each node keeps its data directory and address
+ * across restarts.
+ */
 final class ReplicatedNodes implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
   private final Map<String, Integer> ports = new TreeMap<>();
   private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
 
   private final Map<String, String> settings = new TreeMap<>();
 
-  /** Starts none of them. */
-  ReplicatedNodes(Path folder, String mode, int count) {
-    this.folder = folder;
+  /** Assigns ports to {@code count} nodes without starting them. */
+  ReplicatedNodes(Path directory, String mode, int count) {
+    this.directory = directory;
     settings.put("replication.mode", mode);
     for (var port = 22_000; ports.size() < count; port += 3) {
       if (isFree(port) && isFree(port + 1) && isFree(port + 2)) {
@@ -44,7 +47,7 @@ final class ReplicatedNodes implements AutoCloseable {
   private static boolean isFree(int port) {
     try (var _ = new ServerSocket(port)) {
       return true;
-    } catch (IOException taken) {
+    } catch (IOException e) {
       return false;
     }
   }
@@ -79,16 +82,16 @@ final class ReplicatedNodes implements AutoCloseable {
 
   void startAll() {
     names().forEach(this::start);
-    awaitWhole("n1");
+    awaitHealthy("n1");
   }
 
   /** Waits until every replica is connected and in the in-sync set, with the full write quorum. */
-  void awaitWhole(String primary) {
+  void awaitHealthy(String primary) {
     try (var client = client(primary).build()) {
       soon()
           .until(
               () -> client.admin().status().replication().orElseThrow(),
-              rule -> rule.members() == rule.wanted());
+              replication -> replication.members() == replication.wanted());
       soon().until(() -> client.replication().status().connectedReplicas() == ports.size() - 1);
     }
     // A pending change of the in-sync set keeps later writes out of the log until it commits.
@@ -97,11 +100,11 @@ final class ReplicatedNodes implements AutoCloseable {
       soon()
           .until(
               () -> node.localStatus(StatusRequest.getDefaultInstance()).getReplication(),
-              rule -> rule.getMemberIdsCount() == ports.size());
+              replication -> replication.getMemberIdsCount() == ports.size());
     }
   }
 
-  /** Blocks until the node serves, which takes a primary. */
+  /** Starts a node and blocks until it is serving, which requires a primary. */
   void start(String name) {
     var node = Quorate.embedded();
     settings.forEach(node::set);
@@ -109,7 +112,7 @@ final class ReplicatedNodes implements AutoCloseable {
         name,
         (name.equals("n1") ? node.primary() : node.replicaOf(address("n1")))
             .name(name)
-            .dataDir(folder.resolve(name))
+            .dataDir(directory.resolve(name))
             .listen("127.0.0.1", Objects.requireNonNull(ports.get(name)))
             .set("preset", "lan")
             .start());

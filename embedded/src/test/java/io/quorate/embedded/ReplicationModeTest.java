@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Changing the replication mode, and what status reports about the mode and the replicas. */
+/** Tests changing the replication mode, and how the status reports the mode and the replicas. */
 @Tag("integration")
 @Timeout(120)
 class ReplicationModeTest {
@@ -52,7 +52,7 @@ class ReplicationModeTest {
     return nodes().client("n1").build();
   }
 
-  /** Uses election timeouts that a stall of the test machine does not exceed. */
+  /** Starts a cluster with election timeouts long enough to tolerate stalls of the test machine. */
   private QuorateClient startWithStableLeader(String mode, int count, String... settings) {
     var all = new ArrayList<>(List.of(settings));
     all.addAll(List.of("raft.election_timeout_min", "3s", "raft.election_timeout_max", "4s"));
@@ -76,7 +76,7 @@ class ReplicationModeTest {
 
       nodes().stop("n1");
       nodes().start("n1");
-      nodes().awaitWhole("n1");
+      nodes().awaitHealthy("n1");
       soon()
           .untilAsserted(
               () -> {
@@ -97,7 +97,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void settingsThatAreNotInForceAfterAPromotionAreReported() {
+  void warnsAboutSettingsThatAreNotInEffectAfterAPromotion() {
     try (var client = start("async", 2)) {
       client.replication().promote("n2", false);
       nodes().stop("n1");
@@ -119,16 +119,17 @@ class ReplicationModeTest {
   }
 
   @Test
-  void syncWithAutomaticFailoverHidesAndRefusesWritesThatLackTheQuorum() throws Exception {
+  void syncWithAutomaticFailoverHidesAndRejectsWritesThatLackTheQuorum() throws Exception {
     try (var client = startWithStableLeader("sync", 3, "replication.sync_quorum", "2")) {
-      client.replication().autoFailover(true);
+      client.replication().setAutoFailover(true);
       client.admin().transferLeadership("n1", Duration.ofSeconds(20));
-      client.kv().withConcern(WriteConcern.parse("all:applied")).put("before", "1");
+      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("before", "1");
       var tolerance = client.admin().status().failureTolerance();
 
       nodes().stop("n3");
-      // The leader has not noticed yet, so it normally logs this write and commits it on n1 and n2.
-      var local = client.kv().withConcern(WriteConcern.parse("local"));
+      // The leader has not detected the failure yet, so it normally logs this write and commits it
+      // on n1 and n2.
+      var local = client.kv().withWriteConcern(WriteConcern.parse("local"));
       var failure =
           assertThrows(
               QuorateException.class,
@@ -155,7 +156,7 @@ class ReplicationModeTest {
       }
       soon().until(() -> voters(client.admin().status()) == 3);
       // Status lists the new voter before the membership change has committed.
-      client.kv().withConcern(WriteConcern.parse("all:applied")).put("joined", "1");
+      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("joined", "1");
 
       // Acknowledged writes stay readable after a failover, and the mode can be relaxed.
       nodes().stop("n1");
@@ -171,9 +172,9 @@ class ReplicationModeTest {
   }
 
   @Test
-  void aReplicaCanBeConfiguredAsAReplicaWithAutomaticFailover() throws Exception {
+  void replicaAcceptsTheReplicaRoleUnderAutomaticFailover() throws Exception {
     try (var client = startWithStableLeader("semi-sync", 2)) {
-      client.replication().autoFailover(true);
+      client.replication().setAutoFailover(true);
       client.admin().transferLeadership("n1", Duration.ofSeconds(20));
       var body =
           "{\"role\":\"replica\",\"master_address\":\"%s\"}".formatted(nodes().address("n1"));
@@ -184,10 +185,11 @@ class ReplicationModeTest {
   }
 
   @Test
-  void aStoppedReplicaIsDisconnectedEverywhere() throws Exception {
+  void stoppedReplicaIsReportedAsDisconnectedByEveryApi() throws Exception {
     try (var client = start("async", 2)) {
       nodes().stop("n2");
-      // A silent replica would take the 60 s of replication.replica_timeout.
+      // A replica that was merely unresponsive would be detected only after
+      // replication.replica_timeout (60 s).
       soon()
           .until(
               () -> client.replication().replicas().getFirst().state(),
@@ -208,7 +210,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void aReplicaWithoutItsPrimaryAdvisesAPromotion() throws Exception {
+  void replicaWithoutAPrimaryAdvisesAPromotion() throws Exception {
     var advice = "quorate replication promote --plan";
     try (var client = start("semi-sync", 2)) {
       client.kv().put("k", "v");
@@ -223,11 +225,11 @@ class ReplicationModeTest {
   }
 
   @Test
-  void configuringAReplicaAsPrimaryAdvisesAPromotionAndNoWipe() throws Exception {
+  void configuringAReplicaAsPrimaryAdvisesAPromotionInsteadOfAWipe() throws Exception {
     try (var _ = start("async", 2)) {
-      var refusal = post("n2", "/replication/configure", "{\"role\":\"master\"}");
-      assertResponse(400, "POST /replication/promote", refusal);
-      assertFalse(refusal.body().contains("empty"), refusal.body());
+      var rejection = post("n2", "/replication/configure", "{\"role\":\"master\"}");
+      assertResponse(400, "POST /replication/promote", rejection);
+      assertFalse(rejection.body().contains("empty"), rejection.body());
     }
   }
 
@@ -241,7 +243,7 @@ class ReplicationModeTest {
 
   private static void assertContains(Object actual, String... parts) {
     for (var part : parts) {
-      assertTrue(actual.toString().contains(part), () -> "no \"" + part + "\" in " + actual);
+      assertTrue(actual.toString().contains(part), () -> "expected \"" + part + "\" in " + actual);
     }
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A restarted primary waits for its replicas to confirm its epoch. */
+/** Tests that a restarted primary does not serve until its replicas have confirmed its epoch. */
 @Timeout(120)
 @Tag("integration")
 class RestartedPrimaryTest {
@@ -29,11 +29,11 @@ class RestartedPrimaryTest {
   @TempDir private Path root;
 
   @Test
-  void aReplacedPrimaryServesNothingAndRunsNoHookUntilItMeetsItsSuccessor() throws Exception {
+  void replacedPrimaryNeitherServesNorRunsHooksAfterARestart() throws Exception {
     try (var nodes = new ReplicatedNodes(root, "async", 2)) {
       nodes.startAll();
       try (var client = nodes.client("n1").build()) {
-        client.kv().withConcern(WriteConcern.parse("all")).put("key", "old");
+        client.kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
       }
       nodes.stop("n1");
       try (var client = nodes.client("n2").build()) {
@@ -51,14 +51,15 @@ class RestartedPrimaryTest {
       try (var client = nodes.client("n2").build()) {
         assertEquals(Optional.of("new"), client.kv().get("key").valueString());
       }
-      // Once for the confirmed restart of n2. It may run again because n1 has rejoined.
+      // The hook runs once when n2's epoch is confirmed, and may run again because n1 has
+      // rejoined.
       soon().until(() -> !hooks().isEmpty());
       assertFalse(hooks().contains("n1"));
     }
   }
 
   @Test
-  void theOperatorCanOverrideTheWait() throws Exception {
+  void operatorCanOverrideEpochConfirmation() throws Exception {
     try (var nodes = new ReplicatedNodes(root, "semi-sync", 2)) {
       nodes.startAll();
       List.of("n2", "n1").forEach(nodes::stop);
@@ -87,11 +88,11 @@ class RestartedPrimaryTest {
       var slowHook = ProcessHandle.of(Long.parseLong(Files.readString(pid).strip())).orElseThrow();
       try (var client = nodes.client("n1").build()) {
         client.replication().promote("n2", false);
-        // A terminated process has no command, even if its parent has not collected it yet.
+        // A terminated process has no command, even if its parent has not reaped it yet.
         soon().atMost(Duration.ofSeconds(10)).until(() -> slowHook.info().command().isEmpty());
         soon().until(() -> hooks().contains("up n2 2"));
-        nodes.awaitWhole("n2");
-        client.kv().withConcern(WriteConcern.parse("all:applied")).put("key", "value");
+        nodes.awaitHealthy("n2");
+        client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("key", "value");
       }
       nodes.stop("n2");
       try (var client = nodes.client("n1").build()) {
@@ -118,7 +119,10 @@ class RestartedPrimaryTest {
     }
   }
 
-  /** Every call must fail, but one that runs into its deadline reports a plain timeout. */
+  /**
+   * Repeats the call until its error names the replica and the override command. Every attempt must
+   * fail, but an attempt that reaches its deadline reports only a timeout.
+   */
   private static void awaitExplainedFailure(Executable call) {
     soon()
         .until(

@@ -18,15 +18,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several nodes return with more or less of the same lost writes. */
+/**
+ * Tests replay when several nodes rejoin with different prefixes of the same rolled-back writes.
+ */
 @Timeout(120)
 @Tag("integration")
 class RollbackReplayTest {
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
 
   @Test
-  void theLongestTailCountsInWhateverOrderTheNodesReturn() {
-    try (var nodes = new ReplicatedNodes(folder, "async", 4)) {
+  void longestTailWinsRegardlessOfRejoinOrder() {
+    try (var nodes = new ReplicatedNodes(tempDir, "async", 4)) {
       nodes.startAll();
       writeTails(nodes);
       var starting = CompletableFuture.runAsync(() -> nodes.start("n4"));
@@ -37,17 +39,17 @@ class RollbackReplayTest {
 
         nodes.start("n3");
         assertEquals(List.of(), replay(client, "n3"));
-        assertEquals(Map.of("deleted", "1", "back", "1", "on", "1", "taken", "1"), all(client));
+        assertEquals(Map.of("deleted", "1", "back", "1", "on", "1", "taken", "1"), scanAll(client));
         client.kv().put("taken", "newer");
-        var last = Map.of("back", "0", "on", "3", "taken", "newer");
+        var expected = Map.of("back", "0", "on", "3", "taken", "newer");
 
         nodes.start("n1");
-        var left = replay(client, "n1");
+        var skipped = replay(client, "n1");
         nodes.start("n2");
-        var leftOfShorter = replay(client, "n2");
-        assertEquals(last, all(client));
-        assertEquals(List.of("taken"), left);
-        assertEquals(List.of(), leftOfShorter);
+        var skippedFromShorterTail = replay(client, "n2");
+        assertEquals(expected, scanAll(client));
+        assertEquals(List.of("taken"), skipped);
+        assertEquals(List.of(), skippedFromShorterTail);
         assertEquals(
             List.of("n1", "n2", "n3"),
             client.replication().rollbacks().stream().map(Rollback::node).toList());
@@ -55,16 +57,19 @@ class RollbackReplayTest {
     }
   }
 
-  /** n4 has none of them, n3 the first ones, n2 more, n1 all. */
+  /**
+   * Writes a sequence of operations and stops the nodes one at a time, so that n4 has none of the
+   * operations, n3 has the first few, n2 has more, and n1 has all.
+   */
   private static void writeTails(ReplicatedNodes nodes) {
     try (var client = nodes.client("n1").build()) {
-      client.kv().withConcern(WriteConcern.parse("all")).put("back", "0");
+      client.kv().withWriteConcern(WriteConcern.parse("all")).put("back", "0");
       nodes.stop("n4");
       for (var key : List.of("deleted", "back", "on", "taken")) {
-        client.kv().withConcern(WriteConcern.parse("3")).put(key, "1");
+        client.kv().withWriteConcern(WriteConcern.parse("3")).put(key, "1");
       }
       nodes.stop("n3");
-      client.kv().withConcern(WriteConcern.parse("2")).put("on", "2");
+      client.kv().withWriteConcern(WriteConcern.parse("2")).put("on", "2");
       nodes.stop("n2");
       client.kv().delete("deleted");
       client.kv().put("back", "0");
@@ -74,7 +79,7 @@ class RollbackReplayTest {
     nodes.stop("n1");
   }
 
-  /** Returns the keys that are left. */
+  /** Replays the rollback of the given node and returns the keys that were skipped. */
   private static List<String> replay(QuorateClient client, String node) {
     var replication = client.replication();
     var rollback =
@@ -83,11 +88,11 @@ class RollbackReplayTest {
                 () -> replication.rollbacks().stream().filter(r -> r.node().equals(node)).toList(),
                 found -> !found.isEmpty());
     return replication.replay(rollback.getFirst()).stream()
-        .map(left -> ((RolledBackKey) left).key().utf8())
+        .map(skipped -> ((RolledBackKey) skipped).key().utf8())
         .toList();
   }
 
-  private static Map<String, String> all(QuorateClient client) {
+  private static Map<String, String> scanAll(QuorateClient client) {
     var all = new TreeMap<String, String>();
     client
         .kv()

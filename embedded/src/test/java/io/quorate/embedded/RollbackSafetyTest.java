@@ -53,7 +53,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replay neither overwrites newer writes nor applies operations that the cluster has settled. */
+/**
+ * Tests that replaying a rollback neither overwrites newer writes nor applies operations whose
+ * outcome the cluster has already settled.
+ */
 @Timeout(120)
 @Tag("integration")
 class RollbackSafetyTest {
@@ -71,7 +74,7 @@ class RollbackSafetyTest {
   }
 
   @Test
-  void aNewerWriteAtAReusedIndexIsKept() throws Exception {
+  void keepsANewerWriteAtAReusedIndex() throws Exception {
     var before = start();
     before.collection("c").create(CollectionOptions.documents());
     before.kv().put("balance", "100");
@@ -93,7 +96,7 @@ class RollbackSafetyTest {
   }
 
   @Test
-  void aNewerDeleteIsKeptEvenIfItFoundNothingToDelete() throws Exception {
+  void keepsANewerDeleteEvenIfItDeletedNothing() throws Exception {
     var before = start();
     before.collection("c").create(CollectionOptions.documents());
     before.collection("c").upsert(Document.of("existing"));
@@ -109,17 +112,17 @@ class RollbackSafetyTest {
     after.kv().delete("absent");
     after.kv().deletePrefix("range/");
     after.collection("c").delete("existing", "absent");
-    var left = replayAll(after);
+    var skipped = replayAll(after);
 
     assertEquals(Map.of("untouched", "lost"), keys(after));
     assertEquals(Optional.empty(), after.collection("c").get("existing"));
     assertEquals(Optional.empty(), after.collection("c").get("absent"));
     assertTrue(after.collection("c").get("untouched").isPresent());
-    assertEquals(5, left.stream().filter(RolledBackRecord::conflict).count(), left::toString);
+    assertEquals(5, skipped.stream().filter(RolledBackRecord::conflict).count(), skipped::toString);
   }
 
   @Test
-  void aResolvedOperationStaysUnappliedEvenIfTheResolutionIsRolledBack() throws Exception {
+  void resolvedOperationStaysUnappliedEvenIfTheResolutionIsRolledBack() throws Exception {
     var before = start();
     before.kv().put("opens the session", "1");
     var backup = backup(before);
@@ -137,7 +140,7 @@ class RollbackSafetyTest {
   }
 
   @Test
-  void anOperationWhoseRetryFailedItsComparisonIsNotReplayed() throws Exception {
+  void skipsAnOperationWhoseRetryFailedItsComparison() throws Exception {
     var before = start();
     var session = before.kv().put("guard", "1").write().operationId().sessionId();
     var backup = backup(before);
@@ -151,14 +154,15 @@ class RollbackSafetyTest {
     after.kv().delete("guard");
     assertFalse(send(transaction).getTransaction().getSucceeded());
 
-    var left = replayAll(after);
+    var skipped = replayAll(after);
     assertEquals(Map.of(), keys(after));
-    assertEquals(List.of(SETTLED), statuses(left));
-    assertThrows(IllegalArgumentException.class, () -> after.replication().replay(left.getFirst()));
+    assertEquals(List.of(SETTLED), statuses(skipped));
+    assertThrows(
+        IllegalArgumentException.class, () -> after.replication().replay(skipped.getFirst()));
   }
 
   @Test
-  void aTrimmedChangeLogPreventsAnUnverifiedReplay() throws Exception {
+  void trimmedChangeLogPreventsAnUnverifiedReplay() throws Exception {
     var before = start(Quorate.embedded().set("change_log.operations", "1000"));
     var backup = backup(before);
     List.of("deleted", "rewritten").forEach(key -> before.kv().put(key, "lost"));
@@ -195,11 +199,11 @@ class RollbackSafetyTest {
     assertEquals(List.of(WRITTEN_SINCE), statuses(replayAll(after)));
     assertEquals(Map.of("other", "lost", "session", "open"), keys(after));
 
-    // The old format does not say which operation wrote a record.
+    // The old format does not record which operation wrote a record.
     var again = restore(after, backup);
     assertFalse(again.resolve(operation).applied());
-    var left = again.replication().replay(rollback);
-    assertEquals(List.of(WRITTEN_SINCE, UNVERIFIED), statuses(left));
+    var skipped = again.replication().replay(rollback);
+    assertEquals(List.of(WRITTEN_SINCE, UNVERIFIED), statuses(skipped));
   }
 
   private void convertToOldFormat(String name) throws IOException {
@@ -219,7 +223,7 @@ class RollbackSafetyTest {
   }
 
   @Test
-  void aRejectedRecordDoesNotStopTheOthers() throws Exception {
+  void replayContinuesAfterARejectedRecord() throws Exception {
     var before = start();
     var backup = backup(before);
     before.collection("c").create(CollectionOptions.vectors(2, DistanceMetric.COSINE));
@@ -228,23 +232,23 @@ class RollbackSafetyTest {
 
     var after = restore(before, backup);
     after.collection("c").create(CollectionOptions.vectors(3, DistanceMetric.COSINE));
-    var left = replayAll(after);
+    var skipped = replayAll(after);
 
     assertEquals(Map.of("later", "lost"), keys(after));
-    assertEquals(List.of(FAILED), statuses(left));
-    assertTrue(left.toString().contains("2 dimensions"), left::toString);
+    assertEquals(List.of(FAILED), statuses(skipped));
+    assertTrue(skipped.toString().contains("2 dimensions"), skipped::toString);
   }
 
   @Test
   void nothingIsReplayedAfterAPromotionWithoutLoss() {
     var nodes = new ReplicatedNodes(directory, "semi-sync", 3);
     resources.add(nodes);
-    // The primary rejects writes once its replicas have been silent for an election timeout.
+    // The primary rejects writes once its replicas have been unresponsive for an election timeout.
     nodes.set("raft.election_timeout_min", "5s");
     nodes.set("raft.election_timeout_max", "6s");
     nodes.startAll();
     try (var writer = nodes.client("n1").build()) {
-      writer.kv().withConcern(WriteConcern.parse("all")).put("kept", "1");
+      writer.kv().withWriteConcern(WriteConcern.parse("all")).put("kept", "1");
       seal(nodes.address("n2"));
       seal(nodes.address("n3"));
       long end = lastLogIndex(nodes.address("n1"));
@@ -258,38 +262,38 @@ class RollbackSafetyTest {
       client.replication().promote("n2", false);
       nodes.start("n1");
       soon().until(() -> !client.replication().rollbacks().isEmpty());
-      var left = replayAll(client);
+      var skipped = replayAll(client);
       assertEquals(Map.of("kept", "1"), keys(client));
-      assertEquals(List.of(UNCOMMITTED), statuses(left));
+      assertEquals(List.of(UNCOMMITTED), statuses(skipped));
     }
   }
 
   /** Makes a replica stop accepting entries from its primary. */
   private static void seal(String replica) {
     try (var channels = new NodeChannels()) {
-      var calls = new PromotionClient(channels);
+      var promotionClient = new PromotionClient(channels);
       var request = TakeOverRequest.newBuilder();
       request.getLookBuilder().setBriefly(true);
-      var group = calls.ask(replica, request.build(), TIMEOUT).join().getGroup();
+      var group = promotionClient.send(replica, request.build(), TIMEOUT).join().getGroup();
       request.setClusterId(group.getGroupId());
       request
           .getSealBuilder()
           .getBallotBuilder()
           .setEpoch(group.getEpoch() + 1)
           .setId(UUID.randomUUID().toString());
-      assertTrue(calls.ask(replica, request.build(), TIMEOUT).join().getSealed());
+      assertTrue(promotionClient.send(replica, request.build(), TIMEOUT).join().getSealed());
     }
   }
 
   private static long lastLogIndex(String node) {
     try (var channels = new NodeChannels()) {
-      var calls = new PromotionClient(channels);
+      var promotionClient = new PromotionClient(channels);
       var request = TakeOverRequest.newBuilder();
       request.getLookBuilder().setBriefly(true);
       request.setClusterId(
-          calls.ask(node, request.build(), TIMEOUT).join().getGroup().getGroupId());
+          promotionClient.send(node, request.build(), TIMEOUT).join().getGroup().getGroupId());
       request.getLookBuilder().setBriefly(false);
-      return calls.ask(node, request.build(), TIMEOUT).join().getLastIndex();
+      return promotionClient.send(node, request.build(), TIMEOUT).join().getLastIndex();
     }
   }
 
@@ -326,7 +330,7 @@ class RollbackSafetyTest {
     var status = client.admin().status();
     try (var source = new BackupSource()) {
       var backup =
-          new BackupJob(BackupStore.at(repository, null, ProgressListener.NONE), source)
+          new BackupJob(BackupStore.open(repository, null, ProgressListener.NONE), source)
               .run(
                   new BackupJob.Source(
                       status.cluster(), status.groupId(), "n1", address, status.commitIndex()))
@@ -335,7 +339,10 @@ class RollbackSafetyTest {
     }
   }
 
-  /** Returns a new client, because the old one would first report its lost writes. */
+  /**
+   * Restores the backup in place and returns a new client, because the old client's next call would
+   * fail with a report of its lost writes.
+   */
   private QuorateClient restore(QuorateClient client, RestorePoint backup) {
     var restored = client.admin().restore(backup, _ -> {});
     assertTrue(restored.done(), restored::message);

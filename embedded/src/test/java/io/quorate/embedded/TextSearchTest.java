@@ -32,21 +32,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Searches for words, with an index and without. */
+/** Tests full-text search, both before and after the index has been built. */
 @Timeout(120)
 class TextSearchTest {
-  private final Path folder;
+  private final Path dataDir;
   private EmbeddedNode node;
   private DocumentCollection documents;
 
-  TextSearchTest(@TempDir Path folder) {
-    this.folder = folder;
+  TextSearchTest(@TempDir Path dataDir) {
+    this.dataDir = dataDir;
     this.node = start();
     this.documents = node.client().collection("documents");
   }
 
   private EmbeddedNode start() {
-    return Quorate.embedded().name("n1").dataDir(folder).start();
+    return Quorate.embedded().name("n1").dataDir(dataDir).start();
   }
 
   @AfterEach
@@ -63,14 +63,15 @@ class TextSearchTest {
   }
 
   private boolean isIndexed() throws IOException {
-    try (var files = Files.find(folder, 9, (file, about) -> file.toString().contains("/words/"))) {
+    try (var files =
+        Files.find(dataDir, 9, (file, attributes) -> file.toString().contains("/words/"))) {
       return files.anyMatch(file -> file.getFileName().toString().startsWith("_"));
     }
   }
 
   @Test
-  void wordsAreFoundAsPeopleWriteThem() {
-    documents.create(CollectionOptions.documents().withTexts("body", "title"));
+  void matchesIdentifiersAccentsAndPhrases() {
+    documents.create(CollectionOptions.documents().withTextFields("body", "title"));
     assertEquals(2, documents.describe().orElseThrow().analyzer());
     write("map", "An object of java.util.Map has keys.");
     write("user", "Call getUserById, or don't.");
@@ -91,14 +92,14 @@ class TextSearchTest {
     assertEquals(List.of(), ids(documents.search("\"values and keys\"", 5)));
     var hit = documents.search("object keys", 1).hits().get(0);
     assertEquals(
-        "An [object] of java.util.Map has [keys].", hit.excerpts().get(0).marked("[", "]"));
+        "An [object] of java.util.Map has [keys].", hit.highlights().get(0).format("[", "]"));
   }
 
-  /** The procedure that docs/documents.md gives for changing the analyzer. */
+  /** Follows the procedure in docs/documents.md for changing the analyzer. */
   @Test
-  void aCollectionCanBeCopied() {
+  void collectionCanBeCopiedAndSearched() {
     var source = documents;
-    source.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTexts("body"));
+    source.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTextFields("body"));
     source.upsert("a", new float[] {1, 0}, Map.of("body", "ёлка"));
     var target = node.client().collection("pages-v2");
     target.create(source.describe().orElseThrow().options());
@@ -113,8 +114,8 @@ class TextSearchTest {
   }
 
   @Test
-  void whatCannotBeSearchedForIsRefused() {
-    documents.create(CollectionOptions.documents().withTexts("body"));
+  void rejectsInvalidTextQueries() {
+    documents.create(CollectionOptions.documents().withTextFields("body"));
     var plain = node.client().collection("plain");
     plain.create(CollectionOptions.documents());
     assertThrows(InvalidArgumentException.class, () -> plain.search("word", 1));
@@ -126,10 +127,13 @@ class TextSearchTest {
     assertThrows(InvalidArgumentException.class, () -> documents.search("x ".repeat(2000), 1));
   }
 
-  /** Each of these words can be read in two ways, which must not multiply. */
+  /**
+   * Each of these words can be tokenized in two ways, which must not cause a combinatorial
+   * explosion.
+   */
   @Test
-  void longTextsTakeNoLongTime() {
-    documents.create(CollectionOptions.documents().withTexts("body", "title"));
+  void longAmbiguousQueriesCompleteQuickly() {
+    documents.create(CollectionOptions.documents().withTextFields("body", "title"));
     write("a", "aB ".repeat(30));
     write("b", "漢字".repeat(1_000) + "iPhone");
     assertEquals(List.of("a"), ids(documents.search("\"" + "aB ".repeat(30) + "\"", 5)));
@@ -137,10 +141,13 @@ class TextSearchTest {
     assertEquals(List.of("a"), ids(documents.search("aB.".repeat(1_300), 5)));
   }
 
-  /** Both print the same, and a phrase goes over no two texts. */
+  /**
+   * The list and the string have the same printed form, but a phrase does not match across list
+   * elements.
+   */
   @Test
-  void aListThatBecomesOneTextIsIndexedAnew() {
-    documents.create(CollectionOptions.documents().withTexts("body"));
+  void reindexesAListThatIsReplacedByAString() {
+    documents.create(CollectionOptions.documents().withTextFields("body"));
     documents.upsert("a", new float[0], Map.of("body", List.of("New", "York")));
     await().until(this::isIndexed);
     assertEquals(List.of(), ids(documents.search("\"new york\"", 5)));
@@ -150,10 +157,12 @@ class TextSearchTest {
         .until(() -> ids(documents.search("\"new york\"", 5)).equals(List.of("a")));
   }
 
-  /** As long as its segment is not merged, Lucene knows the field that nobody has any more. */
+  /**
+   * Lucene still lists a field that no document has anymore until the field's segment is merged.
+   */
   @Test
-  void fieldsThatNobodyHasAnyMoreAreNoFailure() {
-    documents.create(CollectionOptions.documents().withTexts("body", "title"));
+  void searchToleratesAFieldThatNoDocumentHasAnymore() {
+    documents.create(CollectionOptions.documents().withTextFields("body", "title"));
     documents.upsert("a", new float[0], Map.of("title", "word", "body", "text"));
     await().until(this::isIndexed);
     write("a", "text");
@@ -161,65 +170,68 @@ class TextSearchTest {
     assertEquals(List.of("a"), ids(documents.search("word text", 5)));
   }
 
-  /** Scores are of the documents that exist at that moment, whatever the index has. */
+  /**
+   * Scores must be computed from the documents that exist at the time of the search, regardless of
+   * how far the index lags.
+   */
   @Test
-  void everySearchFindsWhatReadingAllDocumentsWould() {
+  void searchResultsMatchABruteForceModel() {
     var seed = System.nanoTime();
     var random = new Random(seed);
-    documents.create(CollectionOptions.documents().withTexts("body"));
+    documents.create(CollectionOptions.documents().withTextFields("body"));
     var model = new TreeMap<String, List<String>>();
     for (var round = 0; round < 80; round++) {
-      var some = new ArrayList<Document>();
+      var batch = new ArrayList<Document>();
       for (var i = 0; i < 20; i++) {
         var id = "d" + random.nextInt(1_000);
         var words = new ArrayList<String>();
         for (var n = random.nextInt(1, 20); n > 0; n--) {
           words.add("w" + (int) Math.pow(40, random.nextDouble()));
         }
-        if (some.stream().noneMatch(each -> each.id().equals(id))) {
-          some.add(
+        if (batch.stream().noneMatch(each -> each.id().equals(id))) {
+          batch.add(
               Document.of(
                   id, new float[0], Map.of("body", String.join(" ", words), "n", words.size())));
           model.put(id, words);
         }
       }
-      documents.upsert(some);
-      var gone = "d" + random.nextInt(1_000);
-      documents.delete(gone);
-      model.remove(gone);
+      documents.upsert(batch);
+      var deletedId = "d" + random.nextInt(1_000);
+      documents.delete(deletedId);
+      model.remove(deletedId);
       if (round == 50) {
         node.close();
         node = start();
         documents = node.client().collection("documents");
       }
-      var wanted = List.of("w" + random.nextInt(1, 40), "w" + random.nextInt(1, 40), "w3");
-      var least = random.nextBoolean() ? 0 : 10;
+      var query = List.of("w" + random.nextInt(1, 40), "w" + random.nextInt(1, 40), "w3");
+      var minLength = random.nextBoolean() ? 0 : 10;
       var found =
           documents.search(
-              String.join(" ", wanted),
-              SearchOptions.nearest(10).where(Filter.of(Map.of("n", Map.of("$gte", least)))));
-      assertFound(model, wanted, least, found, "seed " + seed + ", round " + round);
+              String.join(" ", query),
+              SearchOptions.nearest(10).where(Filter.of(Map.of("n", Map.of("$gte", minLength)))));
+      assertFound(model, query, minLength, found, "seed " + seed + ", round " + round);
     }
   }
 
   private static void assertFound(
       Map<String, List<String>> model,
-      List<String> wanted,
-      int least,
+      List<String> query,
+      int minLength,
       SearchResult found,
-      String where) {
+      String context) {
     var words = model.values().stream().mapToInt(List::size).sum();
     var average = words / (double) model.size();
     var scores = new TreeMap<String, Double>();
-    for (var word : List.copyOf(new TreeSet<>(wanted))) {
-      var having = model.values().stream().filter(each -> each.contains(word)).count();
-      var rarity = Math.log(1 + (model.size() - having + 0.5) / (having + 0.5));
+    for (var word : List.copyOf(new TreeSet<>(query))) {
+      var documentFrequency = model.values().stream().filter(each -> each.contains(word)).count();
+      var idf = Math.log(1 + (model.size() - documentFrequency + 0.5) / (documentFrequency + 0.5));
       model.forEach(
           (id, text) -> {
-            var times = text.stream().filter(word::equals).count();
-            if (times > 0 && text.size() >= least) {
+            var termFrequency = text.stream().filter(word::equals).count();
+            if (termFrequency > 0 && text.size() >= minLength) {
               var norm = 1.2 * (0.25 + 0.75 * text.size() / average);
-              scores.merge(id, rarity * times / (times + norm), Double::sum);
+              scores.merge(id, idf * termFrequency / (termFrequency + norm), Double::sum);
             }
           });
     }
@@ -228,35 +240,35 @@ class TextSearchTest {
             .sorted(Map.Entry.<String, Double>comparingByValue(Comparator.reverseOrder()))
             .limit(10)
             .toList();
-    assertEquals(best.size(), found.hits().size(), where);
+    assertEquals(best.size(), found.hits().size(), context);
     for (var i = 0; i < best.size(); i++) {
       var hit = found.hits().get(i);
-      assertEquals(best.get(i).getValue(), hit.score(), 1e-4, where);
-      assertEquals(scores.getOrDefault(hit.document().id(), 0.0), hit.score(), 1e-4, where);
+      assertEquals(best.get(i).getValue(), hit.score(), 1e-4, context);
+      assertEquals(scores.getOrDefault(hit.document().id(), 0.0), hit.score(), 1e-4, context);
     }
   }
 
   @Test
-  void ranksByWordsAndByVectorAreJoined() {
-    documents.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTexts("body"));
+  void hybridSearchFusesTextAndVectorRanks() {
+    documents.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTextFields("body"));
     documents.insert("both", new float[] {1, 0.1f}, Map.of("body", "quick fox"));
     documents.insert("near", new float[] {1, 0}, Map.of("body", "slow snail"));
     documents.insert("words", new float[0], Map.of("body", "quick quick fox fox"));
-    var wanted = new float[] {1, 0};
+    var query = new float[] {1, 0};
     var all = SearchOptions.nearest(3);
-    assertEquals("both", ids(documents.search(wanted, "quick fox", all)).get(0));
-    assertEquals("near", ids(documents.search(wanted, "fox", all.withTextWeight(0.01))).get(0));
-    assertEquals("words", ids(documents.search(wanted, "fox", all.withTextWeight(100))).get(0));
+    assertEquals("both", ids(documents.search(query, "quick fox", all)).get(0));
+    assertEquals("near", ids(documents.search(query, "fox", all.withTextWeight(0.01))).get(0));
+    assertEquals("words", ids(documents.search(query, "fox", all.withTextWeight(100))).get(0));
   }
 
   @Test
-  void textsAreFoundByTextsThatAreLikeThem() {
-    documents.create(CollectionOptions.vectors(256, DistanceMetric.COSINE).withTexts("text"));
-    var texts = documents.withTexts(Embedder.spelling(256), "text");
+  void embedderFindsSimilarTexts() {
+    documents.create(CollectionOptions.vectors(256, DistanceMetric.COSINE).withTextFields("text"));
+    var texts = documents.withEmbeddings(Embedder.hashing(256), "text");
     var leader = texts.insert("Elections of a new leader");
     texts.insert("Snapshots and their sizes");
     assertEquals(leader, ids(texts.search("electing leaders", 1)).get(0));
-    assertEquals(leader, ids(texts.searchWithWords("leader", SearchOptions.nearest(1))).get(0));
-    assertTrue(Arrays.equals(Embedder.spelling(9).embed("a"), Embedder.spelling(9).embed("A")));
+    assertEquals(leader, ids(texts.hybridSearch("leader", SearchOptions.nearest(1))).get(0));
+    assertTrue(Arrays.equals(Embedder.hashing(9).embed("a"), Embedder.hashing(9).embed("A")));
   }
 }

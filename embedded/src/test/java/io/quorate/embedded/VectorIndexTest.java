@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A collection with so many vectors that its node keeps an index of them. */
+/** Tests search in collections that are large enough for the node to build a vector index. */
 @Timeout(120)
 @Tag("integration")
 class VectorIndexTest {
@@ -42,18 +42,18 @@ class VectorIndexTest {
   private static final int DOCUMENTS = 2_500;
 
   private final Random random = new Random(7);
-  private final Path folder;
+  private final Path dataDir;
   private EmbeddedNode node;
   private DocumentCollection documents;
 
-  VectorIndexTest(@TempDir Path folder) {
-    this.folder = folder;
+  VectorIndexTest(@TempDir Path dataDir) {
+    this.dataDir = dataDir;
     this.node = start();
     this.documents = node.client().collection("documents");
   }
 
   private EmbeddedNode start() {
-    return Quorate.embedded().name("n1").dataDir(folder).start();
+    return Quorate.embedded().name("n1").dataDir(dataDir).start();
   }
 
   @AfterEach
@@ -61,7 +61,7 @@ class VectorIndexTest {
     node.close();
   }
 
-  private float[] draw() {
+  private float[] randomVector() {
     var vector = new float[DIMENSION];
     for (var i = 0; i < DIMENSION; i++) {
       vector[i] = (float) random.nextGaussian();
@@ -69,19 +69,22 @@ class VectorIndexTest {
     return vector;
   }
 
-  /** Draws documents whose field "n" is their number. */
+  /**
+   * Creates the collection and fills it with random documents. The field "n" holds each document's
+   * number.
+   */
   private void fill(DistanceMetric metric) {
-    fill(metric, DOCUMENTS, _ -> draw());
+    fill(metric, DOCUMENTS, _ -> randomVector());
   }
 
   private void fill(DistanceMetric metric, int count, IntFunction<float[]> vectors) {
     documents.create(CollectionOptions.vectors(DIMENSION, metric));
     for (var from = 0; from < count; from += 500) {
-      var some = new ArrayList<Document>();
+      var batch = new ArrayList<Document>();
       for (var i = from; i < from + 500; i++) {
-        some.add(Document.of("d" + i, vectors.apply(i), metadata(i)));
+        batch.add(Document.of("d" + i, vectors.apply(i), metadata(i)));
       }
-      documents.insert(some);
+      documents.insert(batch);
     }
     awaitIndex();
   }
@@ -96,7 +99,10 @@ class VectorIndexTest {
     return List.of(number % 2, number % 5);
   }
 
-  /** Draws nothing: how often it asks must not decide what a test searches for. */
+  /**
+   * Waits until the index has caught up. Uses no random numbers, so that the number of polls does
+   * not affect the test's later query vectors.
+   */
   private void awaitIndex() {
     var any = new float[DIMENSION];
     any[0] = 1;
@@ -116,16 +122,19 @@ class VectorIndexTest {
   }
 
   private List<String> exact(float[] vector, int k, Filter filter) {
-    var found = documents.search(vector, SearchOptions.nearest(k).where(filter).exactly());
+    var found = documents.search(vector, SearchOptions.nearest(k).where(filter).withExactSearch());
     assertTrue(found.exact());
     return ids(found);
   }
 
-  /** Of those that an exact search finds. */
+  /**
+   * Returns the fraction of the exact {@code k} nearest neighbors that approximate search finds,
+   * averaged over 50 random queries.
+   */
   private double recall(int k, Filter filter) {
     var found = 0;
     for (var i = 0; i < 50; i++) {
-      var vector = draw();
+      var vector = randomVector();
       var near = ids(documents.search(vector, k, filter));
       var nearest = exact(vector, k, filter);
       assertEquals(nearest.size(), near.size());
@@ -138,14 +147,14 @@ class VectorIndexTest {
   }
 
   @Test
-  void itFindsWhatIsNearAndWhatHasJustChanged() {
+  void findsNearestNeighborsAndReflectsRecentWrites() {
     fill(DistanceMetric.COSINE);
     assertTrue(recall(10, Filter.all()) > 0.97);
-    var vector = draw();
+    var vector = randomVector();
     for (var i = 0; i < 300; i++) {
       var nearest = ids(documents.search(vector, 3));
       assertEquals(3, nearest.size());
-      assertFalse(nearest.contains("new" + (i - 1)), "it is deleted");
+      assertFalse(nearest.contains("new" + (i - 1)), "search returned a deleted document");
       documents.upsert("new" + i, vector, Map.of());
       assertEquals("new" + i, ids(documents.search(vector, 3)).getFirst());
       documents.delete("new" + i, nearest.getFirst());
@@ -153,12 +162,12 @@ class VectorIndexTest {
     assertEquals(exact(vector, 3, Filter.all()), ids(documents.search(vector, 3)));
   }
 
-  /** Some that are near each other and far from the rest may have no link from these. */
+  /** A tight cluster of vectors far from all others may have no incoming edges in the graph. */
   @Test
   void eachDocumentIsFoundByItsOwnVector() {
     fill(DistanceMetric.EUCLIDEAN);
     for (var i = 0; i < 5; i++) {
-      var far = draw();
+      var far = randomVector();
       for (var j = 0; j < DIMENSION; j++) {
         far[j] = 50 + far[j] / 100;
       }
@@ -182,34 +191,33 @@ class VectorIndexTest {
   }
 
   @Test
-  void filtersThatMatchFewOrManyFindAsManyAsThereAre() {
-    fill(DistanceMetric.EUCLIDEAN, 10_000, _ -> draw());
+  void recallIsHighAtEveryFilterSelectivity() {
+    fill(DistanceMetric.EUCLIDEAN, 10_000, _ -> randomVector());
     for (var matching : new int[] {1, 100, 1_000, 5_000, 9_900}) {
       assertTrue(
           recall(10, Filter.lt("n", matching)) * 10 >= Math.min(matching, 10) * 0.95,
-          "of " + matching);
+          "recall is too low with " + matching + " matching documents");
     }
   }
 
-  /** A filter, and the same in Java, of a document's number. */
+  /** A filter, with the equivalent Java predicate on the document's number. */
   private record Condition(Filter filter, IntPredicate test) {}
 
   private Condition condition() {
     var n = random.nextInt(DOCUMENTS);
-    var colour = random.nextInt(7);
+    var color = random.nextInt(7);
     return switch (random.nextInt(7)) {
       case 0 -> new Condition(Filter.lt("n", n), i -> i < n);
       case 1 -> new Condition(Filter.gte("n", n), i -> i >= n);
-      case 2 -> new Condition(Filter.eq("colour", "c" + colour), i -> i % 7 == colour);
-      case 3 -> new Condition(Filter.ne("colour", "c" + colour), i -> i % 7 != colour);
+      case 2 -> new Condition(Filter.eq("colour", "c" + color), i -> i % 7 == color);
+      case 3 -> new Condition(Filter.ne("colour", "c" + color), i -> i % 7 != color);
       case 4 ->
-          new Condition(
-              Filter.in("colour", "c0", "c" + colour), i -> i % 7 == 0 || i % 7 == colour);
+          new Condition(Filter.in("colour", "c0", "c" + color), i -> i % 7 == 0 || i % 7 == color);
       case 5 -> new Condition(Filter.exists("tags"), i -> i % 3 == 0);
       default ->
           new Condition(
-              Filter.hasAll("tags", 1, colour),
-              i -> i % 3 == 0 && Stream.of(1, colour).allMatch(tags(i)::contains));
+              Filter.hasAll("tags", 1, color),
+              i -> i % 3 == 0 && Stream.of(1, color).allMatch(tags(i)::contains));
     };
   }
 
@@ -223,7 +231,7 @@ class VectorIndexTest {
   }
 
   @Test
-  void filtersOfSeveralConditionsFindWhatAnotherEvaluatorWould() {
+  void compoundFiltersMatchAReferenceEvaluator() {
     fill(DistanceMetric.EUCLIDEAN);
     var found = 0;
     var wanted = 0;
@@ -232,7 +240,7 @@ class VectorIndexTest {
           Stream.generate(this::condition).limit(1 + i % 5).reduce(this::join).orElseThrow();
       var matching =
           IntStream.range(0, DOCUMENTS).filter(condition.test).mapToObj(n -> "d" + n).toList();
-      var vector = draw();
+      var vector = randomVector();
       var near = ids(documents.search(vector, 10, condition.filter));
       assertEquals(Math.min(10, matching.size()), near.size(), condition.filter::toString);
       assertTrue(matching.containsAll(near), condition.filter::toString);
@@ -242,14 +250,14 @@ class VectorIndexTest {
     assertTrue(found >= 0.95 * wanted, found + " of " + wanted);
   }
 
-  /** A graph that takes them for vectors of length 1 leads to the long ones. */
+  /** A graph that wrongly assumed unit-length vectors would favor the longer ones. */
   @Test
-  void lengthsDoNotMatterToCosine() {
+  void cosineSearchIgnoresVectorLength() {
     fill(
         DistanceMetric.COSINE,
         DOCUMENTS,
         i -> {
-          var vector = draw();
+          var vector = randomVector();
           for (var j = 0; j < DIMENSION; j++) {
             vector[j] *= 1 + i % 10;
           }
@@ -259,32 +267,38 @@ class VectorIndexTest {
   }
 
   @Test
-  void deletedNeighboursCostNoHits() {
-    fill(DistanceMetric.COSINE, 10_000, _ -> draw());
-    var vector = draw();
+  void deletedNeighborsDoNotReduceHits() {
+    fill(DistanceMetric.COSINE, 10_000, _ -> randomVector());
+    var vector = randomVector();
     var nearest = exact(vector, 90, Filter.all());
     documents.delete(nearest.subList(0, 87));
     assertEquals(nearest.subList(87, 90), ids(documents.search(vector, 3)));
     awaitIndex();
-    assertEquals(nearest.subList(87, 90), ids(documents.search(vector, 3)), "once the index knows");
+    assertEquals(
+        nearest.subList(87, 90),
+        ids(documents.search(vector, 3)),
+        "wrong hits after the deletes were indexed");
   }
 
   @ParameterizedTest
   @ValueSource(ints = {250, 2_500})
-  void documentsBesideManyEqualOnesAreFoundByTheirOwnVectors(int equal) {
-    var common = draw();
-    var all = Stream.generate(this::draw).limit(5_000).toList();
-    fill(DistanceMetric.COSINE, all.size(), i -> i < equal ? common : all.get(i));
-    for (var i = equal; i < all.size(); i++) {
+  void findsEachDistinctVectorAmongManyDuplicates(int duplicates) {
+    var common = randomVector();
+    var all = Stream.generate(this::randomVector).limit(5_000).toList();
+    fill(DistanceMetric.COSINE, all.size(), i -> i < duplicates ? common : all.get(i));
+    for (var i = duplicates; i < all.size(); i++) {
       assertEquals(List.of("d" + i), ids(documents.search(all.get(i), 1)));
     }
   }
 
-  /** Of graphs of vectors it is known that many equal ones make all others unreachable. */
+  /**
+   * A known weakness of graph indexes is that many duplicate vectors make all other vectors
+   * unreachable.
+   */
   @Test
-  void manyEqualVectorsHideNoOthers() {
+  void duplicateVectorsDoNotReduceRecall() {
     fill(DistanceMetric.DOT);
-    var common = draw();
+    var common = randomVector();
     for (var from = 0; from < 2_500; from += 500) {
       var copies = new ArrayList<Document>();
       for (var i = from; i < from + 500; i++) {
@@ -299,7 +313,7 @@ class VectorIndexTest {
   }
 
   @Test
-  void itIsThereAgainAfterARestartAndMadeAnewWhenItIsDamaged() throws IOException {
+  void indexSurvivesARestartAndIsRebuiltWhenCorrupted() throws IOException {
     fill(DistanceMetric.COSINE);
     node.close();
     node = start();
@@ -307,14 +321,14 @@ class VectorIndexTest {
     awaitIndex();
     assertTrue(recall(10, Filter.all()) > 0.97);
     node.close();
-    try (var files = Files.walk(folder)) {
-      for (var file : files.filter(each -> each.toString().endsWith(".cfs")).toList()) {
+    try (var files = Files.walk(dataDir)) {
+      for (var file : files.filter(path -> path.toString().endsWith(".cfs")).toList()) {
         Files.write(file, new byte[100]);
       }
     }
     node = start();
     documents = node.client().collection("documents");
-    assertEquals(10, documents.search(draw(), 10).hits().size());
+    assertEquals(10, documents.search(randomVector(), 10).hits().size());
     awaitIndex();
     assertTrue(recall(10, Filter.all()) > 0.97);
   }

@@ -23,19 +23,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes with data, and a witness. */
+/** Tests a cluster of two data nodes and a witness. */
 @Timeout(180)
 @Tag("integration")
 class WitnessTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
   private int lastRange = 29_000;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
     var node =
         builder
             .name(name)
-            .dataDir(folder.resolve(name))
+            .dataDir(tempDir.resolve(name))
             .set("preset", "lan")
             .set("replication.auto_failover", "true")
             .start();
@@ -58,32 +58,35 @@ class WitnessTest {
   }
 
   @Test
-  void itDoesNotGoOnAloneAndKeepsWhatTheOthersGiveUp() throws IOException {
-    var port = freeRange();
+  void witnessCannotRecoverAloneAndSavesRolledBackWrites() throws IOException {
+    var port = freePortRange();
     var n1 = start("n1", Quorate.embedded().primary());
     var second = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", port);
     var n2 = start("n2", second);
-    var ports = freeRange();
-    var witness = start("w", Quorate.embedded().witnessOf(n1.address()).listen("127.0.0.1", ports));
+    var witnessPort = freePortRange();
+    var witness =
+        start("w", Quorate.embedded().witnessOf(n1.address()).listen("127.0.0.1", witnessPort));
     soon().until(() -> n1.client().admin().status().failureTolerance() == 1);
     var kv = n1.client().kv().withTimeout(Duration.ofSeconds(30)); // w may be elected meanwhile
-    kv.withConcern(WriteConcern.parse("all:applied")).put("both", "1");
+    kv.withWriteConcern(WriteConcern.parse("all:applied")).put("both", "1");
     stop(n2);
     kv.put("alone", "lost");
     stop(n1);
 
     var admin = witness.client().admin().withTimeout(Duration.ofSeconds(30));
-    soon() // for a moment it does not know that it is alone
+    soon() // the witness needs a moment to detect the failures
         .untilAsserted(
             () -> {
-              var refusal = assertThrows(UnsafeOperationException.class, admin::planRecovery);
-              assertTrue(refusal.toString().contains("only w answers"), refusal::toString);
+              var rejection = assertThrows(UnsafeOperationException.class, admin::planRecovery);
+              assertTrue(
+                  rejection.toString().contains("only the witness w is reachable"),
+                  rejection::toString);
             });
-    var refusal = assertThrows(UnsafeOperationException.class, () -> admin.recover(true));
-    assertTrue(refusal.toString().contains("start n1, n2"), refusal::toString);
+    var rejection = assertThrows(UnsafeOperationException.class, () -> admin.recover(true));
+    assertTrue(rejection.toString().contains("start n1, n2"), rejection::toString);
 
     stop(witness);
-    var starting = CompletableFuture.supplyAsync(() -> start("n2", second)); // needs a majority
+    var starting = CompletableFuture.supplyAsync(() -> start("n2", second)); // awaits recovery
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
       soon()
           .ignoreExceptions()
@@ -91,8 +94,8 @@ class WitnessTest {
       starting.join();
       assertEquals("1", client.kv().get("both").valueString().orElse("lost"));
       client.kv().withTimeout(Duration.ofSeconds(30)).put("after", "1");
-      // It has no data, whatever its configuration says now.
-      start("w", Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", ports));
+      // The node remains a witness without data, even though it is now configured as a replica.
+      start("w", Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", witnessPort));
       var lost = client.replication().rollbacks().getFirst();
       assertEquals("w", lost.node());
       assertEquals(1, lost.operations());
@@ -105,16 +108,16 @@ class WitnessTest {
     }
   }
 
-  /** Three ports in a row that nobody has. */
-  private int freeRange() {
+  /** Returns the first of three consecutive free ports. */
+  private int freePortRange() {
     for (var port = lastRange + 3; ; port += 3) {
       try (var first = new ServerSocket(port);
           var next = new ServerSocket(port + 1);
           var last = new ServerSocket(port + 2)) {
         lastRange = port;
         return Math.min(first.getLocalPort(), Math.min(next.getLocalPort(), last.getLocalPort()));
-      } catch (IOException taken) {
-        // the next ones
+      } catch (IOException e) {
+        // Try the next range.
       }
     }
   }

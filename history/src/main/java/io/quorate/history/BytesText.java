@@ -9,9 +9,12 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * Byte strings as the text of a history, different for different bytes: UTF-8 as it is, anything
- * else, and text that begins like it, as {@code 0x} and hexadecimal digits; large or secret values
- * as {@code #} and 128 bits of their SHA-256.
+ * Encodes byte strings as text for a history file, so that different bytes have different
+ * encodings. Thread-safe.
+ *
+ * <p>Valid UTF-8 is written unchanged. Other bytes, and text that starts with {@code 0x} or {@code
+ * #}, are written as {@code 0x} followed by hexadecimal digits. Large or secret values are written
+ * as {@code #} followed by 128 bits of their SHA-256 hash.
  */
 public final class BytesText {
   private static final int DIGEST_BYTES = 16;
@@ -24,8 +27,8 @@ public final class BytesText {
       if (!text.startsWith("0x") && !text.startsWith("#")) {
         return text;
       }
-    } catch (CharacterCodingException notText) {
-      // Hexadecimal below.
+    } catch (CharacterCodingException e) {
+      // Not UTF-8: fall through to hexadecimal.
     }
     return "0x" + HexFormat.of().formatHex(bytes);
   }
@@ -34,12 +37,12 @@ public final class BytesText {
     try {
       var digest = MessageDigest.getInstance("SHA-256").digest(bytes);
       return "#" + HexFormat.of().formatHex(digest, 0, DIGEST_BYTES);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new AssertionError("every JDK has SHA-256", impossible);
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("SHA-256 is unavailable, although every JDK must provide it", e);
     }
   }
 
-  /** In the order of the bytes that they stand for, as unsigned numbers. */
+  /** Compares two encoded strings by the unsigned order of the bytes that they encode. */
   public static int compare(String a, String b) {
     return Arrays.compareUnsigned(bytes(a), bytes(b));
   }
@@ -48,8 +51,8 @@ public final class BytesText {
     if (text.startsWith("0x")) {
       try {
         return HexFormat.of().parseHex(text, 2, text.length());
-      } catch (IllegalArgumentException plain) {
-        // Written by hand, and meant as it stands.
+      } catch (IllegalArgumentException e) {
+        // Not hexadecimal, so this is literal text from a handwritten history.
       }
     }
     return text.getBytes(StandardCharsets.UTF_8);

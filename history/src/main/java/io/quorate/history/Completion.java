@@ -3,19 +3,21 @@ package io.quorate.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a reply said besides its value; null where it said nothing.
+ * The metadata of an operation's response. A component is null if the response did not include it.
+ * Immutable.
  *
- * @param version of the value that was written or read; of a write that failed, the one that was
- *     found instead of the expected one, with number 0 if the key was absent
- * @param operation names the write for ever, for people who look for it elsewhere
- * @param consistency what a read claims: linearizable (null is the same), lease, session, at-least,
- *     bounded or eventual
- * @param stalenessMs the bound that a read claims for its age
- * @param attempts how often it was sent; null = once, or not told
- * @param fence number that a lease was granted with, or under which a write was made
- * @param until time in ns up to which a lease's holder relies on it
- * @param index log index of the state that a scan's page was read from
- * @param scan names the scan that a page belongs to
+ * @param version the version that was written or read. For a failed write, the version that was
+ *     found instead of the expected one, with number 0 if the key was absent.
+ * @param node the name of the node that responded
+ * @param operation the permanent ID of the write, for correlating it with other logs
+ * @param consistency the consistency level that a read claims: linearizable, lease, session,
+ *     at-least, bounded or eventual; null means linearizable
+ * @param stalenessMs the staleness bound that a read claims, in milliseconds
+ * @param attempts the number of times that the request was sent; null if once or unknown
+ * @param fence the fencing token with which a lease was granted or a write was made
+ * @param until the time, in nanoseconds, until which the holder relies on a lease
+ * @param index the log index of the state from which a scan page was read
+ * @param scan the ID of the scan that a page belongs to
  */
 public record Completion(
     @Nullable Version version,
@@ -30,7 +32,7 @@ public record Completion(
     @Nullable String scan) {
   public static final Completion NONE = new Completion(null, null, null, null, null);
 
-  /** Of an operation on a register. */
+  /** Creates the completion of an operation on a register. */
   public Completion(
       @Nullable Version version,
       @Nullable String node,
@@ -40,31 +42,40 @@ public record Completion(
     this(version, node, operation, consistency, stalenessMs, null, null, null, null, null);
   }
 
-  /** Of a lock that was granted with {@code fence}, and is relied on until then. */
+  /**
+   * Returns the completion of a lock acquisition, with the lock's fencing token and the time until
+   * which the holder relies on the lock.
+   */
   public static Completion granted(long fence, long until) {
     return new Completion(null, null, null, null, null, null, fence, until, null, null);
   }
 
-  /** Of a write that was accepted under {@code fence}. */
+  /** Returns the completion of a write that was accepted with the given fencing token. */
   public static Completion fenced(long fence, @Nullable Version version) {
     return new Completion(version, null, null, null, null, null, fence, null, null, null);
   }
 
-  /** Of a write that was refused because of the version that was found; 0 = the key was absent. */
-  public static Completion refused(Version found) {
+  /**
+   * Returns the completion of a write that was rejected because the key had the given version.
+   * Version 0 means that the key was absent.
+   */
+  public static Completion rejected(Version found) {
     return new Completion(found, null, null, null, null);
   }
 
-  /** Of a page of {@code scan}, served by {@code node} from the state at {@code index}. */
+  /**
+   * Returns the completion of a scan page that {@code node} read from its state at log index {@code
+   * index}.
+   */
   public static Completion page(String scan, long index, String node) {
     return new Completion(null, node, null, null, null, null, null, null, index, scan);
   }
 
-  /** The same, sent so often; once is not worth a field. */
-  public Completion sent(long times) {
-    return times > 1
+  /** Returns a copy with the number of attempts. A single attempt is not recorded. */
+  public Completion withAttempts(long count) {
+    return count > 1
         ? new Completion(
-            version, node, operation, consistency, stalenessMs, times, fence, until, index, scan)
+            version, node, operation, consistency, stalenessMs, count, fence, until, index, scan)
         : this;
   }
 
@@ -72,24 +83,24 @@ public record Completion(
     if (version != null) {
       line.append(",\"version\":").append(version);
     }
-    text(line, "node", node);
-    text(line, "operation", operation);
-    text(line, "consistency", consistency);
-    number(line, "staleness_ms", stalenessMs);
-    number(line, "attempts", attempts);
-    number(line, "fence", fence);
-    number(line, "until", until);
-    number(line, "index", index);
-    text(line, "scan", scan);
+    appendText(line, "node", node);
+    appendText(line, "operation", operation);
+    appendText(line, "consistency", consistency);
+    appendNumber(line, "staleness_ms", stalenessMs);
+    appendNumber(line, "attempts", attempts);
+    appendNumber(line, "fence", fence);
+    appendNumber(line, "until", until);
+    appendNumber(line, "index", index);
+    appendText(line, "scan", scan);
   }
 
-  private static void text(StringBuilder line, String name, @Nullable String value) {
+  private static void appendText(StringBuilder line, String name, @Nullable String value) {
     if (value != null) {
       JsonText.quote(line.append(",\"").append(name).append("\":"), value);
     }
   }
 
-  private static void number(StringBuilder line, String name, @Nullable Long value) {
+  private static void appendNumber(StringBuilder line, String name, @Nullable Long value) {
     if (value != null) {
       line.append(",\"").append(name).append("\":").append(value);
     }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes maps, lists, strings, numbers, booleans and null as JSON, without blanks. */
+/** Writes maps, lists, strings, numbers, booleans and null as compact JSON. */
 final class JsonText {
   private JsonText() {}
 
@@ -38,7 +38,7 @@ final class JsonText {
       if (c == '"' || c == '\\') {
         out.append('\\').append(c);
       } else if (c < ' ' || Character.isSurrogate(c)) {
-        // A lone surrogate has no UTF-8 form; escaped, any string survives.
+        // Escape surrogates, because an unpaired one cannot be encoded as UTF-8.
         out.append("\\u").append(Character.forDigit(c >> 12, 16));
         out.append(Character.forDigit(c >> 8 & 15, 16));
         out.append(Character.forDigit(c >> 4 & 15, 16)).append(Character.forDigit(c & 15, 16));

@@ -1,46 +1,58 @@
 package io.quorate.history;
 
 /**
- * What a recorded operation asks for: the field {@code f}. Text and no enum, since programs may
- * record operations of their own, which checkers ignore.
+ * The values of the {@code f} field, which names the kind of a recorded operation. They are strings
+ * rather than an enum because applications may record their own kinds, which the checkers ignore.
  */
 public final class OperationKind {
-  /** Registers. A null value is an absent key. */
+  /** Reads a register. A null value means that the key is absent. */
   public static final String READ = "read";
 
+  /** Writes a register. */
   public static final String WRITE = "write";
 
-  /** The value is {@code [from, to]}. */
+  /** Compares and sets a register. The value is {@code [from, to]}. */
   public static final String CAS = "cas";
 
+  /** Deletes a register. */
   public static final String DELETE = "delete";
 
-  /** Deletes the keys of {@code [start, end)}, each on its own; the value is these two. */
+  /**
+   * Deletes each key in {@code [start, end)}, not necessarily atomically. The value holds the two
+   * bounds.
+   */
   public static final String DELETE_RANGE = "delete_range";
 
-  /** Elle's list-append: {@code [["append", key, value], ["r", key, null or list], …]}. */
+  /**
+   * Runs a list-append transaction in Elle's format: {@code [["append", key, value], ["r", key,
+   * null or list], …]}.
+   */
   public static final String TXN = "txn";
 
-  /** Counters: adds the value, which may be negative, to the number that {@code read} reads. */
+  /**
+   * Adds the value, which may be negative, to a counter. A {@code read} returns the counter's
+   * total.
+   */
   public static final String ADD = "add";
 
-  /** Returns an object of all accounts and their balances, of one state. */
+  /** Reads the balances of all accounts from one snapshot, as a JSON object. */
   public static final String BALANCES = "balances";
 
-  /** Takes the lock named by the key. */
+  /** Acquires the lock that the key names. */
   public static final String ACQUIRE = "acquire";
 
+  /** Releases the lock that the key names. */
   public static final String RELEASE = "release";
 
-  /** One page of a scan; returns the list of its keys, in order. */
+  /** Reads one page of a scan. The result is the list of the page's keys, in order. */
   public static final String SCAN = "scan";
 
-  /** A batch of a change feed; returns a list of {@code [index, position]}. */
+  /** Reads a batch from a change feed. The result is a list of {@code [index, position]} pairs. */
   public static final String FEED = "feed";
 
   /**
-   * The recorder could not keep up: this key (null: every key) lacks operations, and nothing can be
-   * said of it.
+   * Marks a key whose history is incomplete because the recorder could not keep up, so the key
+   * cannot be checked. A null key marks all keys.
    */
   public static final String DROPPED = "dropped";
 

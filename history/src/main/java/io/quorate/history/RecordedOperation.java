@@ -3,11 +3,11 @@ package io.quorate.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation whose invocation is recorded, to be completed once, by any thread. One that is not
- * recorded is one too: completing it does nothing.
+ * A handle for recording the completion of an invoked operation. Complete it exactly once, from any
+ * thread. If the invocation was not recorded, completing the handle does nothing.
  */
 public final class RecordedOperation {
-  static final RecordedOperation NOT = new RecordedOperation(null, 0, "", null);
+  static final RecordedOperation NOT_RECORDED = new RecordedOperation(null, 0, "", null);
 
   private final @Nullable Recorder recorder;
   private final long process;
@@ -21,22 +21,24 @@ public final class RecordedOperation {
     this.key = key;
   }
 
-  /** Whether it is in the file. */
+  /** Returns whether the invocation was recorded. */
   public boolean isRecorded() {
     return recorder != null;
   }
 
-  /** It took effect; what was invoked says everything. */
+  /** Records that the operation succeeded without returning a value. */
   public void ok(Completion completion) {
     complete("ok", false, null, completion);
   }
 
-  /** It took effect and returned this; null is an absent key. */
+  /**
+   * Records that the operation succeeded and returned a value. Null means that the key was absent.
+   */
   public void ok(@Nullable Object value, Completion completion) {
     complete("ok", true, value, completion);
   }
 
-  /** It surely did not happen. */
+  /** Records that the operation definitely did not take effect. */
   public void fail() {
     fail(Completion.NONE);
   }
@@ -45,7 +47,7 @@ public final class RecordedOperation {
     complete("fail", false, null, completion);
   }
 
-  /** Nobody knows. */
+  /** Records that the outcome of the operation is unknown. */
   public void info() {
     info(Completion.NONE);
   }

@@ -19,23 +19,28 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a history while it happens. For all threads: {@link #invoke} before an operation is sent,
- * {@link RecordedOperation#ok} or the like when its outcome is known.
+ * Writes a history of operations to a file as they happen. Call {@link #invoke} before sending an
+ * operation, and complete the returned {@link RecordedOperation} once the outcome is known.
+ * Thread-safe.
  *
- * <p>Callers never wait: they put lines in a bounded queue, which a thread of the recorder writes.
- * When the queue is full, a completion that does not fit leaves its operation open, which is a
- * weaker statement and still true. An invocation that does not fit would make the history lie, so
- * its key is given up: the file says so, and checkers leave the key out and say that too.
+ * <p>Callers never block: they add lines to a bounded queue, which a background thread writes. If a
+ * completion does not fit in the queue, its operation stays open, which makes the history less
+ * precise but still correct. A missing invocation would make the history incorrect, so in that case
+ * the recorder drops the key. It marks the key in the file, and the checkers skip the key and
+ * report that they did.
  *
- * <p>Times are {@link System#nanoTime}: several programs on one machine may be checked together,
- * those of several machines may not.
+ * <p>Timestamps come from {@link System#nanoTime}, so histories can be checked together only if
+ * they were recorded on the same machine.
  */
 public final class Recorder implements AutoCloseable {
-  /** Longer values are always hashed, so that the queue's lines bound its bytes. */
+  /**
+   * Values longer than this are always hashed, so that the queue's line limit also bounds its
+   * memory.
+   */
   private static final int MAX_VALUE_BYTES = 1 << 10;
 
-  /** Keys given up by name; beyond, all are. */
-  private static final int MAX_NAMED_KEYS = 10_000;
+  /** The maximum number of individually dropped keys. Beyond this, the recorder drops all keys. */
+  private static final int MAX_DROPPED_KEYS = 10_000;
 
   private static final String END = "";
 
@@ -44,11 +49,12 @@ public final class Recorder implements AutoCloseable {
   private final Path file;
   private final BlockingQueue<String> lines;
   private final Thread writer;
-  private final AtomicLong processes = new AtomicLong();
-  private final ConcurrentLinkedQueue<Long> idle = new ConcurrentLinkedQueue<>();
-  private final Set<String> given = ConcurrentHashMap.newKeySet();
-  private final ConcurrentLinkedQueue<Optional<String>> toTell = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean allGiven = new AtomicBoolean();
+  private final AtomicLong nextProcess = new AtomicLong();
+  private final ConcurrentLinkedQueue<Long> idleProcesses = new ConcurrentLinkedQueue<>();
+  private final Set<String> droppedKeys = ConcurrentHashMap.newKeySet();
+  private final ConcurrentLinkedQueue<Optional<String>> pendingDropMarkers =
+      new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean allKeysDropped = new AtomicBoolean();
   private final LongAdder recorded = new LongAdder();
   private final LongAdder unsampled = new LongAdder();
   private final LongAdder dropped = new LongAdder();
@@ -56,7 +62,7 @@ public final class Recorder implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean failed;
 
-  /** {@code out}: what ends up in {@code file}. */
+  /** Starts a recorder that writes to {@code out}. The path is used only in error messages. */
   Recorder(Path file, String session, RecorderOptions options, BufferedWriter out) {
     this.file = file;
     this.session = session;
@@ -68,11 +74,11 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Starts a new file.
+   * Creates a history file and starts recording.
    *
-   * @param session whose guarantees hold for all that is recorded here; {@code ""} = none
-   * @throws java.nio.file.FileAlreadyExistsException when there is such a file: two histories in
-   *     one would be none
+   * @param session the session whose guarantees apply to all recorded operations; empty for none
+   * @throws java.nio.file.FileAlreadyExistsException if the file exists, because mixing two
+   *     histories would invalidate both
    */
   public static Recorder open(Path file, String session, RecorderOptions options)
       throws IOException {
@@ -82,20 +88,23 @@ public final class Recorder implements AutoCloseable {
     return new Recorder(file, session, options, out);
   }
 
-  /** Whether operations on this key are recorded. */
+  /** Returns whether the given key is in the sample of recorded keys. */
   public boolean samples(String key) {
     return options.sampleRatio() >= 1
-        || (spread(key.hashCode()) >>> 1) < options.sampleRatio() * (1L << 31);
+        || (mix(key.hashCode()) >>> 1) < options.sampleRatio() * (1L << 31);
   }
 
-  /** The finalizer of MurmurHash3: neighbouring keys must not be sampled together. */
-  private static int spread(int hash) {
+  /** Applies the MurmurHash3 finalizer, so that similar keys are sampled independently. */
+  private static int mix(int hash) {
     var mixed = (hash ^ hash >>> 16) * 0x85ebca6b;
     mixed = (mixed ^ mixed >>> 13) * 0xc2b2ae35;
     return mixed ^ mixed >>> 16;
   }
 
-  /** As it stands in the file: hashed when that was asked for, or when it is large. */
+  /**
+   * Encodes a value for the history file. The value is hashed if it is large or if the options
+   * require hashing.
+   */
   public String value(byte[] bytes) {
     return options.hashValues() || bytes.length > MAX_VALUE_BYTES
         ? BytesText.hashOf(bytes)
@@ -103,32 +112,34 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Records that an operation begins; call it before anything is sent.
+   * Records the invocation of an operation. Call this method before sending the request.
    *
    * @param f one of the constants of {@link OperationKind}
-   * @param key null when it is not on one key; then it is always recorded
-   * @param value what the operation writes, already as {@link #value} gives it
+   * @param key the key, or null if the operation does not apply to a single key; such operations
+   *     are always sampled
+   * @param value the value that the operation writes, already encoded by {@link #value}
+   * @return the handle for recording the completion
    */
   public RecordedOperation invoke(String f, @Nullable String key, @Nullable Object value) {
     return invoke(f, key, value, null);
   }
 
   /**
-   * The same of a write that takes effect only if its key has the version {@code expected}, in
-   * which a part that is 0 is not asked for.
+   * Records the invocation of a conditional write, which takes effect only if the key has the
+   * version {@code expected}. A component of that version that is 0 matches any value.
    */
   public RecordedOperation invoke(
       String f, @Nullable String key, @Nullable Object value, @Nullable Version expected) {
     if (key != null && !samples(key)) {
       unsampled.increment();
-      return RecordedOperation.NOT;
+      return RecordedOperation.NOT_RECORDED;
     }
-    if (closed.get() || allGiven.get() || (key != null && given.contains(key))) {
+    if (closed.get() || allKeysDropped.get() || (key != null && droppedKeys.contains(key))) {
       dropped.increment();
-      return RecordedOperation.NOT;
+      return RecordedOperation.NOT_RECORDED;
     }
-    var free = idle.poll();
-    var process = free == null ? processes.getAndIncrement() : free;
+    var idleProcess = idleProcesses.poll();
+    var process = idleProcess == null ? nextProcess.getAndIncrement() : idleProcess;
     var line = line(process, "invoke", f, key);
     value(line, value);
     if (expected != null) {
@@ -139,12 +150,15 @@ public final class Recorder implements AutoCloseable {
       return new RecordedOperation(this, process, f, key);
     }
     dropped.increment();
-    giveUp(key);
-    idle.add(process);
-    return RecordedOperation.NOT;
+    dropKey(key);
+    idleProcesses.add(process);
+    return RecordedOperation.NOT_RECORDED;
   }
 
-  /** Appends the completion; the process may then be used again, unless it stays open. */
+  /**
+   * Records a completion. The process ID becomes reusable, unless the outcome is unknown or the
+   * line was dropped.
+   */
   void complete(
       long process,
       String type,
@@ -161,7 +175,7 @@ public final class Recorder implements AutoCloseable {
     if (!offer(line)) {
       droppedCompletions.increment();
     } else if (!type.equals("info")) {
-      idle.add(process);
+      idleProcesses.add(process);
     }
   }
 
@@ -177,7 +191,10 @@ public final class Recorder implements AutoCloseable {
     JsonText.append(line.append(",\"value\":"), value);
   }
 
-  /** The time is taken last: the line of one process must not be older than the one before it. */
+  /**
+   * Adds the timestamp and queues the line, returning false if the queue is full or closed. The
+   * timestamp is taken last, so that the lines of a process are in time order.
+   */
   private boolean offer(StringBuilder line) {
     if (!session.isEmpty()) {
       JsonText.quote(line.append(",\"session\":"), session);
@@ -186,13 +203,13 @@ public final class Recorder implements AutoCloseable {
     return !closed.get() && lines.offer(line.toString());
   }
 
-  private void giveUp(@Nullable String key) {
-    if (key == null || given.size() >= MAX_NAMED_KEYS) {
-      if (allGiven.compareAndSet(false, true)) {
-        toTell.add(Optional.empty());
+  private void dropKey(@Nullable String key) {
+    if (key == null || droppedKeys.size() >= MAX_DROPPED_KEYS) {
+      if (allKeysDropped.compareAndSet(false, true)) {
+        pendingDropMarkers.add(Optional.empty());
       }
-    } else if (given.add(key)) {
-      toTell.add(Optional.of(key));
+    } else if (droppedKeys.add(key)) {
+      pendingDropMarkers.add(Optional.of(key));
     }
   }
 
@@ -207,18 +224,21 @@ public final class Recorder implements AutoCloseable {
       while (!line.equals(END)) {
         out.write(line);
         out.write('\n');
-        tellGivenUp(out);
+        writeDropMarkers(out);
         line = take(out);
       }
-      tellGivenUp(out);
+      writeDropMarkers(out);
     } catch (Throwable failure) {
       failed = true;
-      // What is not written must not be taken for recorded; the file's end is cut at some line.
-      allGiven.set(true);
+      // The file is now truncated, so stop reporting further operations as recorded.
+      allKeysDropped.set(true);
     }
   }
 
-  /** The next line; whoever reads the file while nothing happens sees all of it. */
+  /**
+   * Returns the next queued line. Flushes before blocking, so that the file is complete whenever
+   * the recorder is idle.
+   */
   private String take(BufferedWriter out) throws IOException, InterruptedException {
     var line = lines.poll();
     if (line == null) {
@@ -228,33 +248,34 @@ public final class Recorder implements AutoCloseable {
     return line;
   }
 
-  private void tellGivenUp(BufferedWriter out) throws IOException {
-    for (var key = toTell.poll(); key != null; key = toTell.poll()) {
-      var process = processes.getAndIncrement();
+  private void writeDropMarkers(BufferedWriter out) throws IOException {
+    for (var key = pendingDropMarkers.poll(); key != null; key = pendingDropMarkers.poll()) {
+      var process = nextProcess.getAndIncrement();
       var line = line(process, "invoke", OperationKind.DROPPED, key.orElse(null));
       out.write(line.append(",\"time\":").append(System.nanoTime()).append("}\n").toString());
     }
   }
 
   /**
-   * Writes what is queued and closes the file. Idempotent. Operations that are still open stay so.
+   * Writes the queued lines and closes the file. Operations that have not completed remain open in
+   * the history. Calling this method again has no effect.
    *
-   * @throws IOException when not all could be written; the history then must not be checked
+   * @throws IOException if the file is incomplete, in which case the history must not be checked
    */
   @Override
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
       try {
         while (writer.isAlive() && !lines.offer(END, 100, TimeUnit.MILLISECONDS)) {
-          // The writer is behind; it makes room.
+          // The queue is full; wait for the writer to drain it.
         }
         writer.join();
-      } catch (InterruptedException interrupted) {
+      } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new IOException("interrupted while " + file + " was written", interrupted);
+        throw new IOException("interrupted while writing history file " + file, e);
       }
       if (failed) {
-        throw new IOException(file + " could not be written to its end");
+        throw new IOException("history file " + file + " is incomplete because a write failed");
       }
     }
   }

@@ -1,23 +1,26 @@
 package io.quorate.history;
 
 /**
- * How much a {@link Recorder} records.
+ * The options of a {@link Recorder}. Immutable.
  *
- * @param sampleRatio share of the keys that is recorded, 0 to 1. A key is recorded wholly or not at
- *     all, and the same keys by every program
- * @param hashValues values are written as 128 bits of their SHA-256: enough to check, not to read
- * @param capacity most lines that wait to be written; beyond, keys are given up
+ * @param sampleRatio the fraction of keys to record, 0 to 1. A key is recorded either completely or
+ *     not at all, and every recorder selects the same keys.
+ * @param hashValues whether to record values as 128 bits of their SHA-256 hash, which allows
+ *     checking without revealing them
+ * @param capacity the maximum number of lines queued for writing; when the queue is full, the
+ *     recorder drops keys
  */
 public record RecorderOptions(double sampleRatio, boolean hashValues, int capacity) {
-  /** Everything as it is, and at most 65,536 lines waiting. */
+  /** Records all keys with unhashed values, and queues at most 65,536 lines. */
   public static final RecorderOptions DEFAULTS = new RecorderOptions(1, false, 1 << 16);
 
   public RecorderOptions {
     if (!(sampleRatio >= 0 && sampleRatio <= 1)) {
-      throw new IllegalArgumentException("a sample ratio is 0 to 1; found " + sampleRatio);
+      throw new IllegalArgumentException(
+          "sample ratio must be between 0 and 1; found " + sampleRatio);
     }
     if (capacity < 1) {
-      throw new IllegalArgumentException("the capacity is at least 1; found " + capacity);
+      throw new IllegalArgumentException("capacity must be at least 1; found " + capacity);
     }
   }
 

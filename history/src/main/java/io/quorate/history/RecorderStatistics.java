@@ -1,14 +1,15 @@
 package io.quorate.history;
 
 /**
- * What a {@link Recorder} has done so far.
+ * A snapshot of a {@link Recorder}'s counters.
  *
- * @param recorded operations whose invocation is, or will be, in the file
- * @param unsampled operations on keys that are not among those recorded
- * @param dropped operations that should be in the file and are not: their keys cannot be checked
- * @param droppedCompletions completions that are not in the file; those operations count as unknown
- *     there, which is safe
- * @param failed whether the file could not be written; then nothing after that is in it
+ * @param recorded the number of operations whose invocation has been written or queued
+ * @param unsampled the number of operations on keys outside the sample
+ * @param dropped the number of sampled operations that are missing from the file; their keys cannot
+ *     be checked
+ * @param droppedCompletions the number of completions that are missing from the file; the checkers
+ *     safely treat these outcomes as unknown
+ * @param failed whether writing the file failed, in which case all later operations are missing
  */
 public record RecorderStatistics(
     long recorded, long unsampled, long dropped, long droppedCompletions, boolean failed) {}

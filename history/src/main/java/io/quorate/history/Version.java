@@ -1,11 +1,12 @@
 package io.quorate.history;
 
 /**
- * A position in the order of one key's values, as the store itself numbers them. Written {@code
- * [generation, number]}, or just the number when the generation is 0.
+ * The version that the store assigned to a value, which orders the values of one key. It is written
+ * as {@code [generation, number]}, or as just the number if the generation is 0.
  *
- * @param generation grows when a deleted key is created again; Quorate's create index
- * @param number grows with every write of a generation
+ * @param generation a number that increases when a deleted key is created again; in Quorate, the
+ *     create index
+ * @param number a number that increases with every write within a generation
  */
 public record Version(long generation, long number) implements Comparable<Version> {
   @Override
@@ -14,19 +15,25 @@ public record Version(long generation, long number) implements Comparable<Versio
     return order != 0 ? order : Long.compare(number, other.number);
   }
 
-  /** What a write of this version replaced; its number is 0 where that was an absent key. */
+  /**
+   * Returns the version that a write of this version replaced. Its number is 0 if the key was
+   * absent.
+   */
   public Version previous() {
     return new Version(generation, number - 1);
   }
 
-  /** Whether a key of this version, 0 = none, is as {@code expected}, where 0 is any number. */
-  public boolean meets(Version expected) {
+  /**
+   * Returns whether a key with this version satisfies {@code expected}, in which a component of 0
+   * matches any value. An absent key, whose number is 0, never does.
+   */
+  public boolean satisfies(Version expected) {
     return number > 0
         && (expected.number == 0 || expected.number == number)
         && (expected.generation == 0 || expected.generation == generation);
   }
 
-  /** As in the file. */
+  /** Returns the version as it appears in a history file. */
   @Override
   public String toString() {
     return generation == 0 ? Long.toString(number) : "[" + generation + "," + number + "]";

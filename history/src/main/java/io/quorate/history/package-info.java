@@ -1,31 +1,42 @@
 /**
- * Records histories: what a program asked of a store, what it was answered, and when. {@code
- * quorate history check} reads and checks them.
+ * Records histories: the operations that an application sent to a store, their results and their
+ * timing. {@code quorate history check} reads and checks these histories.
  *
- * <p><b>The file.</b> One JSON object per line, as Jepsen's histories: {@code
- * {"process":0,"type":"invoke","f":"write","key":"a","value":"1","time":12}}. A process does one
- * thing at a time: an {@code invoke}, then {@code ok} (done), {@code fail} (surely did not happen)
- * or {@code info} (unknown); what is never completed is unknown too. {@code time} is in nanoseconds
- * of one clock for all that is checked together. What {@code f} may be, and its value, stands in
- * {@link io.quorate.history.OperationKind}; other {@code f} are read and ignored.
+ * <p><b>File format.</b> As in Jepsen, each line is one JSON object: {@code
+ * {"process":0,"type":"invoke","f":"write","key":"a","value":"1","time":12}}. A process runs one
+ * operation at a time. Each {@code invoke} is followed by {@code ok} (succeeded), {@code fail}
+ * (definitely did not take effect) or {@code info} (unknown outcome). An operation without a
+ * completion also has an unknown outcome. {@code time} is in nanoseconds, and all files that are
+ * checked together must use the same clock. {@link io.quorate.history.OperationKind} defines the
+ * values of {@code f} and the format of {@code value}; other kinds are parsed and ignored.
  *
- * <p><b>Optional fields.</b> {@code version} (a number, or {@code [generation,number]}, of the
- * value written or read) lets checkers know the order of writes instead of searching for it; {@code
- * expected} is the version that a write or delete requires the key to have, for stores whose
- * versions count: the write's own is then the next one. In {@code [generation,number]} a 0 means
- * not asked; a write without the field, as in older files, requires nothing; one that requires
- * absence is a {@code cas} from null. The {@code version} of one that failed is what was found
- * instead, 0 if the key was absent. {@code session} names whose guarantees hold, {@code
- * consistency} and {@code staleness_ms} what a read claims; {@code fence} and {@code until} belong
- * to locks, {@code scan} and {@code index} to pages of scans. They may stand at the invocation or
- * the completion, which wins. {@code node}, {@code operation} and {@code attempts}, how often it
- * was sent, are for people. Unknown fields are ignored, so that writers may add their own.
+ * <p><b>Optional fields.</b> These fields may appear in the invocation or in the completion, which
+ * takes precedence. Unknown fields are ignored, so writers may add their own.
  *
- * <p>{@link io.quorate.history.Recorder} never lets a caller wait: it gives keys up instead, and
- * says so in the file. It samples by key, because a key of which anything is missing cannot be
- * judged.
+ * <ul>
+ *   <li>{@code version} is the version that was written or read, as a number or as {@code
+ *       [generation,number]}. It gives the checkers the order of writes, so that they need not
+ *       search for it. For a failed write, it is the version that was found instead, or 0 if the
+ *       key was absent.
+ *   <li>{@code expected} is the version that a write or delete requires the key to have. It is
+ *       meant for stores with consecutive versions, where the write then creates the next version.
+ *       A 0 in {@code [generation,number]} matches any value. A write without this field, as in
+ *       older files, is unconditional. A write that requires an absent key is a {@code cas} from
+ *       null.
+ *   <li>{@code session} names the session whose guarantees apply. {@code consistency} and {@code
+ *       staleness_ms} state the guarantee that a read claims.
+ *   <li>{@code fence} and {@code until} apply to locks, and {@code scan} and {@code index} to scan
+ *       pages.
+ *   <li>{@code node}, {@code operation} and {@code attempts} (the number of times that the request
+ *       was sent) are informational.
+ * </ul>
  *
- * <p>This module depends on nothing but the JDK: every application that uses the client has it.
+ * <p>{@link io.quorate.history.Recorder} never blocks a caller. If it cannot keep up, it drops keys
+ * and marks them in the file. It samples by key, because a key with any missing operation cannot be
+ * checked.
+ *
+ * <p>This module depends only on the JDK, because every application that uses the client includes
+ * it.
  */
 @NullMarked
 package io.quorate.history;

@@ -6,10 +6,13 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** Holds the module's border. A failure means "discuss", not "add an exclusion". */
+/**
+ * Enforces the module's dependency rules. If this test fails, discuss the design instead of adding
+ * an exclusion.
+ */
 class ArchitectureTest {
   @Test
-  void nothingButTheJdkIsNeeded() {
+  void dependsOnlyOnTheJdk() {
     var classes =
         new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)

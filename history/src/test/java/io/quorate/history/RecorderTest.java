@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RecorderTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file() {
-    return folder.resolve("history.jsonl");
+    return directory.resolve("history.jsonl");
   }
 
   private static byte[] bytes(String text) {
@@ -27,19 +27,19 @@ class RecorderTest {
   }
 
   @Test
-  void aKeyIsSampledWhollyOrNotAtAllAndByEveryRecorderTheSame() throws IOException {
+  void allRecordersSampleTheSameKeys() throws IOException {
     var options = RecorderOptions.DEFAULTS.withSampleRatio(0.25);
-    try (var one = Recorder.open(file(), "", options);
-        var other = Recorder.open(folder.resolve("other"), "", options)) {
+    try (var first = Recorder.open(file(), "", options);
+        var second = Recorder.open(directory.resolve("other"), "", options)) {
       var sampled = 0;
       for (var i = 0; i < 10_000; i++) {
         var key = "user:" + i;
-        assertEquals(one.samples(key), other.samples(key));
-        assertEquals(one.samples(key), one.invoke(OperationKind.READ, key, null).isRecorded());
-        sampled += one.samples(key) ? 1 : 0;
+        assertEquals(first.samples(key), second.samples(key));
+        assertEquals(first.samples(key), first.invoke(OperationKind.READ, key, null).isRecorded());
+        sampled += first.samples(key) ? 1 : 0;
       }
-      assertTrue(sampled > 2_000 && sampled < 3_000, sampled + " of 10,000");
-      assertEquals(10_000 - sampled, one.statistics().unsampled());
+      assertTrue(sampled > 2_000 && sampled < 3_000, sampled + " of 10,000 keys were sampled");
+      assertEquals(10_000 - sampled, first.statistics().unsampled());
     }
   }
 
@@ -48,7 +48,7 @@ class RecorderTest {
     try (var plain = Recorder.open(file(), "", RecorderOptions.DEFAULTS);
         var hashing =
             Recorder.open(
-                folder.resolve("hashed"), "", RecorderOptions.DEFAULTS.withHashedValues())) {
+                directory.resolve("hashed"), "", RecorderOptions.DEFAULTS.withHashedValues())) {
       assertEquals("secret", plain.value(bytes("secret")));
       assertEquals("0x00ff", plain.value(new byte[] {0, (byte) 0xff}));
       assertNotEquals(plain.value(bytes("0x00ff")), plain.value(new byte[] {0, (byte) 0xff}));
@@ -60,12 +60,12 @@ class RecorderTest {
   }
 
   @Test
-  void aHistoryWhoseWriterFailedIsNotTakenForComplete() {
+  void closeFailsIfTheWriterFailed() {
     var failing =
         new BufferedWriter(Writer.nullWriter()) {
           @Override
           public void write(String text, int from, int length) {
-            throw new IllegalStateException("no IOException");
+            throw new IllegalStateException("simulated unchecked write failure");
           }
         };
     var recorder = new Recorder(file(), "", RecorderOptions.DEFAULTS, failing);
@@ -74,7 +74,7 @@ class RecorderTest {
   }
 
   @Test
-  void twoHistoriesAreNotWrittenIntoOneFile() throws IOException {
+  void rejectsAnExistingFile() throws IOException {
     Files.createFile(file());
     assertThrows(
         FileAlreadyExistsException.class,

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Finds the verb, option or setting that a mistyped name probably meant. Thread-safe. */
+/** Finds the command, option or setting that a mistyped name probably meant. Thread-safe. */
 public final class Suggestions {
   private static final int MIN_LENGTH = 3;
   private static final int NOT_CLOSE = Integer.MAX_VALUE;

@@ -10,7 +10,7 @@ class JavaVersionTest {
   private static final int JAVA_17 = 61;
 
   @Test
-  void stubsAreForJava17() throws IOException {
+  void stubsTargetJava17() throws IOException {
     var stub = getClass().getResourceAsStream("/io/quorate/proto/v1/KvGrpc.class");
     try (var file = new DataInputStream(stub)) {
       assertEquals(0xCAFEBABE, file.readInt());

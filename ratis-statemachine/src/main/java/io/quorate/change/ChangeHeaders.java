@@ -3,17 +3,24 @@ package io.quorate.change;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.ChangeHeader;
 
-/** Reduces a change to its position, its operation ID and the keys or documents it affects. */
+/**
+ * Reduces a change log record to its header: the log position, the operation ID and the affected
+ * keys or documents.
+ */
 public final class ChangeHeaders {
   private ChangeHeaders() {}
 
-  /** Returns whether the change marks an operation as never applicable ({@code resolve}). */
+  /**
+   * Returns whether the change records that {@code resolve} abandoned an operation, which can then
+   * never be applied.
+   */
   public static boolean isAbandonment(Change change) {
     return change.getSession().getKind().equals("abandoned");
   }
 
   /**
-   * Returns the header of a change. An abandonment has the ID of the operation that was abandoned.
+   * Returns the header of a change. If the change abandons an operation, the header carries the ID
+   * of the abandoned operation.
    */
   public static ChangeHeader of(Change change) {
     boolean abandons = isAbandonment(change);

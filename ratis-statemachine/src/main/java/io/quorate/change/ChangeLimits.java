@@ -1,4 +1,7 @@
 package io.quorate.change;
 
-/** How much of the change log is kept. One operation counts as often as it changed something. */
+/**
+ * The retention limits of the change log, by count, size and age. An operation counts once for each
+ * change that it made.
+ */
 public record ChangeLimits(long operations, long bytes, long ageMs) {}

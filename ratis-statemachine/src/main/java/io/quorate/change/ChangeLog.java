@@ -28,28 +28,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writing end of the change log.
+ * Appends changes to the change log and trims it to its retention limits.
  *
- * <p>What an entry changes is one record, so an entry of hundreds of operations costs the log one
- * write. Changes are grouped in segments, whose counts and sizes are kept, and trimming removes
- * whole segments from the front by moving {@link #first} past them: nothing is read or deleted.
- * Their records stay on disk, unreachable, until {@link RocksStore#dropFiles} finds a whole file of
- * them. A segment ends at a 64th of the limits at most, so that a little less than the limits may
- * be kept, never more (but for its time, which only entries move).
+ * <p>All changes of a log entry are stored under one key, so an entry with hundreds of operations
+ * costs a single write. Changes are grouped into segments whose counts and sizes are tracked.
+ * Trimming drops the oldest segments by advancing {@link #first} past them, without reading or
+ * deleting any changes. The trimmed data stays on disk, unreachable, until {@link
+ * RocksStore#dropFiles} finds a file that contains nothing else.
  *
- * <p>In memory: the counters and the list of segments, the same as what is stored. After a batch
- * that was not written, load a new one.
+ * <p>A segment is closed when it reaches 1/64 of a limit, if not earlier. The log may therefore
+ * retain slightly less than its limits allow, but never more. The exception is the age limit,
+ * because cluster time advances only when an entry is applied.
  *
- * <p>Only touched by the thread that applies.
+ * <p>The counters and the segment list in memory mirror the stored state. If a batch fails to be
+ * written, discard this instance and open a new one.
+ *
+ * <p>Not thread-safe; used only by the apply thread.
  */
 public final class ChangeLog {
-  private static final int PARTS = 64;
-  private static final int SEGMENT_RECORDS = 1024;
+  private static final int SEGMENTS_PER_LIMIT = 64;
+  private static final int MAX_SEGMENT_RECORDS = 1024;
 
-  /** Most segments that an entry removes; it ends two at most. */
-  private static final int TRIMMED_PER_ENTRY = 16;
+  /** The maximum number of segments trimmed per log entry. An entry closes at most two segments. */
+  private static final int MAX_TRIMMED_PER_ENTRY = 16;
 
-  /** A closed part of the log: records first … first + count - 1. */
+  /**
+   * A closed segment of the change log, covering records {@code first} to {@code first + count -
+   * 1}.
+   */
   private record Segment(long first, long count, long bytes, long lastTimeMs) {
     static Segment decode(long first, Bytes stored) {
       ByteBuffer buffer = ByteBuffer.wrap(stored.array());
@@ -62,26 +68,26 @@ public final class ChangeLog {
     }
   }
 
-  private long first = 1; // counter of the oldest record kept
+  private long first = 1; // counter of the oldest retained record
   private long next = 1; // counter of the next record
-  private long bytes; // of all records kept
-  private long openFirst = 1; // where the segment begins that is still written to
+  private long bytes; // total size of the retained records
+  private long openFirst = 1; // first counter of the open segment
   private long openBytes;
-  private long openFirstMs; // time of its first record
-  private long openLastMs; // and of its last
+  private long openFirstMs; // time of the open segment's first record
+  private long openLastMs; // time of the open segment's last record
   private final Deque<Segment> segments = new ArrayDeque<>();
 
-  /** Changes of the operation that is being applied. */
+  /** The changes made so far by the operation that is being applied. */
   private final List<Change.Builder> pending = new ArrayList<>();
 
-  /** And of all operations of the entry before it. */
-  private final List<Change> ofEntry = new ArrayList<>();
+  /** The changes made by the earlier operations of the current log entry. */
+  private final List<Change> entryChanges = new ArrayList<>();
 
   private boolean dirty;
 
   private ChangeLog() {}
 
-  /** Reads the counters alone, enough for a reader. */
+  /** Loads only the counters, which is sufficient for reading the change log. */
   static ChangeLog load(StateReader state) {
     var log = new ChangeLog();
     Bytes stored = state.get(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY);
@@ -98,22 +104,24 @@ public final class ChangeLog {
     return log;
   }
 
-  /** Ready to be written to. */
+  /** Loads the counters and the segment list, so that changes can be appended. */
   public static ChangeLog open(StateReader state) {
     ChangeLog log = load(state);
     state.scanPrefix(
         ColumnFamily.META,
         Keyspace.CHANGE_SEGMENTS,
-        (key, value) -> log.segments.add(Segment.decode(Keyspace.first(key), value.bytes())));
+        (key, value) -> log.segments.add(Segment.decode(Keyspace.firstNumber(key), value.bytes())));
     return log;
   }
 
-  /** Counter of the oldest record kept; {@link #next} when there is none. */
+  /**
+   * Returns the counter of the oldest retained record, or {@link #next} if the change log is empty.
+   */
   public long first() {
     return first;
   }
 
-  /** Counter that the next record will have. */
+  /** Returns the counter that will be assigned to the next record. */
   public long next() {
     return next;
   }
@@ -154,24 +162,26 @@ public final class ChangeLog {
   }
 
   /**
-   * Deleted: as it was, without metadata and vector.
+   * Records that a document was written or deleted.
    *
-   * @param before hash of the vector that it had, {@code now} of the one that it has; ZERO = none
+   * @param document the new document or, for a delete, the old document without metadata and vector
+   * @param oldVectorHash the hash of the previous vector, or {@link Hash128#ZERO} if there was none
+   * @param newVectorHash the hash of the new vector, or {@link Hash128#ZERO} if there is none
    */
   public void document(
       String collection,
       Document document,
       boolean deleted,
-      Hash128 before,
-      Hash128 now,
+      Hash128 oldVectorHash,
+      Hash128 newVectorHash,
       Batch batch) {
     var change =
         DocumentChange.newBuilder()
             .setCollection(collection)
             .setDocument(document)
             .setDeleted(deleted);
-    if (!before.equals(now)) {
-      change.setFormerVector(bytes(before)).setVector(bytes(now));
+    if (!oldVectorHash.equals(newVectorHash)) {
+      change.setFormerVector(bytes(oldVectorHash)).setVector(bytes(newVectorHash));
     }
     add(Change.newBuilder().setDocument(change), document.getSerializedSize(), batch);
   }
@@ -206,11 +216,12 @@ public final class ChangeLog {
   }
 
   /**
-   * Writes what the operation changed. An operation of a session leaves a record even if it changed
-   * nothing: whoever follows must know its result, so as not to apply it once more.
+   * Appends the changes of the current operation. An operation that belongs to a session gets a
+   * record even if it changed nothing, because consumers of the change log need its result to avoid
+   * applying it again.
    *
-   * @param operation its position in the entry
-   * @param sessionId 0 = none
+   * @param operation the position of the operation in its log entry
+   * @param sessionId the ID of the operation's session, or 0 if it has none
    */
   public void endOperation(
       Batch batch, int operation, long sessionId, long sequence, @Nullable OperationResult result) {
@@ -243,21 +254,24 @@ public final class ChangeLog {
       openFirstMs = batch.timeMs();
     }
     openLastMs = batch.timeMs();
-    ofEntry.add(change);
+    entryChanges.add(change);
     next++;
     bytes += change.getSerializedSize();
     openBytes += change.getSerializedSize();
     dirty = true;
   }
 
-  /** Ends a segment that has become old, so that what this entry writes does not hold it back. */
+  /**
+   * Closes the open segment if it has reached its maximum age, so that this entry's changes do not
+   * delay the trimming of older ones.
+   */
   public void beginEntry(Batch batch, ChangeLimits limits) {
-    if (next > openFirst && batch.timeMs() - openFirstMs >= limits.ageMs() / PARTS) {
-      endSegment(batch);
+    if (next > openFirst && batch.timeMs() - openFirstMs >= limits.ageMs() / SEGMENTS_PER_LIMIT) {
+      closeSegment(batch);
     }
   }
 
-  private void endSegment(Batch batch) {
+  private void closeSegment(Batch batch) {
     var segment = new Segment(openFirst, next - openFirst, openBytes, openLastMs);
     batch.put(ColumnFamily.META, Keyspace.changeSegment(segment.first), segment.encode());
     segments.add(segment);
@@ -266,30 +280,35 @@ public final class ChangeLog {
     dirty = true;
   }
 
-  /** Writes the entry's changes, ends a full segment, trims, and writes the counters. */
+  /**
+   * Writes the entry's changes, closes the open segment if it is full, trims the change log and
+   * stores the counters.
+   */
   public void endEntry(Batch batch, ChangeLimits limits) {
-    if (!ofEntry.isEmpty()) {
-      Changes record = Changes.newBuilder().addAllChanges(ofEntry).build();
+    if (!entryChanges.isEmpty()) {
+      Changes record = Changes.newBuilder().addAllChanges(entryChanges).build();
       batch.append(
           ColumnFamily.CHANGE, Keyspace.change(next - 1), Bytes.wrap(record.toByteArray()));
-      ofEntry.clear();
+      entryChanges.clear();
     }
-    long full = Math.min(SEGMENT_RECORDS, Math.max(1, limits.operations() / PARTS));
-    if (next - openFirst >= full || openBytes >= Math.max(1, limits.bytes() / PARTS)) {
-      endSegment(batch);
+    long maxRecords =
+        Math.min(MAX_SEGMENT_RECORDS, Math.max(1, limits.operations() / SEGMENTS_PER_LIMIT));
+    if (next - openFirst >= maxRecords
+        || openBytes >= Math.max(1, limits.bytes() / SEGMENTS_PER_LIMIT)) {
+      closeSegment(batch);
     }
-    int allowed = TRIMMED_PER_ENTRY;
-    long before = first;
-    while (allowed > 0
+    int remaining = MAX_TRIMMED_PER_ENTRY;
+    long previousFirst = first;
+    while (remaining > 0
         && !segments.isEmpty()
-        && mustGo(segments.getFirst(), batch.timeMs(), limits)) {
+        && exceedsLimits(segments.getFirst(), batch.timeMs(), limits)) {
       Segment oldest = segments.removeFirst();
       batch.delete(ColumnFamily.META, Keyspace.changeSegment(oldest.first));
       bytes -= oldest.bytes;
       first = oldest.first + oldest.count;
-      allowed--;
+      remaining--;
     }
-    if (dirty || first > before) {
+    if (dirty || first > previousFirst) {
       batch.put(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY, counters());
       dirty = false;
     }
@@ -298,9 +317,9 @@ public final class ChangeLog {
   /**
    * Removes all records, as if they had been trimmed.
    *
-   * @return {@link #next}
+   * @return the counter that will be assigned to the next record
    */
-  public long forget(Batch batch) {
+  public long clear(Batch batch) {
     for (Segment segment : segments) {
       batch.delete(ColumnFamily.META, Keyspace.changeSegment(segment.first));
     }
@@ -313,7 +332,7 @@ public final class ChangeLog {
     return next;
   }
 
-  private boolean mustGo(Segment oldest, long timeMs, ChangeLimits limits) {
+  private boolean exceedsLimits(Segment oldest, long timeMs, ChangeLimits limits) {
     return next - first > limits.operations()
         || bytes > limits.bytes()
         || timeMs - oldest.lastTimeMs > limits.ageMs();

@@ -18,17 +18,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads of the change log. */
+/** Reads records from the change log. */
 public final class ChangeQuery {
   private static final long SUMMARY_BYTES = 1 << 20;
 
   private ChangeQuery() {}
 
   /**
-   * Records from a counter on, in order. Empty when there is none yet; when the first one is later
-   * than asked for, those between have been trimmed, since the state was taken maybe.
+   * Returns the records starting at {@code counter}, in order, or an empty list if there are none
+   * yet. If the first record returned has a higher counter than requested, the records in between
+   * were trimmed, possibly after the snapshot was taken.
    *
-   * @param byteBudget stops after the record that reaches it
+   * @param byteBudget a soft size limit; reading stops after the record that reaches it
    */
   public static List<ChangeRecord> from(
       StateReader state, long counter, int limit, long byteBudget) {
@@ -43,7 +44,7 @@ public final class ChangeQuery {
         limit,
         SUMMARY_BYTES,
         DiscardUnknownFieldsParser.wrap(ChangeSummaries.parser()),
-        all -> all.getChangesList().stream().map(ChangeQuery::expand).toList());
+        summaries -> summaries.getChangesList().stream().map(ChangeQuery::expand).toList());
   }
 
   private static Change expand(ChangeSummary summary) {
@@ -70,29 +71,30 @@ public final class ChangeQuery {
       Parser<T> parser,
       Function<T, List<Change>> unpack) {
     var records = new ArrayList<ChangeRecord>();
-    long[] left = {byteBudget};
-    // Starting below the first kept one would step over everything that was trimmed.
+    long[] remainingBytes = {byteBudget};
+    // Start at the first retained record to avoid iterating over trimmed data.
     long start = Math.max(counter, ChangeLog.load(state).first());
     if (limit > 0) {
-      // A record's key is the counter of the last change in it, so the first one found holds
-      // `start`.
+      // Changes are keyed by the counter of the last change in their entry, so the first key found
+      // covers `start`.
       state.scan(
           ColumnFamily.CHANGE,
           Keyspace.change(start),
           Bytes.EMPTY,
           (key, value) -> {
-            state.useBriefly(value.size());
+            state.reserveTransient(value.size());
             List<Change> changes = parse(key, value.bytes(), parser, unpack);
             long first = Keyspace.changeCounter(key) - changes.size() + 1;
             if (!records.isEmpty() && first > records.getLast().counter() + 1) {
-              // Files of what has been trimmed meanwhile are gone, and not the oldest first.
+              // A gap means that trimmed files were deleted during the scan, not necessarily
+              // oldest first. Start over after the gap.
               records.clear();
-              left[0] = byteBudget;
+              remainingBytes[0] = byteBudget;
             }
             for (int i = (int) Math.max(0, start - first); i < changes.size(); i++) {
               records.add(new ChangeRecord(first + i, changes.get(i)));
-              left[0] -= heapBytes(changes.get(i));
-              if (records.size() >= limit || left[0] <= 0) {
+              remainingBytes[0] -= heapBytes(changes.get(i));
+              if (records.size() >= limit || remainingBytes[0] <= 0) {
                 return false;
               }
             }
@@ -119,7 +121,10 @@ public final class ChangeQuery {
     }
   }
 
-  /** One change alone, as format 1 has it: its index, never 0, comes first. */
+  /**
+   * Returns whether the stored value is a single change, as written by disk format 1. Such a value
+   * starts with the index field, which is always present because it is never 0.
+   */
   private static boolean isSingle(Bytes stored) {
     return !stored.isEmpty() && stored.array()[0] == Change.INDEX_FIELD_NUMBER << 3;
   }

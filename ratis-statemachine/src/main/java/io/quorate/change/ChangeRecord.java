@@ -3,8 +3,8 @@ package io.quorate.change;
 import io.quorate.proto.internal.v1.Change;
 
 /**
- * One record of the change log.
+ * A record of the change log.
  *
- * @param counter its position; without gaps, from 1
+ * @param counter the position in the change log; counters start at 1 and have no gaps
  */
 public record ChangeRecord(long counter, Change change) {}

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Finds what an operation asked to delete but may not have found. Such a delete changes nothing,
- * but it supersedes an earlier write that was rolled back, so rollback replay must see it.
+ * Determines the keys and documents that an operation tried to delete but that may not have
+ * existed. Such a delete changes nothing, but it supersedes an earlier write that was rolled back,
+ * so the replay of rolled-back writes must see it.
  */
 public final class DeleteTargets {
   private DeleteTargets() {}

@@ -1,6 +1,7 @@
 /**
- * The change log: every effect in the order in which it happened, for watchers, feeds, mirrors and
- * archives. It is bounded, and trimming it is part of apply, so it is the same on every node.
+ * The change log, which records every state change in order for watches, change feeds, mirrors and
+ * archives. Its size is bounded. Trimming happens while entries are applied, so the change log is
+ * identical on all nodes.
  */
 @NullMarked
 package io.quorate.change;

@@ -22,13 +22,16 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes, the elections and the settings: reads and writes. */
+/**
+ * Reads and writes the replicated cluster metadata: registered nodes, election history, settings
+ * and the in-sync set.
+ */
 public final class ClusterTable {
-  /** Most elections kept. */
-  public static final int ELECTIONS = 1000;
+  /** The maximum number of election records retained. */
+  public static final int MAX_ELECTIONS = 1000;
 
-  /** Most ids kept of nodes that were removed; of older ones it is not known any more. */
-  public static final int REMOVED = 1000;
+  /** The maximum number of removed node IDs retained. Older removals are forgotten. */
+  public static final int MAX_REMOVED_IDS = 1000;
 
   private ClusterTable() {}
 
@@ -42,13 +45,13 @@ public final class ClusterTable {
   public static void forget(Command.ForgetNode node, Batch batch) {
     batch.delete(ColumnFamily.CLUSTER, Keyspace.node(node.id()));
     if (node.removed()) {
-      remember(Keyspace.removed(node.id()), batch);
+      recordRemoval(Keyspace.removed(node.id()), batch);
     }
   }
 
-  private static void remember(Bytes removed, Batch batch) {
+  private static void recordRemoval(Bytes removalKey, Batch batch) {
     byte[] at = ByteBuffer.allocate(8).putLong(batch.index()).array();
-    batch.put(ColumnFamily.CLUSTER, removed, Bytes.wrap(at));
+    batch.put(ColumnFamily.CLUSTER, removalKey, Bytes.wrap(at));
     record Removal(long index, Bytes key) {}
     var removals = new ArrayList<Removal>();
     batch.scanPrefix(
@@ -57,32 +60,35 @@ public final class ClusterTable {
         (key, value) ->
             removals.add(new Removal(ByteBuffer.wrap(value.bytes().array()).getLong(), key)));
     removals.sort(Comparator.comparingLong(Removal::index));
-    for (Removal old : removals.subList(0, Math.max(0, removals.size() - REMOVED))) {
+    for (Removal old : removals.subList(0, Math.max(0, removals.size() - MAX_REMOVED_IDS))) {
       batch.delete(ColumnFamily.CLUSTER, old.key());
     }
   }
 
-  /** Forgets everything but the settings: the state goes on in another cluster. */
-  public static void forgetMembers(Batch batch) {
+  /**
+   * Deletes all cluster metadata except the settings, so that the data can be used by a new
+   * cluster.
+   */
+  public static void clearMembership(Batch batch) {
     var keys = new ArrayList<Bytes>();
-    for (Bytes kind :
+    for (Bytes prefix :
         List.of(
             Keyspace.NODES,
             Keyspace.REMOVED,
             Keyspace.ELECTIONS,
             Keyspace.TERMS,
             Keyspace.REPLICAS_KEY)) {
-      batch.scanPrefix(ColumnFamily.CLUSTER, kind, (key, value) -> keys.add(key));
+      batch.scanPrefix(ColumnFamily.CLUSTER, prefix, (key, value) -> keys.add(key));
     }
     keys.forEach(key -> batch.delete(ColumnFamily.CLUSTER, key));
   }
 
-  /** Whether a node with this id was a member and was removed or replaced. */
+  /** Returns whether the node with this ID is a former member that was removed or replaced. */
   public static boolean isRemoved(String id, StateReader state) {
     return state.get(ColumnFamily.CLUSTER, Keyspace.removed(id)) != null;
   }
 
-  /** Every node that is known, by id. */
+  /** Returns all registered nodes, ordered by ID. */
   public static List<Command.RegisterNode> nodes(StateReader state) {
     var nodes = new ArrayList<Command.RegisterNode>();
     state.scanPrefix(
@@ -94,22 +100,26 @@ public final class ClusterTable {
   }
 
   /**
-   * Adds to the record of elections and forgets the oldest. What amends an earlier record stands
-   * beside it, and counts when they are read.
+   * Appends a record to the election history and deletes the oldest records beyond the limit. An
+   * amendment is stored as an additional record and supersedes the original when the history is
+   * read.
    *
-   * @param ordinal of the command in its entry
+   * @param ordinal the position of the command in its log entry
    */
   public static void recordElection(Command.RecordElection election, int ordinal, Batch batch) {
     Bytes record = Bytes.wrap(ClusterCodec.encode(election).toByteArray());
     batch.put(ColumnFamily.CLUSTER, Keyspace.election(batch.index(), ordinal), record);
     var keys = new ArrayList<Bytes>();
     batch.scanPrefix(ColumnFamily.CLUSTER, Keyspace.ELECTIONS, (key, value) -> keys.add(key));
-    for (Bytes old : keys.subList(0, Math.max(0, keys.size() - ELECTIONS))) {
+    for (Bytes old : keys.subList(0, Math.max(0, keys.size() - MAX_ELECTIONS))) {
       batch.delete(ColumnFamily.CLUSTER, old);
     }
   }
 
-  /** The last elections, newest first; of each term the last record. */
+  /**
+   * Returns the most recent elections, newest first. If a term has several records, only the latest
+   * is returned.
+   */
   public static List<Command.RecordElection> elections(StateReader state, int limit) {
     var byTerm = new TreeMap<Long, Command.RecordElection>();
     state.scanPrefix(
@@ -123,8 +133,8 @@ public final class ClusterTable {
     return byTerm.descendingMap().values().stream().limit(limit).toList();
   }
 
-  public static Settings configure(Command.Configure change, Settings present, Batch batch) {
-    Settings settings = present.with(change);
+  public static Settings configure(Command.Configure change, Settings current, Batch batch) {
+    Settings settings = current.with(change);
     Bytes stored = Bytes.wrap(ClusterCodec.encode(settings.asCommand()).toByteArray());
     batch.put(ColumnFamily.CLUSTER, Keyspace.SETTINGS_KEY, stored);
     return settings;
@@ -145,7 +155,10 @@ public final class ClusterTable {
     return replicas;
   }
 
-  /** Null = the group has no primary with replicas: it decides by majority. */
+  /**
+   * Returns the in-sync set, or null if the group commits by majority and not in a primary-replica
+   * mode.
+   */
   public static @Nullable ReplicaSet replicas(StateReader state) {
     Bytes stored = state.get(ColumnFamily.CLUSTER, Keyspace.REPLICAS_KEY);
     return stored == null ? null : ClusterCodec.decode(parse(SetReplicas.parser(), stored));
@@ -155,7 +168,7 @@ public final class ClusterTable {
     try {
       return parser.parseFrom(stored.array());
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptStateException("a record of the cluster cannot be read: " + e.getMessage());
+      throw new CorruptStateException("cannot decode a cluster metadata record: " + e.getMessage());
     }
   }
 }

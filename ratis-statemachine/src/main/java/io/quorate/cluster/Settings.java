@@ -3,14 +3,14 @@ package io.quorate.cluster;
 import io.quorate.command.Command;
 
 /**
- * Settings that apply depends on, so they are replicated.
+ * The settings that affect how log entries are applied, and must therefore be replicated.
  *
- * @param changeLogOperations most changes kept
- * @param changeLogBytes most bytes of changes kept
- * @param changeLogAgeMs how long changes are kept, in cluster time
- * @param sessionTtlMs how long a session lives without use
- * @param sessionMaxResults most results that a session's client may leave unacknowledged
- * @param sessionMaxBytes most bytes of them
+ * @param changeLogOperations the maximum number of changes retained in the change log
+ * @param changeLogBytes the maximum total size of the retained changes
+ * @param changeLogAgeMs how long changes are retained, in cluster time
+ * @param sessionTtlMs how long a session may be idle before it expires
+ * @param sessionMaxResults the maximum number of unacknowledged results per session
+ * @param sessionMaxBytes the maximum total size of the unacknowledged results per session
  */
 public record Settings(
     long changeLogOperations,
@@ -24,15 +24,18 @@ public record Settings(
   public static final Settings DEFAULT =
       new Settings(1_000_000, 256L << 20, DAY_MS, DAY_MS, 4096, 8L << 20);
 
-  /** With everything that the command sets; 0 leaves a setting as it is. */
+  /**
+   * Returns these settings with the command's values applied. A value of 0 leaves a setting
+   * unchanged.
+   */
   Settings with(Command.Configure change) {
     return new Settings(
-        pick(change.changeLogOperations(), changeLogOperations),
-        pick(change.changeLogBytes(), changeLogBytes),
-        pick(change.changeLogAgeMs(), changeLogAgeMs),
-        pick(change.sessionTtlMs(), sessionTtlMs),
-        (int) pick(change.sessionMaxResults(), sessionMaxResults),
-        pick(change.sessionMaxBytes(), sessionMaxBytes));
+        orCurrent(change.changeLogOperations(), changeLogOperations),
+        orCurrent(change.changeLogBytes(), changeLogBytes),
+        orCurrent(change.changeLogAgeMs(), changeLogAgeMs),
+        orCurrent(change.sessionTtlMs(), sessionTtlMs),
+        (int) orCurrent(change.sessionMaxResults(), sessionMaxResults),
+        orCurrent(change.sessionMaxBytes(), sessionMaxBytes));
   }
 
   Command.Configure asCommand() {
@@ -45,7 +48,7 @@ public record Settings(
         sessionMaxBytes);
   }
 
-  private static long pick(long changed, long present) {
-    return changed > 0 ? changed : present;
+  private static long orCurrent(long changed, long current) {
+    return changed > 0 ? changed : current;
   }
 }

@@ -12,22 +12,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which term wrote which entries: for each (epoch, term) the first index. It tells whether a
- * position that somebody was once given is on this log, or was lost with a leader. Immutable.
+ * Records the first log index of each (epoch, term) pair. The history determines whether a log
+ * position that was returned to a client is still part of this log or was lost in a leader change.
+ * Immutable.
  */
 public final class TermHistory {
-  /** Most terms kept; of what is older nothing is known. */
-  static final int TERMS = 10_000;
+  /** The maximum number of terms retained. Older terms are forgotten. */
+  static final int MAX_TERMS = 10_000;
 
   /**
-   * Each epoch begins so many terms further than the one before, so that no term is ever used
-   * twice: a log can then be told from that of another epoch by its terms alone.
+   * The number of terms reserved for each epoch. Because no term is used in two epochs, logs from
+   * different epochs can be distinguished by their terms alone.
    */
-  public static final long TERMS_OF_AN_EPOCH = Terms.PER_EPOCH;
+  public static final long TERMS_PER_EPOCH = Terms.PER_EPOCH;
 
   private record Start(long epoch, long term, long index) {}
 
-  private final List<Start> starts; // sorted by index, and so by epoch and term
+  private final List<Start> starts; // sorted by index, hence also by epoch and term
 
   private TermHistory(List<Start> starts) {
     this.starts = starts;
@@ -41,22 +42,25 @@ public final class TermHistory {
         (key, value) ->
             starts.add(
                 new Start(
-                    Keyspace.first(key),
-                    Keyspace.second(key),
+                    Keyspace.firstNumber(key),
+                    Keyspace.secondNumber(key),
                     ByteBuffer.wrap(value.bytes().array()).getLong())));
     return new TermHistory(starts);
   }
 
-  /** From 1. */
+  /** Returns the epoch that a term belongs to. Epochs start at 1. */
   public static long epochOf(long term) {
-    return 1 + term / TERMS_OF_AN_EPOCH;
+    return 1 + term / TERMS_PER_EPOCH;
   }
 
   public long epoch() {
     return starts.isEmpty() ? 1 : starts.getLast().epoch;
   }
 
-  /** The log entries with a term in the inclusive range, up to {@code lastIndex}. */
+  /**
+   * A range of log entries: those with a term from {@code firstTerm} to {@code lastTerm} inclusive
+   * and an index up to {@code lastIndex}.
+   */
   public record Span(long firstTerm, long lastTerm, long lastIndex) {}
 
   /**
@@ -80,18 +84,24 @@ public final class TermHistory {
     return spans;
   }
 
-  /** With an entry of this term; the same object when the term is known. */
+  /**
+   * Returns a history that includes an entry with the given term and index, or this instance if the
+   * term is not new.
+   */
   public TermHistory with(long term, long index) {
     if (!starts.isEmpty() && starts.getLast().term >= term) {
       return this;
     }
-    var longer =
-        new ArrayList<>(starts.subList(Math.max(0, starts.size() - TERMS + 1), starts.size()));
-    longer.add(new Start(epochOf(term), term, index));
-    return new TermHistory(longer);
+    var extended =
+        new ArrayList<>(starts.subList(Math.max(0, starts.size() - MAX_TERMS + 1), starts.size()));
+    extended.add(new Start(epochOf(term), term, index));
+    return new TermHistory(extended);
   }
 
-  /** Returns an index up to which no entry of this log comes after the given position. */
+  /**
+   * Returns the highest index, at most {@code index}, up to which this log has no entry with a term
+   * later than {@code term}.
+   */
   public long lastIndexUpTo(long term, long index) {
     return starts.stream()
         .filter(start -> start.term > term)
@@ -100,7 +110,7 @@ public final class TermHistory {
         .orElse(index);
   }
 
-  /** Adds to the batch what this has and the stored one has not. */
+  /** Adds to the batch the writes that turn the {@code stored} history into this one. */
   public void store(TermHistory stored, Batch batch) {
     if (this == stored) {
       return;
@@ -120,13 +130,14 @@ public final class TermHistory {
   }
 
   /**
-   * False when the entry at the index is known to be another one than (epoch, term) wrote: that one
-   * was lost. True of positions that this state cannot judge: before the oldest term kept, and
-   * beyond what it has applied unless the term is an old one.
+   * Returns whether the entry that (epoch, term) wrote at the index may be part of this log.
+   * Returns false only if that entry is known to have been lost. Positions that cannot be checked
+   * return true: those before the oldest retained term, and those beyond the applied index unless
+   * their term is already over.
    *
-   * @param appliedIndex how far this state has come
+   * @param appliedIndex the index of the last applied entry
    */
-  public boolean has(long epoch, long term, long index, long appliedIndex) {
+  public boolean mayContain(long epoch, long term, long index, long appliedIndex) {
     if (starts.isEmpty()) {
       return true;
     }

@@ -1,6 +1,6 @@
 /**
- * What all nodes know of the cluster: its nodes, settings, elections, and which term wrote which
- * entries.
+ * Replicated cluster metadata: the registered nodes, the settings, the election history, and the
+ * first log index of each term.
  */
 @NullMarked
 package io.quorate.cluster;

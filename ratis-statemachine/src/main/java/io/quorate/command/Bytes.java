@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * An immutable sequence of bytes, ordered as unsigned bytes (RocksDB's order). Whoever wraps an
- * array gives it away: nobody writes to it afterwards.
+ * An immutable byte string, compared lexicographically as unsigned bytes like RocksDB keys.
+ * Wrapping an array transfers ownership: the array must not be modified afterward.
  */
 public final class Bytes implements Comparable<Bytes> {
   public static final Bytes EMPTY = new Bytes(new byte[0]);
@@ -17,7 +17,7 @@ public final class Bytes implements Comparable<Bytes> {
     this.array = array;
   }
 
-  /** Takes the array over without a copy. */
+  /** Wraps the array without copying it. The caller must not modify the array afterward. */
   public static Bytes wrap(byte[] array) {
     return array.length == 0 ? EMPTY : new Bytes(array);
   }
@@ -26,7 +26,7 @@ public final class Bytes implements Comparable<Bytes> {
     return wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The wrapped array itself: read it, never write to it. */
+  /** Returns the backing array, which the caller must not modify. */
   public byte[] array() {
     return array;
   }
@@ -44,26 +44,26 @@ public final class Bytes implements Comparable<Bytes> {
         && Arrays.equals(array, 0, prefix.array.length, prefix.array, 0, prefix.array.length);
   }
 
-  /** These and then the others. */
-  public Bytes plus(Bytes others) {
-    byte[] all = Arrays.copyOf(array, array.length + others.array.length);
-    System.arraycopy(others.array, 0, all, array.length, others.array.length);
-    return wrap(all);
+  /** Returns these bytes followed by the given bytes. */
+  public Bytes concat(Bytes suffix) {
+    byte[] joined = Arrays.copyOf(array, array.length + suffix.array.length);
+    System.arraycopy(suffix.array, 0, joined, array.length, suffix.array.length);
+    return wrap(joined);
   }
 
-  /** All but the first {@code offset}. */
+  /** Returns a copy without the first {@code offset} bytes. */
   public Bytes from(int offset) {
     return wrap(Arrays.copyOfRange(array, offset, array.length));
   }
 
-  /** Read as UTF-8. */
+  /** Decodes the bytes as UTF-8. */
   public String utf8() {
     return new String(array, StandardCharsets.UTF_8);
   }
 
   /**
-   * The first key after every key that starts with this prefix; empty when there is none (all
-   * 0xff).
+   * Returns the smallest key that is greater than every key with this prefix, or empty if there is
+   * no such key because all bytes are 0xff.
    */
   public Bytes prefixEnd() {
     for (int i = array.length - 1; i >= 0; i--) {
@@ -91,7 +91,10 @@ public final class Bytes implements Comparable<Bytes> {
     return Arrays.hashCode(array);
   }
 
-  /** Text when it is printable ASCII, hex otherwise; at most 64 bytes of it. */
+  /**
+   * Formats at most the first 64 bytes, as text if they are printable ASCII and in hexadecimal
+   * otherwise.
+   */
   @Override
   public String toString() {
     int shown = Math.min(array.length, 64);

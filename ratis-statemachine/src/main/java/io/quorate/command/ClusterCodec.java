@@ -3,8 +3,8 @@ package io.quorate.command;
 import java.util.Set;
 
 /**
- * The commands that describe the cluster, to and from their wire form, in which they are stored as
- * well.
+ * Converts cluster metadata commands to and from protobuf. The same encoding is used in the Raft
+ * log and in the state machine's data.
  */
 public final class ClusterCodec {
   private ClusterCodec() {}
@@ -17,7 +17,7 @@ public final class ClusterCodec {
         .setRaft(node.raft())
         .setHttp(node.http())
         .setVersion(node.version())
-        .setIntended(node.intended())
+        .setIntended(node.intendedRole())
         .setJoining(node.joining())
         .build();
   }
@@ -36,13 +36,13 @@ public final class ClusterCodec {
 
   public static io.quorate.proto.internal.v1.RecordElection encode(
       Command.RecordElection election) {
-    ElectionDetails account = election.account();
+    ElectionDetails details = election.details();
     var wire = io.quorate.proto.internal.v1.RecordElection.newBuilder();
-    if (account.inheritedEntries() >= 0) {
-      wire.setInheritedEntries(account.inheritedEntries());
+    if (details.inheritedEntries() >= 0) {
+      wire.setInheritedEntries(details.inheritedEntries());
     }
-    if (account.unknownEntries() >= 0) {
-      wire.setUnknownEntries(account.unknownEntries());
+    if (details.unknownEntries() >= 0) {
+      wire.setUnknownEntries(details.unknownEntries());
     }
     return wire.setWallMs(election.wallMs())
         .setTerm(election.term())
@@ -53,9 +53,9 @@ public final class ClusterCodec {
         .setDetectedMs(election.detectedMs())
         .setElectedMs(election.electedMs())
         .setUnavailableMs(election.unavailableMs())
-        .setKind(account.kind())
-        .setVotes(account.votes())
-        .setReported(account.reported())
+        .setKind(details.kind())
+        .setVotes(details.votes())
+        .setReported(details.reported())
         .build();
   }
 
@@ -102,7 +102,7 @@ public final class ClusterCodec {
   public static io.quorate.proto.internal.v1.SetReplicas encode(ReplicaSet replicas) {
     return io.quorate.proto.internal.v1.SetReplicas.newBuilder()
         .setPrimary(replicas.primary())
-        .addAllMembers(replicas.members().stream().sorted().toList()) // the same bytes on all nodes
+        .addAllMembers(replicas.members().stream().sorted().toList()) // deterministic encoding
         .setRule(replicas.rule())
         .setMode(replicas.mode())
         .setSyncQuorum(replicas.syncQuorum())

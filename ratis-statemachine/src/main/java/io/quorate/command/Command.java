@@ -1,22 +1,31 @@
 package io.quorate.command;
 
 /**
- * Everything that can be in the log. The constructors check, so an invalid command cannot exist.
- * What a client may send is an {@link Operation}; the rest is proposed by the leader itself.
+ * A command in the Raft log. Constructors validate their arguments, so every instance is valid.
+ * Clients send {@link Operation}s; all other commands are proposed by the leader.
  */
 public sealed interface Command {
 
-  /** Sent by clients; its result is remembered when it comes with a session. */
+  /**
+   * A command sent by a client. If the operation belongs to a session, its result is recorded for
+   * deduplication.
+   */
   sealed interface Operation extends Command
       permits KvOperation, LeaseOperation, SessionOperation, DocumentOperation {}
 
-  /** The first {@link Entry#version} of entries that may hold it: older programs do not know it. */
-  default int since() {
+  /**
+   * Returns the lowest {@link Entry#version} that may contain this command. Releases that support
+   * only earlier versions cannot read it.
+   */
+  default int minEntryVersion() {
     return 1;
   }
 
-  /** Whether it is about keys, documents, leases or sessions, which a witness does not keep. */
-  default boolean isOfData() {
+  /**
+   * Returns whether the command concerns keys, documents, leases or sessions, none of which a
+   * witness stores.
+   */
+  default boolean isDataCommand() {
     return switch (this) {
       case Operation _, ExpireLeases _, ExpireSessions _, DeleteDropped _, DigestMark _ -> true;
       case RegisterNode _, ForgetNode _, RecordElection _, Configure _, SetReplicas _, Noop _ ->
@@ -24,25 +33,30 @@ public sealed interface Command {
     };
   }
 
-  /** Ends leases whose time (entry time) is past; deletes at most {@code limit} of their keys. */
+  /**
+   * Expires the leases whose deadline has passed as of the entry's time, and deletes at most {@code
+   * limit} of their keys.
+   */
   record ExpireLeases(int limit) implements Command {}
 
   record ExpireSessions(int limit) implements Command {}
 
-  /** Deletes at most {@code limit} documents of collections that were dropped. */
+  /** Deletes at most {@code limit} documents that belong to dropped collections. */
   record DeleteDropped(int limit) implements Command {
     @Override
-    public int since() {
+    public int minEntryVersion() {
       return Entry.DOCUMENTS;
     }
   }
 
   /**
-   * A node's name and addresses.
+   * Registers the name and addresses of a node.
    *
-   * @param id the Raft peer id
-   * @param intended "voter", "learner", or "witness": a voter that keeps the log and no data
-   * @param joining it was told the group and is not added to it yet
+   * @param id the Raft peer ID
+   * @param intendedRole the intended role: "voter", "learner" or "witness" (a voter that stores the
+   *     log but no data)
+   * @param joining whether the node has been told which group to join but has not been added to it
+   *     yet
    */
   record RegisterNode(
       String id,
@@ -51,20 +65,21 @@ public sealed interface Command {
       String raft,
       String http,
       String version,
-      String intended,
+      String intendedRole,
       boolean joining)
       implements Command {}
 
   /**
-   * Drops a node's entry.
+   * Deletes the registration of a node.
    *
-   * @param removed it was a member; the id is remembered as one that never becomes a member again
+   * @param removed whether the node was a member; if so, its ID is recorded so that it can never
+   *     rejoin
    */
   record ForgetNode(String id, boolean removed) implements Command {}
 
   /**
-   * Why and how leadership changed, as measured by the new leader; -1 = not measured. A later
-   * record of the same term amends it.
+   * Records the cause and timing of a leader change, as measured by the new leader. A duration of
+   * -1 means not measured. A later record for the same term amends this one.
    */
   record RecordElection(
       long wallMs,
@@ -76,13 +91,15 @@ public sealed interface Command {
       long detectedMs,
       long electedMs,
       long unavailableMs,
-      ElectionDetails account)
+      ElectionDetails details)
       implements Command {}
 
-  /** Every node records its digest root when it applies this. */
+  /**
+   * Makes every node record its digest root at this log index, so that replicas can be compared.
+   */
   record DigestMark() implements Command {}
 
-  /** Replicated settings; 0 = leave as it is. */
+  /** Changes the replicated settings. A value of 0 leaves a setting unchanged. */
   record Configure(
       long changeLogOperations,
       long changeLogBytes,
@@ -92,10 +109,10 @@ public sealed interface Command {
       long sessionMaxBytes)
       implements Command {}
 
-  /** Stands alone in its entry. */
+  /** Changes the in-sync set and its write quorum. Must be the only command in its log entry. */
   record SetReplicas(ReplicaSet replicas) implements Command {
     @Override
-    public int since() {
+    public int minEntryVersion() {
       return Entry.REPLICA_SETS;
     }
   }

@@ -4,13 +4,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One condition of a transaction. An absent key has version, create index, modify index and lease
- * 0; a comparison of its value fails.
+ * A condition of a transaction. For an absent key, the version, create index, modify index and
+ * lease ID are 0, and any comparison of the value fails.
  *
- * @param collection empty = of a key; else {@code key} is the id of a document in it, which has
- *     neither lease nor value
- * @param number what to compare a numeric target (or EXISTS, as 0 or 1) with
- * @param value what to compare VALUE with; null for every other target
+ * @param collection the collection in which {@code key} is a document ID, or empty to compare a
+ *     key; documents have neither a lease nor a value to compare
+ * @param number the operand for a numeric target; for {@code EXISTS}, 0 or 1
+ * @param value the operand for {@code VALUE}; null for all other targets
  */
 public record Compare(
     String collection,
@@ -35,33 +35,36 @@ public record Compare(
     GREATER
   }
 
-  /** Of a key. */
+  /** Creates a condition on a key, as opposed to a document. */
   public Compare(Bytes key, Target target, Relation relation, long number, @Nullable Bytes value) {
     this("", key, target, relation, number, value);
   }
 
   public Compare {
-    Limits.key(key);
+    Limits.checkKey(key);
     if (!collection.isEmpty()) {
-      DocumentValidator.collectionName(collection);
+      DocumentValidator.checkCollectionName(collection);
       if (target == Target.VALUE || target == Target.LEASE) {
-        throw new InvalidCommandException("a document has no " + target + " to compare");
+        throw new InvalidCommandException(
+            "cannot compare " + target + " of a document; only keys have one");
       }
     }
     if ((target == Target.VALUE) != (value != null)) {
       throw new InvalidCommandException(
-          "a comparison of " + target + (value == null ? " needs a value" : " takes no value"));
+          "a comparison of "
+              + target
+              + (value == null ? " requires a value" : " must not have a value"));
     }
     if (value != null) {
-      Limits.value(value);
+      Limits.checkValue(value);
     }
     if (number < 0) {
       throw new InvalidCommandException(
-          "a comparison with " + number + ": versions and indexes are not negative");
+          "cannot compare with " + number + "; versions and indexes are never negative");
     }
   }
 
-  /** The value of a comparison with target VALUE. */
+  /** Returns the operand of a comparison whose target is {@code VALUE}. */
   public Bytes requiredValue() {
     return Objects.requireNonNull(value);
   }

@@ -8,17 +8,23 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Estimates the heap that a protobuf message needs before it is decoded. Its encoded size says
- * little: a null in a list takes 2 bytes on the wire and more than 40 on the heap.
+ * Estimates how much heap a protobuf message will need, without decoding it. The encoded size is a
+ * poor guide: a null in a list takes 2 bytes on the wire but more than 40 on the heap.
  */
 public final class DecodedSize {
-  /** Heap per message or string, including the copy that validation or JSON conversion makes. */
+  /**
+   * The estimated heap per message or string, including the copy made by validation or JSON
+   * conversion.
+   */
   public static final int OBJECT_BYTES = 96;
 
-  /** An unknown field is kept in a map entry with several lists. */
+  /**
+   * The number of objects counted for an unknown field, which protobuf stores as a map entry with
+   * several lists.
+   */
   private static final int OBJECTS_PER_UNKNOWN_FIELD = 4;
 
-  /** The same as protobuf's recursion limit. */
+  /** The maximum nesting depth, equal to protobuf's recursion limit. */
   private static final int MAX_DEPTH = 100;
 
   private DecodedSize() {}

@@ -9,48 +9,50 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client does to collections and their documents, which are messages of document.proto in
- * the one form that {@link DocumentValidator} gives them.
+ * A client operation on collections or documents. Both are represented by messages from
+ * document.proto, normalized by {@link DocumentValidator}.
  */
 public sealed interface DocumentOperation extends Command.Operation {
-  /** The collection has neither create index nor document count. */
+  /**
+   * Creates a collection. The create index and document count of the given collection are cleared.
+   */
   record CreateCollection(Collection collection) implements DocumentOperation {
     public CreateCollection {
-      collection = DocumentValidator.of(collection);
+      collection = DocumentValidator.normalize(collection);
     }
 
     @Override
-    public int since() {
-      return collection.getTextsCount() > 0 ? Entry.TEXTS : Entry.DOCUMENTS;
+    public int minEntryVersion() {
+      return collection.getTextsCount() > 0 ? Entry.TEXT_FIELDS : Entry.DOCUMENTS;
     }
   }
 
   record DropCollection(String name) implements DocumentOperation {
     public DropCollection {
-      DocumentValidator.collectionName(name);
+      DocumentValidator.checkCollectionName(name);
     }
   }
 
   /**
-   * Writes the documents in order, all or none. An ID may repeat unless there is a precondition.
-   * The documents have no version and no indexes.
+   * Writes the documents atomically and in order. An ID may occur more than once unless there is a
+   * precondition. The version, create index and modify index of the given documents are cleared.
    */
   record Put(String collection, List<Document> documents, Precondition precondition)
       implements DocumentOperation, KvOperation.Step {
     public Put {
-      DocumentValidator.collectionName(collection);
-      documents = documents.stream().map(DocumentValidator::of).toList();
-      count(documents.size());
+      DocumentValidator.checkCollectionName(collection);
+      documents = documents.stream().map(DocumentValidator::normalize).toList();
+      checkCount(documents.size());
       String repeated = precondition.isNone() ? null : repeatedId(documents);
       if (repeated != null) {
         throw new InvalidCommandException(
             "document \"%s\" occurs twice; only an upsert may repeat an ID".formatted(repeated));
       }
-      size(bytes(documents));
+      checkSize(bytes(documents));
     }
 
     @Override
-    public int since() {
+    public int minEntryVersion() {
       return documents.isEmpty() || repeatedId(documents) != null
           ? Entry.FLEXIBLE_BATCHES
           : Entry.DOCUMENTS;
@@ -82,11 +84,11 @@ public sealed interface DocumentOperation extends Command.Operation {
   }
 
   /**
-   * Deletes those that exist and match the filter; an empty filter matches all. Nothing is deleted
-   * when one does not fulfil the precondition.
+   * Deletes the listed documents that exist and match the filter. An empty filter matches every
+   * document. If any document fails the precondition, nothing is deleted.
    *
-   * @param partial stop at the work limit and report the remaining IDs, instead of being rejected;
-   *     ignored in a transaction and with a precondition
+   * @param partial whether to stop at the work limit and report the remaining IDs instead of
+   *     rejecting the operation; ignored in a transaction or with a precondition
    */
   record Delete(
       String collection,
@@ -101,17 +103,17 @@ public sealed interface DocumentOperation extends Command.Operation {
     }
 
     public Delete {
-      DocumentValidator.collectionName(collection);
+      DocumentValidator.checkCollectionName(collection);
       ids = ids.stream().distinct().toList();
-      ids.forEach(DocumentValidator::documentId);
-      count(ids.size());
-      filter = DocumentValidator.of(filter, true);
+      ids.forEach(DocumentValidator::checkDocumentId);
+      checkCount(ids.size());
+      filter = DocumentValidator.normalize(filter, true);
       Filter.of(filter);
-      size(bytes(ids, filter));
+      checkSize(bytes(ids, filter));
     }
 
     @Override
-    public int since() {
+    public int minEntryVersion() {
       return ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS;
     }
 
@@ -131,23 +133,27 @@ public sealed interface DocumentOperation extends Command.Operation {
     }
   }
 
-  private static void size(int bytes) {
+  private static void checkSize(int bytes) {
     if (bytes > Limits.TRANSACTION_BYTES) {
       throw new TooLargeException(
-          "an operation on documents of %d bytes; at most %d are allowed"
+          "document operation has %d bytes, but at most %d are allowed; split it into smaller batches"
               .formatted(bytes, Limits.TRANSACTION_BYTES));
     }
   }
 
-  private static void count(int documents) {
+  private static void checkCount(int documents) {
     if (documents > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "an operation takes at most " + Limits.DOCUMENTS + " documents; found " + documents);
+          "operation has "
+              + documents
+              + " documents, but at most "
+              + Limits.DOCUMENTS
+              + " are allowed; split it into smaller batches");
     }
   }
 
   @Override
-  default int since() {
+  default int minEntryVersion() {
     return Entry.DOCUMENTS;
   }
 }

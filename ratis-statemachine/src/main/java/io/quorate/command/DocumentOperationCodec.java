@@ -3,7 +3,7 @@ package io.quorate.command;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.PutDocuments;
 
-/** Writes of documents to and from their wire form. */
+/** Converts document puts and deletes to and from protobuf. */
 final class DocumentOperationCodec {
   private DocumentOperationCodec() {}
 

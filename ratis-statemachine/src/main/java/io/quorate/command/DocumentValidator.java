@@ -13,50 +13,53 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Checks the messages that clients send about documents, and brings them into one form: fields by
- * name, nothing that this version does not know. So every node stores the same bytes, whatever the
- * version of its program.
+ * Validates the collections, documents and filters that clients send, and normalizes them by
+ * sorting fields by name and dropping unknown protobuf fields. As a result, all nodes store the
+ * same bytes regardless of their software version.
  */
 final class DocumentValidator {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,128}");
 
-  /** Of values in values: a filter in a list of a filter takes four. */
-  private static final int DEPTH = 4 * Filter.MOST_LEVELS;
+  /**
+   * The maximum nesting depth of values. Each filter nested in a list, as under {@code $and}, adds
+   * up to four levels.
+   */
+  private static final int MAX_DEPTH = 4 * Filter.MAX_LEVELS;
 
   private DocumentValidator() {}
 
-  static void collectionName(String name) {
+  static void checkCollectionName(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new InvalidCommandException(
-          "a collection's name is 1 to 128 letters, digits, or _ - . ; found \"%s\""
-              .formatted(shortened(name)));
+          "invalid collection name \"%s\"; use 1 to 128 letters, digits, '_', '-' or '.'"
+              .formatted(abbreviate(name)));
     }
   }
 
-  static void documentId(String id) {
-    text("a document's id", id, Limits.DOCUMENT_ID_BYTES);
+  static void checkDocumentId(String id) {
+    checkText("document ID", id, Limits.DOCUMENT_ID_BYTES);
   }
 
-  private static void fieldName(String name) {
-    text("the name of a metadata field", name, Limits.FIELD_NAME_BYTES);
+  private static void checkFieldName(String name) {
+    checkText("metadata field name", name, Limits.FIELD_NAME_BYTES);
   }
 
-  private static void text(String what, String text, int most) {
+  private static void checkText(String description, String text, int max) {
     if (text.isEmpty()) {
-      throw new InvalidCommandException(what + " must not be empty");
+      throw new InvalidCommandException(description + " must not be empty");
     }
-    int bytes = utf8Bytes(what, text);
-    if (bytes > most) {
+    int bytes = utf8Bytes(description, text);
+    if (bytes > max) {
       throw new TooLargeException(
-          "%s has %d bytes; at most %d are allowed".formatted(what, bytes, most));
+          "%s has %d bytes, but at most %d are allowed".formatted(description, bytes, max));
     }
   }
 
   /**
-   * Half a surrogate pair is no text, and would be something else to who reads it from the log than
-   * to who wrote it.
+   * Returns the length of the text in UTF-8. Rejects unpaired surrogates, which UTF-8 cannot
+   * encode: followers would decode a different string from the log than the leader proposed.
    */
-  private static int utf8Bytes(String what, String text) {
+  private static int utf8Bytes(String description, String text) {
     int bytes = 0;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -68,25 +71,26 @@ final class DocumentValidator {
         bytes += 4;
         i++;
       } else {
-        throw new InvalidCommandException(what + " is not Unicode text");
+        throw new InvalidCommandException(
+            description + " is not valid Unicode: it contains an unpaired surrogate");
       }
     }
     return bytes;
   }
 
-  static Collection of(Collection collection) {
-    collectionName(collection.getName());
+  static Collection normalize(Collection collection) {
+    checkCollectionName(collection.getName());
     if (collection.getDimension() < 0 || collection.getDimension() > Limits.DIMENSION) {
       throw new InvalidCommandException(
-          "vectors have 1 to %d dimensions, or a collection has none (0); found %s"
+          "vector dimension must be 1 to %d, or 0 for a collection without vectors; found %s"
               .formatted(Limits.DIMENSION, Integer.toUnsignedString(collection.getDimension())));
     }
     if (collection.getMetric() == Metric.UNRECOGNIZED) {
       throw new InvalidCommandException(
-          "metric " + collection.getMetricValue() + " is not known to this version");
+          "metric " + collection.getMetricValue() + " is not supported by this version");
     }
-    fieldNames("indexes", collection.getIndexesList(), Limits.FIELD_INDEXES);
-    fieldNames("text fields", collection.getTextsList(), Limits.TEXT_FIELDS);
+    checkFieldNames("indexes", collection.getIndexesList(), Limits.FIELD_INDEXES);
+    checkFieldNames("text fields", collection.getTextsList(), Limits.TEXT_FIELDS);
     return Collection.newBuilder()
         .setName(collection.getName())
         .setDimension(collection.getDimension())
@@ -96,17 +100,17 @@ final class DocumentValidator {
         .build();
   }
 
-  private static void fieldNames(String what, List<String> names, int most) {
-    if (new HashSet<>(names).size() < names.size() || names.size() > most) {
+  private static void checkFieldNames(String description, List<String> names, int max) {
+    if (new HashSet<>(names).size() < names.size() || names.size() > max) {
       throw new InvalidCommandException(
-          "a collection has at most %d %s, each of another name; found %s"
-              .formatted(most, what, names));
+          "a collection may have at most %d %s, and their names must be distinct; found %s"
+              .formatted(max, description, names));
     }
-    names.forEach(DocumentValidator::fieldName);
+    names.forEach(DocumentValidator::checkFieldName);
   }
 
-  static Document of(Document document) {
-    documentId(document.getId());
+  static Document normalize(Document document) {
+    checkDocumentId(document.getId());
     if (document.getVectorOmitted() || document.getMetadataOmitted()) {
       throw new InvalidCommandException(
           "document \"%s\" was read without its %s, which writing it back would erase; read the whole document first"
@@ -114,100 +118,102 @@ final class DocumentValidator {
     }
     if (document.getVectorCount() > Limits.DIMENSION) {
       throw new InvalidCommandException(
-          "the vector of document \"%s\" has %d dimensions; at most %d are allowed"
+          "the vector of document \"%s\" has %d dimensions, but at most %d are allowed"
               .formatted(document.getId(), document.getVectorCount(), Limits.DIMENSION));
     }
     for (int i = 0; i < document.getVectorCount(); i++) {
       if (!Float.isFinite(document.getVector(i))) {
         throw new InvalidCommandException(
-            "the vector of document \"%s\" must hold finite numbers; found %s at place %d"
+            "the vector of document \"%s\" must contain only finite numbers; found %s at position %d"
                 .formatted(document.getId(), document.getVector(i), i));
       }
     }
-    Document checked =
+    Document normalized =
         document.toBuilder()
             .setUnknownFields(Document.getDefaultInstance().getUnknownFields())
             .clearVersion()
             .clearCreateIndex()
             .clearModifyIndex()
-            .setMetadata(of(document.getMetadata(), false))
+            .setMetadata(normalize(document.getMetadata(), false))
             .build();
-    if (checked.getSerializedSize() > Limits.VALUE_BYTES) {
+    if (normalized.getSerializedSize() > Limits.VALUE_BYTES) {
       throw new TooLargeException(
-          "document \"%s\" has %d bytes; at most %d are allowed"
-              .formatted(document.getId(), checked.getSerializedSize(), Limits.VALUE_BYTES));
+          "document \"%s\" has %d bytes, but at most %d are allowed"
+              .formatted(document.getId(), normalized.getSerializedSize(), Limits.VALUE_BYTES));
     }
-    return checked;
+    return normalized;
   }
 
   /**
-   * Metadata, or a filter.
+   * Validates and normalizes document metadata or a filter.
    *
-   * @param objects values may be objects
+   * @param allowObjects whether values may be nested objects, which only filters allow
    */
-  static Fields of(Fields fields, boolean objects) {
-    return of(fields, objects, 0);
+  static Fields normalize(Fields fields, boolean allowObjects) {
+    return normalize(fields, allowObjects, 0);
   }
 
-  private static Fields of(Fields fields, boolean objects, int depth) {
+  private static Fields normalize(Fields fields, boolean allowObjects, int depth) {
     var sorted = new TreeMap<String, Field>();
     for (Field field : fields.getFieldsList()) {
-      fieldName(field.getName());
-      if (!objects && field.getName().startsWith("$")) {
+      checkFieldName(field.getName());
+      if (!allowObjects && field.getName().startsWith("$")) {
         throw new InvalidCommandException(
-            "a metadata field must not begin with $, as the words of a filter do; found \""
+            "a metadata field name must not begin with $, which is reserved for filter operators;"
+                + " found \""
                 + field.getName()
                 + "\"");
       }
-      Value value = of(field.getName(), field.getValue(), objects, true, depth + 1);
-      Field known = Field.newBuilder().setName(field.getName()).setValue(value).build();
-      if (sorted.put(field.getName(), known) != null) {
-        throw new InvalidCommandException("the field \"" + field.getName() + "\" is there twice");
+      Value value = normalize(field.getName(), field.getValue(), allowObjects, true, depth + 1);
+      Field normalized = Field.newBuilder().setName(field.getName()).setValue(value).build();
+      if (sorted.put(field.getName(), normalized) != null) {
+        throw new InvalidCommandException("duplicate field \"" + field.getName() + "\"");
       }
     }
     return Fields.newBuilder().addAllFields(sorted.values()).build();
   }
 
-  private static Value of(String name, Value value, boolean objects, boolean lists, int depth) {
-    if (depth > DEPTH) {
-      throw new InvalidCommandException("a filter has at most " + Filter.MOST_LEVELS + " levels");
+  private static Value normalize(
+      String name, Value value, boolean allowObjects, boolean allowLists, int depth) {
+    if (depth > MAX_DEPTH) {
+      throw new InvalidCommandException(
+          "a filter may be nested at most " + Filter.MAX_LEVELS + " levels deep");
     }
-    var known = Value.newBuilder();
+    var normalized = Value.newBuilder();
     switch (value.getKindCase()) {
       case TEXT -> {
         utf8Bytes("the value of \"" + name + "\"", value.getText());
-        known.setText(value.getText());
+        normalized.setText(value.getText());
       }
-      case INTEGER -> known.setInteger(value.getInteger());
+      case INTEGER -> normalized.setInteger(value.getInteger());
       case NUMBER -> {
         if (!Double.isFinite(value.getNumber())) {
           throw new InvalidCommandException(
-              "the field \"%s\" must be a finite number; found %s"
-                  .formatted(name, value.getNumber()));
+              "field \"%s\" must be a finite number; found %s".formatted(name, value.getNumber()));
         }
-        known.setNumber(value.getNumber() + 0.0); // -0.0 becomes 0.0
+        normalized.setNumber(value.getNumber() + 0.0); // -0.0 becomes 0.0
       }
-      case BOOLEAN -> known.setBoolean(value.getBoolean());
+      case BOOLEAN -> normalized.setBoolean(value.getBoolean());
       case LIST -> {
-        if (!lists) {
+        if (!allowLists) {
           throw new InvalidCommandException(
-              "the field \"" + name + "\" holds a list in a list; use one list");
+              "field \"" + name + "\" contains a nested list; use a flat list");
         }
-        if (!objects && value.getList().getValuesCount() > Limits.LIST_VALUES) {
+        if (!allowObjects && value.getList().getValuesCount() > Limits.LIST_VALUES) {
           throw new TooLargeException(
-              "the field \"%s\" has a list of %d values; at most %d are allowed"
+              "field \"%s\" has a list of %d values, but at most %d are allowed"
                   .formatted(name, value.getList().getValuesCount(), Limits.LIST_VALUES));
         }
         var list = Values.newBuilder();
-        for (Value each : value.getList().getValuesList()) {
-          list.addValues(of(name, each, objects, false, depth + 1));
+        for (Value element : value.getList().getValuesList()) {
+          list.addValues(normalize(name, element, allowObjects, false, depth + 1));
         }
-        known.setList(list);
+        normalized.setList(list);
       }
       case OBJECT -> {
-        if (!objects) {
+        if (!allowObjects) {
           throw new InvalidCommandException(
-              "the field \"%s\" holds an object; use a field for each of its values, such as \"%s.%s\""
+              "field \"%s\" contains a nested object; use a field for each of its values, such as \"%s.%s\""
                   .formatted(
                       name,
                       name,
@@ -216,19 +222,19 @@ final class DocumentValidator {
                           .map(Field::getName)
                           .orElse("x")));
         }
-        known.setObject(of(value.getObject(), true, depth + 1));
+        normalized.setObject(normalize(value.getObject(), true, depth + 1));
       }
       case KIND_NOT_SET -> {
         if (!value.getUnknownFields().isEmpty()) {
           throw new InvalidCommandException(
-              "the field \"" + name + "\" has a value of a kind that this version does not know");
+              "field \"" + name + "\" has a value type that this version does not support");
         }
       }
     }
-    return known.build();
+    return normalized.build();
   }
 
-  private static String shortened(String text) {
+  private static String abbreviate(String text) {
     return text.length() <= 64 ? text : text.substring(0, 64) + "…";
   }
 }

@@ -1,19 +1,20 @@
 package io.quorate.command;
 
 /**
- * What is known of an election beside its cause in words.
+ * Structured details of an election, which supplement the textual description of its cause.
  *
- * @param kind the measured cause in a word: process_gone, link_lost, pause, gc, disk_stall, asked,
- *     founded, restarted or unknown; empty = not recorded
- * @param votes voters known to have voted for the new leader, itself included; 0 = not known
- * @param inheritedEntries in the new leader's log at its election, and not known to it as
- *     committed; -1 = not known
- * @param unknownEntries of the old leader, whose callers it told that the outcome is not known; -1
- *     = it has not said
- * @param reported the old leader has said itself what it measured
+ * @param kind the measured cause: process_gone, link_lost, pause, gc, disk_stall, asked, founded,
+ *     restarted or unknown; empty if not recorded
+ * @param votes the number of voters known to have voted for the new leader, including the leader
+ *     itself; 0 if unknown
+ * @param inheritedEntries the number of entries in the new leader's log that it did not know to be
+ *     committed when it was elected; -1 if unknown
+ * @param unknownEntries the number of entries for which the old leader returned an unknown outcome
+ *     to clients; -1 if the old leader has not reported it
+ * @param reported whether the old leader has reported its own measurements
  */
 public record ElectionDetails(
     String kind, int votes, long inheritedEntries, long unknownEntries, boolean reported) {
-  /** Of a record that has none. */
+  /** The placeholder for an election that was recorded without details. */
   public static final ElectionDetails NONE = new ElectionDetails("", 0, -1, -1, false);
 }

@@ -3,51 +3,68 @@ package io.quorate.command;
 import java.util.List;
 
 /**
- * One log entry: commands of many clients, applied in order as one write batch.
+ * A Raft log entry: commands from any number of clients, applied in order as one write batch.
  *
- * @param version of the log's form and of what its commands mean, 1 to {@link #VERSION}
- * @param timeMs cluster time, stamped by the leader: never goes back within a log
- * @param wallMs the leader's wall clock, for display only
- * @param commands at most {@link Limits#ENTRY_COMMANDS}
- * @param tentative the leader may acknowledge plain puts before the entry is applied, so the work
- *     budget must not defer them
+ * @param version the version of the entry's format and of the semantics of its commands, 1 to
+ *     {@link #VERSION}
+ * @param timeMs the cluster time assigned by the leader, which never decreases within a log
+ * @param wallMs the leader's wall-clock time, for display only
+ * @param commands the commands, at most {@link Limits#ENTRY_COMMANDS}
+ * @param tentative whether the leader may acknowledge plain puts before the entry is applied, in
+ *     which case the work budget must not defer them
  */
 public record Entry(
     int version, long timeMs, long wallMs, List<ProposedCommand> commands, boolean tentative) {
   /**
-   * The newest version; raised when an older program would compute another state from an entry.
-   * What entries of an older one mean never changes: nodes must agree on it.
+   * The latest entry version. Increment it whenever an older release would compute a different
+   * state from an entry. The semantics of existing versions must never change, because all nodes
+   * must agree on them.
    */
   public static final int VERSION = 7;
 
-  /** From this version on, what an entry records for a session is one record. */
-  public static final int RESULTS_TOGETHER = 2;
+  /**
+   * The first entry version in which all results that an entry produces for a session are stored in
+   * one record.
+   */
+  public static final int RESULTS_PER_ENTRY = 2;
 
-  /** From this version on, a session has the id that its command names. */
-  public static final int SESSION_IDS_NAMED = 3;
+  /**
+   * The first entry version in which the command that opens a session may specify the session ID.
+   */
+  public static final int EXPLICIT_SESSION_IDS = 3;
 
-  /** From this version on, an entry may say who belongs to a group with one primary. */
+  /** The first entry version that can define the in-sync set of a primary-replica group. */
   public static final int REPLICA_SETS = 4;
 
-  /** From this version on, an entry may hold collections and documents. */
+  /** The first entry version that supports collections and documents. */
   public static final int DOCUMENTS = 5;
 
-  /** From this version on, a collection may have text fields. */
-  public static final int TEXTS = 6;
+  /** The first entry version in which a collection may have text fields. */
+  public static final int TEXT_FIELDS = 6;
 
-  /** From this version on, the work that an entry does is limited by a budget (design 035). */
+  /**
+   * The first entry version in which the work of applying an entry is limited by a budget (design
+   * 035).
+   */
   public static final int BOUNDED_WORK = 7;
 
-  /** From this version on, a document batch may be empty, and an upsert may repeat an ID. */
+  /**
+   * The first entry version in which a document batch may be empty and an upsert may repeat an ID.
+   */
   public static final int FLEXIBLE_BATCHES = 7;
 
-  /** From this version on, the change log records deletes of absent keys and documents. */
+  /**
+   * The first entry version in which the change log records deletes of absent keys and documents.
+   */
   public static final int DELETE_TARGETS = 7;
 
-  /** From this version on, a new collection with text fields uses text analyzer 2. */
+  /** The first entry version in which a new collection with text fields uses text analyzer 2. */
   public static final int TEXT_ANALYZER_2 = 7;
 
-  /** Members that apply this version obey the replication mode that an epoch records. */
+  /**
+   * The first entry version that implies a member follows the replication mode recorded in the
+   * epoch.
+   */
   public static final int RECORDED_MODE = 7;
 
   public Entry {
@@ -57,39 +74,42 @@ public record Entry(
     commands = List.copyOf(commands);
     if (commands.size() > Limits.ENTRY_COMMANDS) {
       throw new TooLargeException(
-          "entry of "
+          "log entry has "
               + commands.size()
-              + " commands; at most "
+              + " commands, but at most "
               + Limits.ENTRY_COMMANDS
               + " are allowed");
     }
     for (ProposedCommand proposed : commands) {
-      if (version < proposed.command().since()) {
+      if (version < proposed.command().minEntryVersion()) {
         throw new InvalidCommandException(
-            "an entry of version %d cannot hold %s"
+            "a log entry of version %d cannot contain the command %s"
                 .formatted(version, proposed.command().getClass().getSimpleName()));
       }
     }
   }
 
   /**
-   * What a member takes of it that keeps no data: who belongs to the cluster, and its settings. The
-   * same where there is nothing else.
+   * Returns the part of this entry that a witness applies: the commands for cluster membership and
+   * settings. Returns this entry if it has no other commands.
    */
   public Entry withoutData() {
-    List<ProposedCommand> rest =
-        commands.stream().filter(proposed -> !proposed.command().isOfData()).toList();
-    return rest.size() == commands.size()
+    List<ProposedCommand> clusterCommands =
+        commands.stream().filter(proposed -> !proposed.command().isDataCommand()).toList();
+    return clusterCommands.size() == commands.size()
         ? this
-        : new Entry(version, timeMs, wallMs, rest, tentative);
+        : new Entry(version, timeMs, wallMs, clusterCommands, tentative);
   }
 
-  /** An entry of today, where everybody who applies it is of today. */
+  /**
+   * Creates an entry of the latest version. Use only if every node that applies the entry supports
+   * that version.
+   */
   public Entry(long timeMs, long wallMs, List<ProposedCommand> commands) {
     this(VERSION, timeMs, wallMs, commands);
   }
 
-  /** Creates an entry of which no command is acknowledged before it is applied. */
+  /** Creates an entry whose commands are acknowledged only after they are applied. */
   public Entry(int version, long timeMs, long wallMs, List<ProposedCommand> commands) {
     this(version, timeMs, wallMs, commands, false);
   }

@@ -7,7 +7,10 @@ import io.quorate.proto.internal.v1.LogEntry;
 import java.io.IOException;
 import java.util.ArrayList;
 
-/** {@link Entry} to and from the bytes in the Raft log: a {@code LogEntry} of log.proto. */
+/**
+ * Converts an {@link Entry} to and from the bytes stored in the Raft log, a {@code LogEntry}
+ * message from log.proto.
+ */
 public final class EntryCodec {
   private EntryCodec() {}
 
@@ -25,27 +28,30 @@ public final class EntryCodec {
   }
 
   /**
-   * Reads an entry and checks every command in it.
+   * Decodes an entry and validates all of its commands.
    *
-   * @throws UnknownEntryVersionException it was written by a newer program
-   * @throws InvalidCommandException it is not an entry, or holds a command that cannot exist
+   * @throws UnknownEntryVersionException if the entry was written by a newer release
+   * @throws InvalidCommandException if the bytes are malformed or contain an invalid command
    */
   public static Entry decode(byte[] bytes) {
     return decode(bytes, 0, bytes.length);
   }
 
-  /** The same for a part of an array that nobody writes to any more. */
+  /**
+   * Decodes and validates an entry from part of an array. The array must not be modified afterward.
+   */
   public static Entry decode(byte[] bytes, int offset, int length) {
     LogEntry wire;
     try {
-      // Keys and values are copied once, when they are taken from the message, not before.
+      // Alias the input so that keys and values are copied only once, when they are extracted from
+      // the message.
       CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes, offset, length).newCodedInput();
       in.enableAliasing(true);
       wire = LogEntry.parseFrom(in);
       in.checkLastTagWas(0);
     } catch (IOException e) {
       throw new InvalidCommandException(
-          "log entry of " + length + " bytes cannot be read: " + e.getMessage());
+          "cannot decode a log entry of " + length + " bytes: " + e.getMessage());
     }
     if (wire.getVersion() < 1 || wire.getVersion() > Entry.VERSION) {
       throw new UnknownEntryVersionException(wire.getVersion());
@@ -106,7 +112,7 @@ public final class EntryCodec {
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
       case KIND_NOT_SET ->
           throw new InvalidCommandException(
-              "a log command is empty, or of a kind that this version does not know");
+              "log command is empty or has a type that this version does not support");
     };
   }
 }

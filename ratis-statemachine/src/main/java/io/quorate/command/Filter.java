@@ -10,15 +10,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tells which documents are meant, by their metadata; document.proto has the language. The same on
- * every node, since deletes are decided by it.
+ * A predicate on document metadata. The filter language is specified in document.proto. Evaluation
+ * must be identical on all nodes, because filters decide which documents a delete removes.
  */
 public sealed interface Filter {
-  int MOST_LEVELS = 8;
-  int MOST_COMPARISONS = 256;
+  int MAX_LEVELS = 8;
+  int MAX_COMPARISONS = 256;
 
-  /** In all lists of a filter together. */
-  int MOST_VALUES = 1000;
+  /** The maximum total number of values in all lists of a filter. */
+  int MAX_VALUES = 1000;
 
   default boolean matches(Fields metadata) {
     return matches(new SortedFields(metadata));
@@ -36,19 +36,22 @@ public sealed interface Filter {
     };
   }
 
-  /** Comparisons that every match fulfils; there may be more. */
-  List<Comparison> required();
+  /**
+   * Returns comparisons that every matching document satisfies. They are necessary for a match but
+   * not always sufficient.
+   */
+  List<Comparison> requiredComparisons();
 
   /**
-   * An empty one matches everything.
+   * Parses a filter. An empty filter matches every document.
    *
-   * @throws InvalidCommandException it is none
+   * @throws InvalidCommandException if the fields are not a valid filter
    */
   static Filter of(Fields filter) {
-    return new FilterParser().all(DocumentValidator.of(filter, true), 0);
+    return new FilterParser().parse(DocumentValidator.normalize(filter, true), 0);
   }
 
-  /** What a field is asked. */
+  /** A comparison operator that a filter applies to a metadata field. */
   enum Operator {
     EQ,
     NE,
@@ -61,26 +64,26 @@ public sealed interface Filter {
     EXISTS,
     ALL;
 
-    private final String word = "$" + name().toLowerCase(Locale.ROOT);
+    private final String token = "$" + name().toLowerCase(Locale.ROOT);
 
-    /** As filters have it. */
-    String word() {
-      return word;
+    /** Returns the operator as it is written in a filter, such as {@code $gte}. */
+    String token() {
+      return token;
     }
 
-    static Operator of(String field, String word) {
+    static Operator of(String field, String token) {
       return Arrays.stream(values())
-          .filter(each -> each.word.equals(word))
+          .filter(candidate -> candidate.token.equals(token))
           .findFirst()
           .orElseThrow(
               () ->
                   new InvalidCommandException(
-                      "the filter asks \"%s\" for \"%s\"; it may ask for %s"
+                      "filter on field \"%s\" has unknown operator \"%s\"; use one of %s"
                           .formatted(
                               field,
-                              word,
+                              token,
                               Arrays.stream(values())
-                                  .map(each -> each.word)
+                                  .map(candidate -> candidate.token)
                                   .collect(Collectors.joining(", ")))));
     }
 
@@ -89,7 +92,7 @@ public sealed interface Filter {
     }
   }
 
-  /** All hold. */
+  /** Matches if all parts match. */
   record And(List<Filter> parts) implements Filter {
     @Override
     public boolean matches(SortedFields metadata) {
@@ -102,12 +105,12 @@ public sealed interface Filter {
     }
 
     @Override
-    public List<Comparison> required() {
-      return parts.stream().flatMap(part -> part.required().stream()).toList();
+    public List<Comparison> requiredComparisons() {
+      return parts.stream().flatMap(part -> part.requiredComparisons().stream()).toList();
     }
   }
 
-  /** One holds, at least. */
+  /** Matches if at least one part matches. */
   record Or(List<Filter> parts) implements Filter {
     @Override
     public boolean matches(SortedFields metadata) {
@@ -120,12 +123,12 @@ public sealed interface Filter {
     }
 
     @Override
-    public List<Comparison> required() {
+    public List<Comparison> requiredComparisons() {
       return List.of();
     }
   }
 
-  /** It does not hold. */
+  /** Matches if the nested filter does not match. */
   record Not(Filter part) implements Filter {
     @Override
     public boolean matches(SortedFields metadata) {
@@ -133,15 +136,16 @@ public sealed interface Filter {
     }
 
     @Override
-    public List<Comparison> required() {
+    public List<Comparison> requiredComparisons() {
       return List.of();
     }
   }
 
   /**
-   * Of a field with single values.
+   * Compares a metadata field with scalar values.
    *
-   * @param values in their order, each once; one, but for IN, NIN and ALL
+   * @param values the operands, sorted and without duplicates; exactly one except for {@code IN},
+   *     {@code NIN} and {@code ALL}
    */
   record Comparison(String field, Operator operator, List<Value> values) implements Filter {
     public Comparison {
@@ -152,38 +156,44 @@ public sealed interface Filter {
     public boolean matches(SortedFields metadata) {
       List<Value> found = metadata.values(field);
       return switch (operator) {
-        case EQ, IN -> found != null && inCommon(found) > 0;
-        case NE, NIN -> found == null || inCommon(found) == 0;
-        case GT, GTE, LT, LTE -> found != null && orders(found);
+        case EQ, IN -> found != null && countCommon(found) > 0;
+        case NE, NIN -> found == null || countCommon(found) == 0;
+        case GT, GTE, LT, LTE -> found != null && anyInRange(found);
         case EXISTS -> (found != null) == values.getFirst().getBoolean();
-        case ALL -> found != null && inCommon(found) == values.size();
+        case ALL -> found != null && countCommon(found) == values.size();
       };
     }
 
-    private int inCommon(List<Value> found) {
-      boolean fewer = found.size() < values.size();
+    private int countCommon(List<Value> found) {
+      boolean foundIsSmaller = found.size() < values.size();
       int common = 0;
-      for (Value each : fewer ? found : values) {
-        common += Collections.binarySearch(fewer ? values : found, each, Values.ORDER) >= 0 ? 1 : 0;
+      for (Value candidate : foundIsSmaller ? found : values) {
+        common +=
+            Collections.binarySearch(foundIsSmaller ? values : found, candidate, Values.ORDER) >= 0
+                ? 1
+                : 0;
       }
       return common;
     }
 
-    /** Values of one kind lie together, so the one next to the bound decides. */
-    private boolean orders(List<Value> found) {
+    /**
+     * Returns whether any of the sorted values satisfies the range operator. Values of the same
+     * type are adjacent, so only the neighbor of the bound needs to be checked.
+     */
+    private boolean anyInRange(List<Value> found) {
       Value bound = values.getFirst();
-      int place = Collections.binarySearch(found, bound, Values.ORDER);
-      if (place >= 0 && (operator == Operator.GTE || operator == Operator.LTE)) {
+      int position = Collections.binarySearch(found, bound, Values.ORDER);
+      if (position >= 0 && (operator == Operator.GTE || operator == Operator.LTE)) {
         return true;
       }
-      int above = place >= 0 ? place + 1 : -place - 1;
-      int below = place >= 0 ? place - 1 : above - 1;
+      int above = position >= 0 ? position + 1 : -position - 1;
+      int below = position >= 0 ? position - 1 : above - 1;
       int next = operator == Operator.GT || operator == Operator.GTE ? above : below;
-      return next >= 0 && next < found.size() && Values.areAlike(found.get(next), bound);
+      return next >= 0 && next < found.size() && Values.haveSameType(found.get(next), bound);
     }
 
     @Override
-    public List<Comparison> required() {
+    public List<Comparison> requiredComparisons() {
       return List.of(this);
     }
   }

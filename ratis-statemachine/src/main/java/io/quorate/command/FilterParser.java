@@ -6,31 +6,32 @@ import io.quorate.proto.v1.Value;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads one {@link Filter}. */
+/** Parses a {@link Filter} and enforces its size limits. An instance parses a single filter. */
 final class FilterParser {
   private int comparisons;
   private int values;
 
-  Filter all(Fields fields, int level) {
-    if (level >= Filter.MOST_LEVELS) {
-      throw new InvalidCommandException("a filter has at most " + Filter.MOST_LEVELS + " levels");
+  Filter parse(Fields fields, int level) {
+    if (level >= Filter.MAX_LEVELS) {
+      throw new InvalidCommandException(
+          "a filter may be nested at most " + Filter.MAX_LEVELS + " levels deep");
     }
     var parts = new ArrayList<Filter>();
     for (Field field : fields.getFieldsList()) {
       String name = field.getName();
       Value value = field.getValue();
       switch (name) {
-        case "$and" -> parts.add(new Filter.And(filters(name, value, level)));
-        case "$or" -> parts.add(new Filter.Or(filters(name, value, level)));
-        case "$not" -> parts.add(new Filter.Not(filter(name, value, level)));
+        case "$and" -> parts.add(new Filter.And(parseList(name, value, level)));
+        case "$or" -> parts.add(new Filter.Or(parseList(name, value, level)));
+        case "$not" -> parts.add(new Filter.Not(parseNested(name, value, level)));
         default -> {
           if (name.startsWith("$")) {
             throw new InvalidCommandException(
-                "\"%s\" joins no filters; $and, $or and $not do".formatted(name));
+                "unknown logical operator \"%s\"; use $and, $or or $not".formatted(name));
           }
           if (value.hasObject() && value.getObject().getFieldsCount() == 0) {
             throw new InvalidCommandException(
-                "the filter asks \"%s\" nothing; {\"%s\": {\"$exists\": true}} asks whether it is there"
+                "filter on field \"%s\" has no operator; to test whether the field exists, use {\"%s\": {\"$exists\": true}}"
                     .formatted(name, name));
           }
           if (value.hasObject()) {
@@ -38,14 +39,14 @@ final class FilterParser {
                 .getObject()
                 .getFieldsList()
                 .forEach(
-                    asked ->
+                    condition ->
                         parts.add(
-                            comparison(
+                            parseComparison(
                                 name,
-                                Filter.Operator.of(name, asked.getName()),
-                                asked.getValue())));
+                                Filter.Operator.of(name, condition.getName()),
+                                condition.getValue())));
           } else {
-            parts.add(comparison(name, Filter.Operator.EQ, value));
+            parts.add(parseComparison(name, Filter.Operator.EQ, value));
           }
         }
       }
@@ -53,50 +54,55 @@ final class FilterParser {
     return parts.size() == 1 ? parts.getFirst() : new Filter.And(List.copyOf(parts));
   }
 
-  private List<Filter> filters(String word, Value value, int level) {
+  private List<Filter> parseList(String operatorName, Value value, int level) {
     if (!value.hasList() || value.getList().getValuesCount() == 0) {
       throw new InvalidCommandException(
-          "\"%s\" takes a list of filters, such as [{\"a\": 1}, {\"b\": 2}]".formatted(word));
+          "\"%s\" requires a list of filters, such as [{\"a\": 1}, {\"b\": 2}]"
+              .formatted(operatorName));
     }
-    return value.getList().getValuesList().stream().map(each -> filter(word, each, level)).toList();
+    return value.getList().getValuesList().stream()
+        .map(element -> parseNested(operatorName, element, level))
+        .toList();
   }
 
-  private Filter filter(String word, Value value, int level) {
+  private Filter parseNested(String operatorName, Value value, int level) {
     if (!value.hasObject()) {
-      throw new InvalidCommandException("\"%s\" takes filters, such as {\"a\": 1}".formatted(word));
+      throw new InvalidCommandException(
+          "\"%s\" requires filter objects, such as {\"a\": 1}".formatted(operatorName));
     }
-    return all(value.getObject(), level + 1);
+    return parse(value.getObject(), level + 1);
   }
 
-  private Filter.Comparison comparison(String field, Filter.Operator operator, Value value) {
-    if (++comparisons > Filter.MOST_COMPARISONS) {
+  private Filter.Comparison parseComparison(String field, Filter.Operator operator, Value value) {
+    if (++comparisons > Filter.MAX_COMPARISONS) {
       throw new InvalidCommandException(
-          "a filter has at most " + Filter.MOST_COMPARISONS + " comparisons");
+          "a filter may have at most " + Filter.MAX_COMPARISONS + " comparisons");
     }
-    boolean fits =
+    boolean validType =
         switch (operator) {
           case EXISTS -> value.hasBoolean();
           case IN, NIN, ALL -> value.hasList();
           default -> !value.hasList();
         };
-    List<Value> wanted = Values.each(value);
+    List<Value> operands = Values.elements(value);
     if (value.hasList()) {
-      values += wanted.size();
+      values += operands.size();
     }
-    if (values > Filter.MOST_VALUES) {
+    if (values > Filter.MAX_VALUES) {
       throw new InvalidCommandException(
-          "the lists of a filter have at most " + Filter.MOST_VALUES + " values");
+          "the lists in a filter may have at most " + Filter.MAX_VALUES + " values in total");
     }
-    if (!fits || wanted.stream().anyMatch(each -> each.hasObject() || each.hasList())) {
+    if (!validType
+        || operands.stream().anyMatch(element -> element.hasObject() || element.hasList())) {
       throw new InvalidCommandException(
-          "%s of \"%s\" takes %s"
+          "%s on field \"%s\" requires %s"
               .formatted(
-                  operator.word(),
+                  operator.token(),
                   field,
                   operator == Filter.Operator.EXISTS
                       ? "true or false"
-                      : operator.takesList() ? "a list of values" : "one value"));
+                      : operator.takesList() ? "a list of values" : "a single value"));
     }
-    return new Filter.Comparison(field, operator, wanted);
+    return new Filter.Comparison(field, operator, operands);
   }
 }

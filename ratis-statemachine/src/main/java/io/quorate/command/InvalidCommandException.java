@@ -1,7 +1,8 @@
 package io.quorate.command;
 
 /**
- * The command can never succeed as it is: thrown where it is built, so an invalid one cannot exist.
+ * Thrown if a command is invalid and can never succeed. Commands are validated on construction, so
+ * no invalid instance exists.
  */
 public class InvalidCommandException extends RuntimeException {
   private static final long serialVersionUID = 1;

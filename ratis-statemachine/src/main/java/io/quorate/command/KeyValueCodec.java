@@ -3,7 +3,7 @@ package io.quorate.command;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 
-/** {@link KeyValue} and {@link Bytes} to and from their wire form. */
+/** Converts {@link KeyValue} and {@link Bytes} to and from protobuf. */
 public final class KeyValueCodec {
   private KeyValueCodec() {}
 
@@ -28,7 +28,7 @@ public final class KeyValueCodec {
         wire.getLeaseId());
   }
 
-  /** Without a copy: both sides are immutable. */
+  /** Wraps the bytes without copying them, which is safe because both types are immutable. */
   public static ByteString wire(Bytes bytes) {
     return UnsafeByteOperations.unsafeWrap(bytes.array());
   }

@@ -3,19 +3,22 @@ package io.quorate.command;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a client does to keys. */
+/** A client operation on keys. */
 public sealed interface KvOperation extends Command.Operation {
-  /** May stand in a branch of a transaction. */
+  /** An operation that may appear in a branch of a transaction. */
   sealed interface Step
       permits Put, Delete, DeleteRange, Get, DocumentOperation.Put, DocumentOperation.Delete {
-    /** What it is about, and what it writes. */
+    /**
+     * Returns the size in bytes of the keys, IDs and data in this step, which counts toward the
+     * transaction size limit.
+     */
     int bytes();
 
     default Precondition precondition() {
       return Precondition.NONE;
     }
 
-    /** That it writes or deletes. */
+    /** Returns the number of documents that this step writes or deletes. */
     default int documentCount() {
       return 0;
     }
@@ -25,10 +28,10 @@ public sealed interface KvOperation extends Command.Operation {
       Bytes key, Bytes value, Precondition precondition, long leaseId, boolean returnPrevious)
       implements KvOperation, Step {
     public Put {
-      Limits.key(key);
-      Limits.value(value);
+      Limits.checkKey(key);
+      Limits.checkValue(value);
       if (leaseId < 0) {
-        throw new InvalidCommandException("lease ids are positive; found " + leaseId);
+        throw new InvalidCommandException("lease ID must be positive; found " + leaseId);
       }
     }
 
@@ -36,7 +39,10 @@ public sealed interface KvOperation extends Command.Operation {
       this(key, value, Precondition.NONE, 0, false);
     }
 
-    /** Returns whether no stored key or lease can make this put fail or appear in its result. */
+    /**
+     * Returns whether this put has no precondition and no lease and does not return the previous
+     * value, so that stored keys and leases cannot make it fail.
+     */
     public boolean isPlain() {
       return precondition.isNone() && leaseId == 0 && !returnPrevious;
     }
@@ -50,7 +56,7 @@ public sealed interface KvOperation extends Command.Operation {
   record Delete(Bytes key, Precondition precondition, boolean returnPrevious)
       implements KvOperation, Step {
     public Delete {
-      Limits.key(key);
+      Limits.checkKey(key);
     }
 
     public Delete(Bytes key) {
@@ -63,7 +69,10 @@ public sealed interface KvOperation extends Command.Operation {
     }
   }
 
-  /** Deletes the first {@code limit} keys of [start, end); an empty end means to the last key. */
+  /**
+   * Deletes the first {@code limit} keys in [start, end). An empty {@code end} means no upper
+   * bound.
+   */
   record DeleteRange(Bytes start, Bytes end, int limit) implements KvOperation, Step {
     public DeleteRange {
       if (limit < 1 || limit > Limits.KEYS_PER_CHUNK) {
@@ -71,7 +80,8 @@ public sealed interface KvOperation extends Command.Operation {
             "delete-range limit must be 1 to " + Limits.KEYS_PER_CHUNK + "; found " + limit);
       }
       if (start.size() > Limits.KEY_BYTES || end.size() > Limits.KEY_BYTES) {
-        throw new TooLargeException("a range bound is over " + Limits.KEY_BYTES + " bytes");
+        throw new TooLargeException(
+            "range start or end is longer than " + Limits.KEY_BYTES + " bytes");
       }
       if (!end.isEmpty() && start.compareTo(end) >= 0) {
         throw new InvalidCommandException(
@@ -85,10 +95,10 @@ public sealed interface KvOperation extends Command.Operation {
     }
   }
 
-  /** A read inside a transaction; it never stands alone in the log. */
+  /** Reads a key inside a transaction. A get never appears in the log as a command of its own. */
   record Get(Bytes key) implements Step {
     public Get {
-      Limits.key(key);
+      Limits.checkKey(key);
     }
 
     @Override
@@ -98,8 +108,8 @@ public sealed interface KvOperation extends Command.Operation {
   }
 
   /**
-   * If all compares hold, {@code then}, else {@code otherwise}; atomic. Steps see the effects of
-   * earlier steps.
+   * Atomically runs the {@code then} steps if all compares succeed, and the {@code otherwise} steps
+   * if any fails. Each step sees the effects of earlier steps.
    */
   record Transaction(List<Compare> compares, List<Step> then, List<Step> otherwise)
       implements KvOperation {
@@ -113,9 +123,9 @@ public sealed interface KvOperation extends Command.Operation {
       }
       if (operations > Limits.TRANSACTION_OPERATIONS) {
         throw new TooLargeException(
-            "transaction of "
+            "transaction has "
                 + operations
-                + " compares and operations; at most "
+                + " compares and operations, but at most "
                 + Limits.TRANSACTION_OPERATIONS
                 + " are allowed");
       }
@@ -127,9 +137,9 @@ public sealed interface KvOperation extends Command.Operation {
       bytes += bytes(then) + bytes(otherwise);
       if (bytes > Limits.TRANSACTION_BYTES) {
         throw new TooLargeException(
-            "transaction of "
+            "transaction has "
                 + bytes
-                + " bytes; at most "
+                + " bytes, but at most "
                 + Limits.TRANSACTION_BYTES
                 + " are allowed");
       }
@@ -140,29 +150,31 @@ public sealed interface KvOperation extends Command.Operation {
       int documents = 0;
       for (Step step : steps) {
         if (!step.precondition().isNone()) {
-          throw new InvalidCommandException("inside a transaction use compares, not preconditions");
+          throw new InvalidCommandException(
+              "operations in a transaction cannot have preconditions; use compares instead");
         }
         bytes += step.bytes();
         documents += step.documentCount();
       }
       if (documents > Limits.DOCUMENTS) {
         throw new TooLargeException(
-            "a transaction writes or deletes at most %d documents; found %d"
+            "a transaction may write or delete at most %d documents; found %d"
                 .formatted(Limits.DOCUMENTS, documents));
       }
       return bytes;
     }
 
     @Override
-    public int since() {
-      int since =
+    public int minEntryVersion() {
+      int version =
           compares.stream().anyMatch(compare -> !compare.collection().isEmpty())
               ? Entry.DOCUMENTS
               : 1;
       return Stream.of(then, otherwise)
           .flatMap(List::stream)
-          .mapToInt(step -> step instanceof DocumentOperation operation ? operation.since() : 1)
-          .reduce(since, Math::max);
+          .mapToInt(
+              step -> step instanceof DocumentOperation operation ? operation.minEntryVersion() : 1)
+          .reduce(version, Math::max);
     }
   }
 }

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@link KvOperation} to and from its wire form. */
+/** Converts a {@link KvOperation} to and from protobuf. */
 final class KvOperationCodec {
   private KvOperationCodec() {}
 
@@ -140,7 +140,7 @@ final class KvOperationCodec {
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
       case KIND_NOT_SET ->
           throw new InvalidCommandException(
-              "a transaction's operation is empty, or of a kind that this version does not know");
+              "transaction operation is empty or has a type that this version does not support");
     };
   }
 
@@ -169,7 +169,7 @@ final class KvOperationCodec {
     if (!wire.hasDocument()) {
       return compare("", wire);
     }
-    DocumentValidator.collectionName(wire.getDocument().getCollection());
+    DocumentValidator.checkCollectionName(wire.getDocument().getCollection());
     return compare(wire.getDocument().getCollection(), wire.getDocument().getCompare());
   }
 
@@ -186,8 +186,7 @@ final class KvOperationCodec {
       case VALUE -> compare(collection, wire, Compare.Target.VALUE, 0, bytes(wire.getValue()));
       case DOCUMENT, TARGET_NOT_SET ->
           throw new InvalidCommandException(
-              "a compare says nothing to compare with, or a target that this version does not"
-                  + " know");
+              "compare has no target, or has a target that this version does not support");
     };
   }
 
@@ -205,7 +204,7 @@ final class KvOperationCodec {
           case GREATER -> Compare.Relation.GREATER;
           case UNRECOGNIZED ->
               throw new InvalidCommandException(
-                  "relation " + wire.getRelationValue() + " is not known to this version");
+                  "relation " + wire.getRelationValue() + " is not supported by this version");
         };
     return new Compare(collection, bytes(wire.getKey()), target, relation, number, value);
   }

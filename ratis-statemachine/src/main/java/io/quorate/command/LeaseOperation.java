@@ -1,16 +1,19 @@
 package io.quorate.command;
 
-/** What a client does to leases. */
+/** A client operation on leases. */
 public sealed interface LeaseOperation extends Command.Operation {
-  /** Id 0 = derived from the entry: unique in this log, and not beyond. */
+  /**
+   * Grants a lease. If {@code leaseId} is 0, the ID is derived from the command's log position and
+   * is unique only within this log.
+   */
   record Grant(long leaseId, long ttlMs) implements LeaseOperation {
     public Grant {
       if (leaseId < 0) {
-        throw new InvalidCommandException("lease ids are positive; found " + leaseId);
+        throw new InvalidCommandException("lease ID must be positive; found " + leaseId);
       }
       if (ttlMs < Limits.LEASE_TTL_MIN_MS || ttlMs > Limits.LEASE_TTL_MAX_MS) {
         throw new InvalidCommandException(
-            "lease time must be "
+            "lease TTL must be "
                 + Limits.LEASE_TTL_MIN_MS
                 + " to "
                 + Limits.LEASE_TTL_MAX_MS
@@ -23,8 +26,8 @@ public sealed interface LeaseOperation extends Command.Operation {
   record KeepAlive(long leaseId) implements LeaseOperation {}
 
   /**
-   * Ends the lease and deletes its keys, at most {@link Limits#KEYS_PER_CHUNK} in this entry;
-   * ExpireLeases deletes the rest.
+   * Revokes a lease and deletes its keys. This entry deletes at most {@link Limits#KEYS_PER_CHUNK}
+   * keys; later {@code ExpireLeases} commands delete the rest.
    */
   record Revoke(long leaseId) implements LeaseOperation {}
 }

@@ -1,56 +1,67 @@
 package io.quorate.command;
 
 /**
- * Hard limits of the format, the same on every node because apply depends on them. A node's
- * configuration may lower the value size at its edge, never raise it.
+ * The hard limits of the log format. They are the same on all nodes, because they affect how
+ * entries are applied. A node's configuration may lower the value size that it accepts from
+ * clients, but cannot raise it.
  */
 public final class Limits {
   public static final int KEY_BYTES = 4 * 1024;
   public static final int VALUE_BYTES = 1024 * 1024;
 
   /**
-   * Commands of one entry: ids of leases and sessions are index × this + the command's position.
+   * The maximum number of commands in a log entry. Derived lease and session IDs are computed as
+   * the log index times this limit plus the command's position in the entry.
    */
   public static final int ENTRY_COMMANDS = 4096;
 
-  /** Operations of one transaction, compares and both branches together. */
+  /** The maximum number of operations in a transaction, counting the compares and both branches. */
   public static final int TRANSACTION_OPERATIONS = 512;
 
-  /** Keys and values of one transaction together. */
+  /** The maximum total size of the keys and values in a transaction. */
   public static final int TRANSACTION_BYTES = 2 * 1024 * 1024;
 
-  /** Most keys that one entry deletes for delete-range, lease end and session end. */
+  /**
+   * The maximum number of keys deleted in one step by a range delete or when a lease or session is
+   * removed.
+   */
   public static final int KEYS_PER_CHUNK = 1000;
 
-  /** Documents of one operation, or of all those of a transaction. */
+  /**
+   * The maximum number of documents in an operation, or in all operations of a transaction
+   * combined.
+   */
   public static final int DOCUMENTS = 1000;
 
   public static final int DOCUMENT_ID_BYTES = 512;
   public static final int FIELD_NAME_BYTES = 256;
 
-  /** Of one field of the metadata. */
+  /** The maximum number of values in a list-valued metadata field. */
   public static final int LIST_VALUES = 1000;
 
   /**
-   * Metadata and filter values in one write; a list counts as its elements plus one. Checked before
-   * the log only, because entries of older versions may exceed it.
+   * The maximum number of metadata and filter values in a write, where a list counts as its
+   * elements plus one. This limit is checked only before a write is proposed, because entries of
+   * older versions may exceed it.
    */
   public static final int WRITE_VALUES = 100_000;
 
-  /** Values of a document in fields that its collection has an index of. */
+  /**
+   * The maximum number of values that a document may have in the indexed fields of its collection.
+   */
   public static final int INDEXED_VALUES = 256;
 
-  /** Of a vector. */
+  /** The maximum number of dimensions of a vector. */
   public static final int DIMENSION = 4096;
 
-  /** Of a collection. */
+  /** The maximum number of field indexes per collection. */
   public static final int FIELD_INDEXES = 16;
 
-  /** Of a collection. */
+  /** The maximum number of text fields per collection. */
   public static final int TEXT_FIELDS = 16;
 
-  /** Characters of a text that is searched for. */
-  public static final int WORDING = 4096;
+  /** The maximum length of a full-text query, in characters. */
+  public static final int QUERY_TEXT_CHARS = 4096;
 
   public static final long LEASE_TTL_MIN_MS = 1_000;
   public static final long LEASE_TTL_MAX_MS = 31L * 24 * 3600 * 1000;
@@ -58,20 +69,20 @@ public final class Limits {
 
   private Limits() {}
 
-  static void key(Bytes key) {
+  static void checkKey(Bytes key) {
     if (key.isEmpty()) {
       throw new InvalidCommandException("a key must have at least 1 byte");
     }
     if (key.size() > KEY_BYTES) {
       throw new TooLargeException(
-          "key of " + key.size() + " bytes; at most " + KEY_BYTES + " are allowed");
+          "key has " + key.size() + " bytes, but at most " + KEY_BYTES + " are allowed");
     }
   }
 
-  static void value(Bytes value) {
+  static void checkValue(Bytes value) {
     if (value.size() > VALUE_BYTES) {
       throw new TooLargeException(
-          "value of " + value.size() + " bytes; at most " + VALUE_BYTES + " are allowed");
+          "value has " + value.size() + " bytes, but at most " + VALUE_BYTES + " are allowed");
     }
   }
 }

@@ -5,8 +5,9 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Operation;
 
 /**
- * {@link Command.Operation} to and from its wire form, which is the same in the log and in a
- * client's request. Decoding checks: what cannot succeed throws {@link InvalidCommandException}.
+ * Converts a {@link Command.Operation} to and from protobuf. Client requests and the Raft log use
+ * the same encoding. Decoding validates the operation and throws {@link InvalidCommandException} if
+ * it can never succeed.
  */
 public final class OperationCodec {
   private OperationCodec() {}
@@ -70,23 +71,24 @@ public final class OperationCodec {
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
       case KIND_NOT_SET ->
           throw new InvalidCommandException(
-              "the operation is empty, or of a kind that this version does not know");
+              "the operation is empty or has a type that this version does not support");
     };
   }
 
   /**
-   * Whether encoding what was decoded from it gives the same, so that it can stand in the log as it
-   * came. False also where it would take long to know. A field from a newer client must not get
-   * there: nodes of two versions would read two things from it.
+   * Returns whether decoding and re-encoding the message would reproduce it, so that it can be
+   * written to the log as received. Also returns false if that would be expensive to determine.
+   * Unknown fields from a newer client must never reach the log, because nodes of different
+   * versions would interpret the entry differently.
    */
   public static boolean isCanonical(Operation wire) {
     return wire.hasPut()
-        && isKnown(wire)
-        && isKnown(wire.getPut())
+        && hasOnlyKnownFields(wire)
+        && hasOnlyKnownFields(wire.getPut())
         && !wire.getPut().hasPrecondition();
   }
 
-  private static boolean isKnown(Message message) {
+  private static boolean hasOnlyKnownFields(Message message) {
     return message.getUnknownFields().isEmpty();
   }
 }

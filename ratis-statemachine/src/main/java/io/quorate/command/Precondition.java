@@ -1,12 +1,13 @@
 package io.quorate.command;
 
 /**
- * What the record of a key or document must be for a put or delete to take effect.
+ * A condition that a key or document must satisfy for a put or delete to take effect.
  *
- * @param absent it must not exist; excludes the other two
- * @param version it must have this version; 0 = not asked
- * @param createIndex it must have been created by this entry, which tells a deleted and re-created
- *     one apart; 0 = not asked
+ * @param absent whether the key or document must not exist; cannot be combined with the other
+ *     conditions
+ * @param version the required version, or 0 for any version
+ * @param createIndex the required create index, which detects a key or document that was deleted
+ *     and recreated; 0 for any index
  */
 public record Precondition(boolean absent, long version, long createIndex) {
   public static final Precondition NONE = new Precondition(false, 0, 0);
@@ -15,7 +16,8 @@ public record Precondition(boolean absent, long version, long createIndex) {
   public Precondition {
     if (version < 0 || createIndex < 0 || (absent && (version != 0 || createIndex != 0))) {
       throw new InvalidCommandException(
-          "a precondition is either absent or a version and/or create index from 1");
+          "invalid precondition: specify either absent, or a positive version, create index or"
+              + " both");
     }
   }
 
@@ -23,24 +25,30 @@ public record Precondition(boolean absent, long version, long createIndex) {
     return new Precondition(false, version, 0);
   }
 
-  /** Of a record with these; without one both are 0. */
-  public boolean holds(long itsVersion, long itsCreateIndex) {
+  /**
+   * Returns whether a key or document with the given version and create index satisfies this
+   * precondition. Both are 0 if it does not exist.
+   */
+  public boolean isSatisfiedBy(long actualVersion, long actualCreateIndex) {
     return absent
-        ? itsVersion == 0
-        : (version == 0 || version == itsVersion)
-            && (createIndex == 0 || createIndex == itsCreateIndex);
+        ? actualVersion == 0
+        : (version == 0 || version == actualVersion)
+            && (createIndex == 0 || createIndex == actualCreateIndex);
   }
 
   /**
-   * What is answered when it does not hold.
+   * Returns the result of an operation that failed this precondition. The message is stored in
+   * replicated state, so its wording must not change.
    *
-   * @param what has the version and create index; both 0 = it is absent
+   * @param subject a description of the key or document
+   * @param actualVersion the actual version, or 0 if the key or document does not exist
+   * @param actualCreateIndex the actual create index, or 0 if the key or document does not exist
    */
-  public Result refusal(String what, long itsVersion, long itsCreateIndex) {
+  public Result rejection(String subject, long actualVersion, long actualCreateIndex) {
     String found =
-        itsVersion == 0
+        actualVersion == 0
             ? "it is absent"
-            : "it has version " + itsVersion + ", created at index " + itsCreateIndex;
+            : "it has version " + actualVersion + ", created at index " + actualCreateIndex;
     String expected =
         absent
             ? "to be absent"
@@ -49,8 +57,8 @@ public record Precondition(boolean absent, long version, long createIndex) {
                 + (createIndex == 0 ? "" : "created at index " + createIndex);
     return new Result.Rejected(
         Result.Reason.PRECONDITION_FAILED,
-        "expected " + what + " " + expected + "; " + found,
-        itsVersion);
+        "expected " + subject + " " + expected + "; " + found,
+        actualVersion);
   }
 
   public boolean isNone() {

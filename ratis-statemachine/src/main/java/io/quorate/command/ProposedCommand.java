@@ -4,20 +4,22 @@ import io.quorate.proto.v1.Operation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command with its place in a session.
+ * A command together with the session ID and sequence number that are used to deduplicate it.
  *
- * @param sessionId 0 = no session
- * @param sequence unique within the session, from 1; 0 without session
- * @param acknowledged the client has received every result at or below this sequence
- * @param wire exactly what {@link OperationCodec#encode} would make of the command, where that is
- *     at hand; null = it must be encoded
+ * @param sessionId the session ID, or 0 if the command has no session
+ * @param sequence the sequence number within the session, starting at 1; 0 if the command has no
+ *     session
+ * @param acknowledged the sequence number up to which the client has received all results
+ * @param wire the command exactly as {@link OperationCodec#encode} would encode it, or null if it
+ *     has yet to be encoded
  */
 public record ProposedCommand(
     long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire) {
   public ProposedCommand {
     if (sessionId < 0 || sequence < 0 || acknowledged < 0 || (sessionId == 0) != (sequence == 0)) {
       throw new InvalidCommandException(
-          "a session needs a sequence from 1, and no session none; found "
+          "session ID and sequence must both be positive or both be 0, and the acknowledged"
+              + " sequence must not be negative; found "
               + sessionId
               + "/"
               + sequence);

@@ -3,18 +3,25 @@ package io.quorate.command;
 import java.util.Set;
 
 /**
- * Who belongs to a group, and how many of them must hold an entry before anybody applies it, so
- * that nobody sees or is told what may vanish with the one that leads.
+ * The in-sync set of a group and its write quorum. An entry is applied only after the write quorum
+ * has stored it, so clients never read, or get an acknowledgment for, a write that the quorum does
+ * not have.
  *
- * @param primary a peer id, one of the members; if they elect their leader, who founded the epoch
- * @param members peer ids
- * @param rule so many members, the primary included, have an entry on disk first; from 1 to all
- * @param mode as it is called: async, semi-sync or sync; with elections also consensus
- * @param syncQuorum replicas that mode sync waits for
- * @param forced members were given up that could not be asked
- * @param epoch in which this counts, from 1; the first entry of each later one with a primary says
- *     who belongs to it
- * @param elected the members elect their leader, and the rule is their majority
+ * <p>The component names are stored as JSON field names and must not change.
+ *
+ * @param primary the peer ID of the primary, which must be a member; if the leader is elected, the
+ *     member that started the epoch
+ * @param members the peer IDs of the members
+ * @param rule the write quorum: how many members, including the primary, must persist an entry
+ *     before it is applied; from 1 to the number of members
+ * @param mode the name of the replication mode: async, semi-sync or sync, or also consensus if the
+ *     leader is elected
+ * @param syncQuorum the number of replicas that sync mode waits for
+ * @param forced whether members that could not be reached were dropped by force
+ * @param epoch the epoch to which this set applies, starting at 1; every later epoch that has a
+ *     primary defines its members in its first entry
+ * @param elected whether the members elect their leader, in which case the write quorum is a
+ *     majority
  */
 public record ReplicaSet(
     String primary,
@@ -28,21 +35,22 @@ public record ReplicaSet(
   public ReplicaSet {
     members = Set.copyOf(members);
     if (!members.contains(primary)) {
-      throw new InvalidCommandException("primary " + primary + " is not among " + members);
+      throw new InvalidCommandException(
+          "primary " + primary + " is not one of the members " + members);
     }
     if (rule < 1 || rule > members.size()) {
       throw new InvalidCommandException(
-          "rule " + rule + " cannot be met by " + members.size() + " members");
+          "write quorum " + rule + " cannot be met by " + members.size() + " members");
     }
   }
 
-  /** In the first epoch. */
+  /** Creates an in-sync set for the first epoch. */
   public ReplicaSet(
       String primary, Set<String> members, int rule, String mode, int syncQuorum, boolean forced) {
     this(primary, members, rule, mode, syncQuorum, forced, 1);
   }
 
-  /** With a primary that nobody elects. */
+  /** Creates an in-sync set with a designated primary and no elections. */
   public ReplicaSet(
       String primary,
       Set<String> members,
@@ -54,44 +62,51 @@ public record ReplicaSet(
     this(primary, members, rule, mode, syncQuorum, forced, epoch, false);
   }
 
-  /** Voters, any majority of whom decides. */
-  public static ReplicaSet electing(
-      String founder, Set<String> voters, boolean forced, long epoch) {
+  /** Returns a set of voters that elect their leader and commit by majority. */
+  public static ReplicaSet ofVoters(
+      String firstLeader, Set<String> voters, boolean forced, long epoch) {
     return new ReplicaSet(
-        founder, voters, voters.size() / 2 + 1, "consensus", 0, forced, epoch, true);
-  }
-
-  /** The same members and rule. */
-  public ReplicaSet inMode(String word, int quorum) {
-    return new ReplicaSet(primary, members, rule, word, quorum, forced, epoch, elected);
-  }
-
-  /** Members that its mode wants each write on; the rule is less while too few are there. */
-  public int wanted() {
-    return wanted(mode, syncQuorum, rule);
+        firstLeader, voters, voters.size() / 2 + 1, "consensus", 0, forced, epoch, true);
   }
 
   /**
-   * Members, the primary included, that a mode wants each write on.
-   *
-   * @param otherwise for a mode that does not say: consensus
+   * Returns a copy with another replication mode and sync quorum, keeping the members and the write
+   * quorum.
    */
-  public static int wanted(String mode, int syncQuorum, int otherwise) {
+  public ReplicaSet withMode(String newMode, int newSyncQuorum) {
+    return new ReplicaSet(primary, members, rule, newMode, newSyncQuorum, forced, epoch, elected);
+  }
+
+  /**
+   * Returns the write quorum that the replication mode calls for. The actual write quorum is lower
+   * while too few members are available.
+   */
+  public int desiredQuorum() {
+    return desiredQuorum(mode, syncQuorum, rule);
+  }
+
+  /**
+   * Returns the number of members, including the primary, that should store each write in the given
+   * replication mode.
+   *
+   * @param fallback the number to return for consensus mode, which has no fixed write quorum
+   */
+  public static int desiredQuorum(String mode, int syncQuorum, int fallback) {
     return switch (mode) {
       case "async" -> 1;
       case "semi-sync" -> 2;
       case "sync" -> 1 + syncQuorum;
-      default -> otherwise;
+      default -> fallback;
     };
   }
 
-  /** Whether the member may elect, or be elected: a primary does both alone. */
+  /** Returns whether the member is a voter. Without elections, the primary is the only voter. */
   public boolean hasVote(String member) {
     return elected ? members.contains(member) : primary.equals(member);
   }
 
-  /** Whether it says the same, however it came about. */
-  public boolean isLike(ReplicaSet other) {
+  /** Returns whether the other set equals this one, ignoring whether either was forced. */
+  public boolean isEquivalentTo(ReplicaSet other) {
     return primary.equals(other.primary)
         && members.equals(other.members)
         && rule == other.rule

@@ -4,14 +4,20 @@ import io.quorate.proto.v1.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a command did. The same on every node; remembered for commands that came with a session. */
+/**
+ * The result of applying a command, which is identical on all nodes. If the command belongs to a
+ * session, the result is recorded for deduplication.
+ */
 public sealed interface Result {
 
   record PutDone(long version, long createIndex, @Nullable KeyValue previous) implements Result {}
 
   record Deleted(boolean deleted, @Nullable KeyValue previous) implements Result {}
 
-  /** {@code resume}: the key to start the next chunk at; empty when nothing more is there. */
+  /**
+   * The result of a range delete. {@code resume} is the first key of the next chunk, or empty if no
+   * keys remain.
+   */
   record RangeDeleted(int deleted, boolean more, Bytes resume) implements Result {}
 
   record TransactionDone(boolean succeeded, List<Result> results) implements Result {
@@ -27,13 +33,19 @@ public sealed interface Result {
 
   record SessionOpened(long sessionId, long ttlMs) implements Result {}
 
-  /** {@code result} and {@code index} of the operation when it had been applied. */
+  /**
+   * The outcome of resolving an operation. If the operation was applied, {@code result} and {@code
+   * index} are its original result and log index.
+   */
   record Resolved(boolean applied, @Nullable Result result, long index) implements Result {}
 
-  /** With its create index and how many documents it has or had. */
+  /**
+   * The result of creating or dropping a collection, including the collection's create index and
+   * document count.
+   */
   record CollectionDone(Collection collection) implements Result {}
 
-  /** In the order of the documents. */
+  /** The version and create index of each written document, in request order. */
   record DocumentsPut(List<Long> versions, List<Long> createIndexes) implements Result {
     public DocumentsPut {
       versions = List.copyOf(versions);
@@ -41,14 +53,21 @@ public sealed interface Result {
     }
   }
 
-  /** {@code remaining}: how many IDs at the end of the list a partial delete did not reach. */
+  /**
+   * The result of deleting documents. {@code remaining} is the number of IDs at the end of the list
+   * that a partial delete did not process.
+   */
   record DocumentsDeleted(int deleted, int remaining) implements Result {
     public DocumentsDeleted(int deleted) {
       this(deleted, 0);
     }
   }
 
-  /** A refusal: it changed nothing but itself. */
+  /**
+   * The result of a command that was rejected and changed no data. A rejection can be recorded in a
+   * session and in the change log, which makes its message replicated state. Replaying an old log
+   * must produce the same bytes, so the wording of such messages must not change.
+   */
   record Rejected(Reason reason, String message, long currentVersion) implements Result {
     /**
      * The result of a command that was skipped because its entry's work budget was used up. It had
@@ -64,10 +83,10 @@ public sealed interface Result {
   record Done() implements Result {}
 
   /**
-   * It changed nothing, because a condition did not hold: it was rejected, or the comparisons of a
-   * transaction failed that writes nothing otherwise.
+   * Returns whether the command changed nothing because a condition failed: either it was rejected,
+   * or it was a transaction whose compares failed and whose {@code otherwise} branch has no writes.
    */
-  default boolean isRefusal() {
+  default boolean isRejection() {
     return switch (this) {
       case Rejected _ -> true;
       case TransactionDone(boolean succeeded, List<Result> results) ->

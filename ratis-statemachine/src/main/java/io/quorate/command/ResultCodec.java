@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * {@link Result} to and from its wire form: in a session's table, in the change log and in a reply.
+ * Converts a {@link Result} to and from protobuf. The same encoding is used in the session table,
+ * the change log and client responses.
  */
 public final class ResultCodec {
   private ResultCodec() {}
@@ -142,11 +143,11 @@ public final class ResultCodec {
       case EMPTY -> new Result.Done();
       case KIND_NOT_SET ->
           throw new InvalidCommandException(
-              "the result is empty, or of a kind that this version does not know");
+              "the result is empty or has a type that this version does not support");
     };
   }
 
-  /** The code that a client sees for a refusal. */
+  /** Returns the error code that clients receive for a rejection. */
   public static ErrorCode code(Result.Reason reason) {
     return switch (reason) {
       case PRECONDITION_FAILED -> ErrorCode.PRECONDITION_FAILED;
@@ -167,6 +168,7 @@ public final class ResultCodec {
         return reason;
       }
     }
-    throw new InvalidCommandException("error code " + code + " is not a replicated refusal");
+    throw new InvalidCommandException(
+        "error code " + code + " is not valid in a replicated result");
   }
 }

@@ -1,21 +1,21 @@
 package io.quorate.command;
 
-/** What a client does to sessions. */
+/** A client operation on sessions. */
 public sealed interface SessionOperation extends Command.Operation {
   /**
-   * Id 0 = derived from the entry, as is every id in entries before {@link
-   * Entry#SESSION_IDS_NAMED}.
+   * Opens a session. The session ID is derived from the command's log position if {@code sessionId}
+   * is 0 or the entry version is below {@link Entry#EXPLICIT_SESSION_IDS}.
    */
   record Open(String client, long sessionId) implements SessionOperation {
     public Open {
       if (sessionId < 0) {
-        throw new InvalidCommandException("session ids are positive; found " + sessionId);
+        throw new InvalidCommandException("session ID must be positive; found " + sessionId);
       }
       if (client.length() > Limits.CLIENT_NAME_BYTES) {
         throw new TooLargeException(
-            "client name of "
+            "client name has "
                 + client.length()
-                + " characters; at most "
+                + " characters, but the limit is "
                 + Limits.CLIENT_NAME_BYTES);
       }
     }
@@ -28,13 +28,17 @@ public sealed interface SessionOperation extends Command.Operation {
   record Close(long sessionId) implements SessionOperation {}
 
   /**
-   * Settles an operation: answers its result, or leaves a tombstone that makes it fail for ever.
+   * Determines the outcome of an earlier operation. Returns its result if it was applied; otherwise
+   * records a tombstone so that it can never be applied.
    */
   record Resolve(long sessionId, long sequence) implements SessionOperation {
     public Resolve {
       if (sessionId <= 0 || sequence <= 0) {
         throw new InvalidCommandException(
-            "resolve needs a session and a sequence from 1; found " + sessionId + "/" + sequence);
+            "resolve requires a positive session ID and sequence; found "
+                + sessionId
+                + "/"
+                + sequence);
       }
     }
   }

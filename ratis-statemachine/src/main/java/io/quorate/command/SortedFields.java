@@ -8,8 +8,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Metadata as a {@link Filter} asks it. A list is sorted once, so hundreds of comparisons cost
- * little more than one: nothing else is applied while a delete is decided. For one thread.
+ * A view of document metadata for evaluating a {@link Filter}. Each list is sorted only once, so
+ * hundreds of comparisons cost little more than one. This matters because a filtered delete is
+ * evaluated on the apply thread and blocks all other commands. Not thread-safe.
  */
 public final class SortedFields {
   private final Fields fields;
@@ -19,14 +20,17 @@ public final class SortedFields {
     this.fields = fields;
   }
 
-  /** In their order, each once; null = there is no such field. */
+  /**
+   * Returns the values of a field, sorted and without duplicates, or null if the field does not
+   * exist.
+   */
   @Nullable List<Value> values(String name) {
     Value found = Values.find(fields, name);
     if (found == null) {
       return null;
     }
     return found.hasList()
-        ? lists.computeIfAbsent(name, _ -> Values.sorted(Values.each(found)))
+        ? lists.computeIfAbsent(name, _ -> Values.sorted(Values.elements(found)))
         : List.of(found);
   }
 }

@@ -3,8 +3,9 @@ package io.quorate.command;
 import io.quorate.text.Terms;
 
 /**
- * A position in the log: the term of the leader that wrote the entry, and the entry's index (from
- * 0; -1 = before the first).
+ * A position in the Raft log: the term of the leader that wrote an entry, and the entry's index.
+ * Indexes start at 0; -1 is the position before the first entry. The component names are stored as
+ * JSON field names and must not change.
  */
 public record TermIndex(long term, long index) implements Comparable<TermIndex> {
   public static final TermIndex NONE = new TermIndex(0, -1);

@@ -1,6 +1,6 @@
 package io.quorate.command;
 
-/** A key, a value or a transaction is over its limit. */
+/** Thrown if a key, value or transaction exceeds its size limit. */
 public final class TooLargeException extends InvalidCommandException {
   private static final long serialVersionUID = 1;
 

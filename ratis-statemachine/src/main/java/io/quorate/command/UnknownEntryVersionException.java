@@ -1,6 +1,6 @@
 package io.quorate.command;
 
-/** A log entry is of a version that this program does not know: it was written by a newer one. */
+/** Thrown if a log entry has an unsupported version because it was written by a newer release. */
 public final class UnknownEntryVersionException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -8,21 +8,21 @@ public final class UnknownEntryVersionException extends RuntimeException {
 
   UnknownEntryVersionException(int found) {
     super(
-        "log entry of version "
+        "log entry has version "
             + found
-            + "; this program knows version "
+            + ", but this node supports versions up to "
             + Entry.VERSION
-            + ": it is older than the one that wrote the entry, upgrade it");
+            + "; upgrade this node to the release that wrote the entry");
     this.found = found;
   }
 
-  /** The version in the entry. */
+  /** Returns the version of the log entry. */
   public int found() {
     return found;
   }
 
-  /** The newest version that this program can read. */
-  public int known() {
+  /** Returns the latest entry version that this release can read. */
+  public int supported() {
     return Entry.VERSION;
   }
 }

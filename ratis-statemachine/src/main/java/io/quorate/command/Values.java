@@ -9,16 +9,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How values of metadata compare, on every node: null, false, true, numbers, texts. Numbers compare
- * exactly, whatever their kind; texts by their code points.
+ * Defines the ordering of metadata values, which is the same on all nodes: null, false, true,
+ * numbers, strings. Integers and floating-point numbers are compared exactly with each other.
+ * Strings are compared by code point.
  */
 public final class Values {
-  /** Of single values, no lists. */
+  /** The ordering of scalar values. Lists are not supported. */
   public static final Comparator<Value> ORDER = Values::compare;
 
   private Values() {}
 
-  /** Of fields in the order of their names; null = there is no such field. */
+  /**
+   * Returns the value of the named field, or null if there is no such field. The fields must be
+   * sorted by name.
+   */
   public static @Nullable Value find(Fields fields, String name) {
     int low = 0;
     int high = fields.getFieldsCount() - 1;
@@ -38,21 +42,24 @@ public final class Values {
     return null;
   }
 
-  /** The values of a list, or the value itself. */
-  public static List<Value> each(Value value) {
+  /** Returns the elements of a list value, or a singleton list for any other value. */
+  public static List<Value> elements(Value value) {
     return value.hasList() ? value.getList().getValuesList() : List.of(value);
   }
 
-  /** In their order, each once. */
+  /** Returns the values sorted and without duplicates. */
   static List<Value> sorted(List<Value> values) {
     var sorted = new TreeSet<>(ORDER);
     sorted.addAll(values);
     return List.copyOf(sorted);
   }
 
-  /** Of one kind, so that one can be less than the other. */
-  static boolean areAlike(Value one, Value other) {
-    return rank(one) == rank(other);
+  /**
+   * Returns whether both values have the same type, so that range operators can compare them.
+   * Integers and floating-point numbers count as one type.
+   */
+  static boolean haveSameType(Value left, Value right) {
+    return rank(left) == rank(right);
   }
 
   private static int rank(Value value) {
@@ -65,28 +72,28 @@ public final class Values {
     };
   }
 
-  private static int compare(Value one, Value other) {
-    int rank = rank(one);
-    if (rank != rank(other)) {
-      return Integer.compare(rank, rank(other));
+  private static int compare(Value left, Value right) {
+    int rank = rank(left);
+    if (rank != rank(right)) {
+      return Integer.compare(rank, rank(right));
     }
     return switch (rank) {
-      case 1 -> Boolean.compare(one.getBoolean(), other.getBoolean());
-      case 2 -> compareNumbers(one, other);
-      case 3 -> compare(one.getText(), other.getText());
+      case 1 -> Boolean.compare(left.getBoolean(), right.getBoolean());
+      case 2 -> compareNumbers(left, right);
+      case 3 -> compare(left.getText(), right.getText());
       default -> 0;
     };
   }
 
-  private static int compareNumbers(Value one, Value other) {
-    if (one.hasInteger()) {
-      return other.hasInteger()
-          ? Long.compare(one.getInteger(), other.getInteger())
-          : compare(one.getInteger(), other.getNumber());
+  private static int compareNumbers(Value left, Value right) {
+    if (left.hasInteger()) {
+      return right.hasInteger()
+          ? Long.compare(left.getInteger(), right.getInteger())
+          : compare(left.getInteger(), right.getNumber());
     }
-    return other.hasInteger()
-        ? -compare(other.getInteger(), one.getNumber())
-        : Double.compare(one.getNumber(), other.getNumber());
+    return right.hasInteger()
+        ? -compare(right.getInteger(), left.getNumber())
+        : Double.compare(left.getNumber(), right.getNumber());
   }
 
   private static int compare(long integer, double number) {
@@ -96,29 +103,32 @@ public final class Values {
     if (number < -0x1p63) {
       return 1;
     }
-    long whole = (long) number;
-    return integer != whole
-        ? Long.compare(integer, whole)
-        : Double.compare(0, number - whole); // what was cut off
+    long integerPart = (long) number;
+    return integer != integerPart
+        ? Long.compare(integer, integerPart)
+        : Double.compare(0, number - integerPart); // the fractional part decides
   }
 
-  /** By code points, which is the order of their UTF-8, too. */
-  private static int compare(String one, String other) {
-    int shorter = Math.min(one.length(), other.length());
-    for (int i = 0; i < shorter; i++) {
-      char mine = one.charAt(i);
-      char its = other.charAt(i);
-      if (mine != its) {
-        boolean isBeyond = Character.isSurrogate(mine);
-        return isBeyond == Character.isSurrogate(its)
-            ? Character.compare(mine, its)
-            : isBeyond ? 1 : -1;
+  /** Compares strings by code point, which is also the order of their UTF-8 encodings. */
+  private static int compare(String left, String right) {
+    int commonLength = Math.min(left.length(), right.length());
+    for (int i = 0; i < commonLength; i++) {
+      char leftChar = left.charAt(i);
+      char rightChar = right.charAt(i);
+      if (leftChar != rightChar) {
+        boolean leftIsSurrogate = Character.isSurrogate(leftChar);
+        return leftIsSurrogate == Character.isSurrogate(rightChar)
+            ? Character.compare(leftChar, rightChar)
+            : leftIsSurrogate ? 1 : -1;
       }
     }
-    return Integer.compare(one.length(), other.length());
+    return Integer.compare(left.length(), right.length());
   }
 
-  /** Counts all values, including lists, objects and what they contain. */
+  /**
+   * Counts all values recursively. A list or object counts as one value in addition to its
+   * contents.
+   */
   public static int count(Fields fields) {
     int count = 0;
     for (Field field : fields.getFieldsList()) {
@@ -133,8 +143,8 @@ public final class Values {
     }
     int count = 1;
     if (value.hasList()) {
-      for (Value each : value.getList().getValuesList()) {
-        count += count(each);
+      for (Value element : value.getList().getValuesList()) {
+        count += count(element);
       }
     }
     return count;

@@ -1,36 +1,40 @@
 /**
- * What can be said to the engine and what it answers: immutable records, checked when built. {@link
- * io.quorate.command.EntryCodec} is the only place that knows their form in the log.
+ * The commands that the engine applies and the results that it returns. All are immutable records,
+ * and commands are validated on construction. Only {@link io.quorate.command.EntryCodec} knows how
+ * they are encoded in the Raft log.
  *
- * <p>A feature is a package beside this one ({@code kv}, {@code lease}, {@code session}) and its
- * operations here ({@link io.quorate.command.KvOperation}). They lie here because {@link
- * io.quorate.command.Command} is sealed, and Java wants a sealed interface and what it permits in
- * one package unless both are in a named module. In return no switch has a default: an operation
- * that is not encoded, decoded and applied does not compile.
+ * <p>Each feature has its own package ({@code kv}, {@code lease}, {@code session}), but its
+ * operations, such as {@link io.quorate.command.KvOperation}, are declared here. The reason is that
+ * {@link io.quorate.command.Command} is sealed, and outside a named module Java requires a sealed
+ * interface and its subtypes to be in the same package. The benefit is that no switch needs a
+ * default branch, so the build fails if an operation is not encoded, decoded and applied.
  *
- * <p>To add a feature, here {@code document}:
+ * <p>To add a feature, using {@code document} as the example:
  *
  * <ol>
- *   <li><b>Wire.</b> Its messages in a proto file of its own; one field in {@code Operation} of
- *       kv.proto, and one in {@code OperationResult} if it answers something new.
- *   <li><b>Operations.</b> {@code DocumentOperation} here, sealed, with a record for each, which
- *       checks itself; {@code DocumentOperationCodec}; its answers in {@link
- *       io.quorate.command.Result}. Name it in the {@code permits} of {@link
- *       io.quorate.command.Command.Operation}. The compiler then asks for a line in {@link
- *       io.quorate.command.OperationCodec}, {@link io.quorate.command.ResultCodec}, the engine's
- *       {@code Applier} and the server's {@code Growth} and {@code Writes}, and {@code CodecTest}
- *       for an example.
- *   <li><b>State.</b> The package {@code io.quorate.document}: writes on a {@code Batch}, reads on
- *       a {@code Reader}. It does not know other features; what it does to them goes through an
- *       interface that {@code Applier} implements, as {@code KvEffects}. One line in {@code Space}
- *       is its column family, whose layout {@code Keyspace} says; raise {@code Keyspace.FORMAT}.
- *   <li><b>Reads.</b> A method in the engine's {@code View} for each.
- *   <li><b>Upgrade.</b> A node stops at an entry that it cannot read. So raise {@link
- *       io.quorate.command.Entry#VERSION}, and refuse the operation on a leader while a member does
- *       not know that version.
+ *   <li><b>Protocol.</b> Define the messages in a new proto file. Add a field to {@code Operation}
+ *       in kv.proto, and one to {@code OperationResult} if there is a new result type.
+ *   <li><b>Operations.</b> Add a sealed {@code DocumentOperation} to this package, with one
+ *       self-validating record per operation, and add {@code DocumentOperationCodec}. Add the
+ *       result types to {@link io.quorate.command.Result}, and list the new interface in the {@code
+ *       permits} clause of {@link io.quorate.command.Command.Operation}. The compiler then reports
+ *       the missing cases in {@link io.quorate.command.OperationCodec}, {@link
+ *       io.quorate.command.ResultCodec}, the engine's {@code Applier}, and the server's {@code
+ *       SpaceGrowth} and {@code WriteApi}. {@code CodecTest} fails until it has an example of each
+ *       operation.
+ *   <li><b>State.</b> Create the package {@code io.quorate.document}, which writes to a {@code
+ *       Batch} and reads from a {@code StateReader}. It must not depend on other features. Effects
+ *       on other features go through an interface that {@code Applier} implements, such as {@code
+ *       KvEffects}. Add a constant to {@code ColumnFamily}, define its key layout in {@code
+ *       Keyspace}, and increment {@code Keyspace.FORMAT}.
+ *   <li><b>Reads.</b> Add a method to the engine's {@code View} for each query.
+ *   <li><b>Upgrade.</b> A node halts at an entry that it cannot read. Increment {@link
+ *       io.quorate.command.Entry#VERSION}, and make the leader reject the operation until all
+ *       members support that version.
  * </ol>
  *
- * <p>A new operation of a feature that exists is a record in its file, and the same lines.
+ * <p>To add an operation to an existing feature, add a record to that feature's interface and
+ * handle it in the same places.
  */
 @NullMarked
 package io.quorate.command;

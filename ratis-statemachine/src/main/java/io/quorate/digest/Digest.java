@@ -14,18 +14,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The maintained digest: 256 sums of 128 bits. They are stored in 16 rows of 16, of which a batch
- * writes those that it changed: one row of 4 KiB would cost a small entry too much, 256 of 16 bytes
- * a large one.
+ * The incrementally maintained digest of the state machine's data: 256 buckets, each a 128-bit sum
+ * of record hashes. The buckets are stored as 16 rows of 16, and a batch writes only the rows that
+ * it changed. A single 4 KiB row would be too expensive for small entries, and 256 rows of 16 bytes
+ * too expensive for large ones.
  *
- * <p>In memory it is what is stored; after a batch that was not written, load it again. Only
- * touched by the thread that applies.
+ * <p>The sums in memory mirror the stored state. If a batch fails to be written, discard this
+ * instance and load a new one. Not thread-safe; used only by the apply thread.
  */
 public final class Digest {
   static final int BUCKETS = 256;
   private static final int ROWS = 16;
   private static final int ROW_BYTES = BUCKETS / ROWS * Hash128.BYTES;
-  private static final int MARKS = 16;
+  private static final int MAX_MARKS = 16;
 
   private final byte[] sums = new byte[BUCKETS * Hash128.BYTES];
 
@@ -42,10 +43,14 @@ public final class Digest {
     return digest;
   }
 
-  /** Takes in what the batch does to records, and adds the rows that it changes to the batch. */
+  /**
+   * Updates the sums for the records that the batch writes or deletes, and adds the changed rows to
+   * the batch.
+   */
   public void update(Batch batch) {
     var dirty = new BitSet(ROWS);
-    batch.digested((key, before, after) -> replace(RecordHasher.bucket(key), before, after, dirty));
+    batch.forEachDigestChange(
+        (key, before, after) -> replace(RecordHasher.bucket(key), before, after, dirty));
     for (int row = dirty.nextSetBit(0); row >= 0; row = dirty.nextSetBit(row + 1)) {
       byte[] stored = Arrays.copyOfRange(sums, row * ROW_BYTES, (row + 1) * ROW_BYTES);
       batch.put(ColumnFamily.DIGEST, Keyspace.digestRow(row), Bytes.wrap(stored));
@@ -69,31 +74,32 @@ public final class Digest {
     return Hash128.read(sums, bucket * Hash128.BYTES);
   }
 
-  /** One hash for the whole state. */
+  /** Returns the digest root, a single hash over all buckets. */
   public Hash128 root() {
     return RecordHasher.hash(sums);
   }
 
   /**
-   * Records the root after this entry; the last {@value #MARKS} are kept. Call it after {@link
-   * #update}.
+   * Records the digest root as of the batch's log entry. Only the 16 most recent marks are
+   * retained. Must be called after {@link #update}.
    */
   public void mark(Batch batch) {
     batch.put(ColumnFamily.META, Keyspace.digestMark(batch.index()), Bytes.wrap(root().bytes()));
     List<DigestMark> marks = marks(batch);
-    for (DigestMark old : marks.subList(0, Math.max(0, marks.size() - MARKS))) {
+    for (DigestMark old : marks.subList(0, Math.max(0, marks.size() - MAX_MARKS))) {
       batch.delete(ColumnFamily.META, Keyspace.digestMark(old.index()));
     }
   }
 
-  /** Roots that were recorded, oldest first. */
+  /** Returns the recorded digest roots, oldest first. */
   public static List<DigestMark> marks(StateReader state) {
     var marks = new ArrayList<DigestMark>();
     state.scanPrefix(
         ColumnFamily.META,
         Keyspace.DIGEST_MARKS,
         (key, value) ->
-            marks.add(new DigestMark(Keyspace.first(key), Hash128.read(value.bytes().array(), 0))));
+            marks.add(
+                new DigestMark(Keyspace.firstNumber(key), Hash128.read(value.bytes().array(), 0))));
     return marks;
   }
 }

@@ -10,49 +10,50 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The digest computed anew from every record, compared with the maintained one.
+ * The result of recomputing the digest from all records and comparing it with the incrementally
+ * maintained digest.
  *
- * @param differingBuckets whose records do not add up to the maintained sum: one was lost, added or
- *     changed
- * @param damagedKeys records whose content does not match the hash that they carry
+ * @param differingBuckets the buckets whose recomputed sum differs from the maintained sum, which
+ *     means that a record was lost, added or modified
+ * @param damagedKeys the records whose content does not match their stored hash
  */
 public record DigestVerification(List<Integer> differingBuckets, List<DamagedKey> damagedKeys) {
-  /** Most damaged keys that are listed. */
-  private static final int LISTED = 1000;
+  /** The maximum number of damaged keys reported. */
+  private static final int MAX_DAMAGED_KEYS = 1000;
 
-  /** A key in a column family. */
-  public record DamagedKey(ColumnFamily space, Bytes key) {}
+  /** Identifies a damaged record by its column family and key. */
+  public record DamagedKey(ColumnFamily family, Bytes key) {}
 
   public DigestVerification {
     differingBuckets = List.copyOf(differingBuckets);
     damagedKeys = List.copyOf(damagedKeys);
   }
 
-  public boolean clean() {
+  public boolean isClean() {
     return differingBuckets.isEmpty() && damagedKeys.isEmpty();
   }
 
-  /** Reads the whole state. */
+  /** Verifies the digest by scanning every record that it covers. */
   public static DigestVerification of(StateReader state) {
     var hasher = new RecordHasher();
     var sums = new Hash128[Digest.BUCKETS];
     Arrays.fill(sums, Hash128.ZERO);
     var damaged = new ArrayList<DamagedKey>();
-    for (ColumnFamily space : ColumnFamily.values()) {
-      if (!space.digested()) {
+    for (ColumnFamily family : ColumnFamily.values()) {
+      if (!family.digested()) {
         continue;
       }
       state.scan(
-          space,
+          family,
           Bytes.EMPTY,
           Bytes.EMPTY,
           (key, value) -> {
             byte[] record = value.bytes().array();
-            Hash128 hash = hasher.compute(space, key, record);
-            if (space == ColumnFamily.KV
+            Hash128 hash = hasher.compute(family, key, record);
+            if (family == ColumnFamily.KV
                 && !hash.equals(Hash128.read(record, 0))
-                && damaged.size() < LISTED) {
-              damaged.add(new DamagedKey(space, key));
+                && damaged.size() < MAX_DAMAGED_KEYS) {
+              damaged.add(new DamagedKey(family, key));
             }
             int bucket = RecordHasher.bucket(key);
             sums[bucket] = sums[bucket].plus(hash);

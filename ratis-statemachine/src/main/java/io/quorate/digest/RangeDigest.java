@@ -10,72 +10,83 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the records of a range come to, computed from the records themselves.
+ * The digest of a key range, computed by reading the records in it.
  *
- * @param end the key after the last one that was read; empty = there are no more
- * @param bytes of their keys and values
- * @param sum of their hashes
- * @param listed each of them, if asked for
+ * @param end the exclusive end of the range that was read, or empty if it extends through the last
+ *     key
+ * @param bytes the total size of the keys and values read
+ * @param sum the sum of the record hashes
+ * @param listed the individual records, if they were requested
  */
 public record RangeDigest(
-    Bytes end, long records, long bytes, Hash128 sum, List<ReadRecord> listed) {
+    Bytes end, long records, long bytes, Hash128 sum, List<RecordHash> listed) {
   /**
-   * One record.
+   * The key and hash of one record in the range.
    *
-   * @param sound false = its content does not match the hash that it carries; known of keys only
+   * @param intact whether the record's content matches its stored hash; only key-value records
+   *     store a hash, so this is always true for other records
    */
-  public record ReadRecord(Bytes key, Hash128 hash, boolean sound) {}
+  public record RecordHash(Bytes key, Hash128 hash, boolean intact) {}
 
   public RangeDigest {
     listed = List.copyOf(listed);
   }
 
   /**
-   * Reads [start, end), an empty end meaning to the last key, and stops after the record that
-   * reaches so many bytes.
+   * Computes the digest of [start, end), where an empty {@code end} means no upper bound. Stops
+   * early after the record that reaches the byte limit.
    *
-   * @param list whether to name the records
+   * @param listRecords whether to include the key and hash of each record in the result
    */
   public static RangeDigest of(
-      Snapshot state, ColumnFamily space, Bytes start, Bytes end, long mostBytes, boolean list) {
-    var reading = new Reading(space, end, mostBytes, list);
-    state.scanOnce(space, start, end, reading);
+      Snapshot state,
+      ColumnFamily family,
+      Bytes start,
+      Bytes end,
+      long maxBytes,
+      boolean listRecords) {
+    var accumulator = new Accumulator(family, end, maxBytes, listRecords);
+    state.scanOnce(family, start, end, accumulator);
     return new RangeDigest(
-        reading.reached, reading.records, reading.bytes, reading.sum, reading.listed);
+        accumulator.scannedEnd,
+        accumulator.records,
+        accumulator.bytes,
+        accumulator.sum,
+        accumulator.listed);
   }
 
-  private static final class Reading implements StateReader.Visitor {
+  private static final class Accumulator implements StateReader.Visitor {
     private final RecordHasher hasher = new RecordHasher();
-    private final List<ReadRecord> listed = new ArrayList<>();
-    private final ColumnFamily space;
-    private final long mostBytes;
-    private final boolean list;
-    private Bytes reached;
+    private final List<RecordHash> listed = new ArrayList<>();
+    private final ColumnFamily family;
+    private final long maxBytes;
+    private final boolean listRecords;
+    private Bytes scannedEnd;
     private long records;
     private long bytes;
     private Hash128 sum = Hash128.ZERO;
 
-    Reading(ColumnFamily space, Bytes end, long mostBytes, boolean list) {
-      this.space = space;
-      this.reached = end;
-      this.mostBytes = mostBytes;
-      this.list = list;
+    Accumulator(ColumnFamily family, Bytes end, long maxBytes, boolean listRecords) {
+      this.family = family;
+      this.scannedEnd = end;
+      this.maxBytes = maxBytes;
+      this.listRecords = listRecords;
     }
 
     @Override
     public boolean visit(Bytes key, StateReader.Value value) {
       byte[] record = value.bytes().array();
-      Hash128 content = hasher.compute(space, key, record);
-      Hash128 carried = space == ColumnFamily.KV ? Hash128.read(record, 0) : content;
-      Hash128 hash = content.plus(carried); // what it carries may be wrong, too
+      Hash128 computedHash = hasher.compute(family, key, record);
+      Hash128 storedHash = family == ColumnFamily.KV ? Hash128.read(record, 0) : computedHash;
+      Hash128 hash = computedHash.plus(storedHash); // also detects a corrupt stored hash
       records++;
       bytes += key.size() + record.length;
       sum = sum.plus(hash);
-      if (list) {
-        listed.add(new ReadRecord(key, hash, carried.equals(content)));
+      if (listRecords) {
+        listed.add(new RecordHash(key, hash, storedHash.equals(computedHash)));
       }
-      if (bytes >= mostBytes) {
-        reached = key.plus(Bytes.wrap(new byte[1]));
+      if (bytes >= maxBytes) {
+        scannedEnd = key.concat(Bytes.wrap(new byte[1]));
         return false;
       }
       return true;

@@ -14,12 +14,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The different vectors of a collection, by their hashes. An index has each of them once, however
- * many documents share it: many equal ones would hide all others from a search.
+ * The distinct vectors of a collection, identified by their hashes. A vector index stores each
+ * vector once, however many documents share it, because many duplicates would crowd all other
+ * vectors out of a search result.
  *
- * @param collection its number
- * @param dimension of the vectors
- * @param documents of the collection, with vectors and without
+ * @param collection the collection number
+ * @param dimension the number of dimensions of each vector
+ * @param documents the number of documents in the collection, including those without a vector
  */
 public record DistinctVectors(
     long collection, String name, int dimension, Metric metric, long documents)
@@ -39,70 +40,79 @@ public record DistinctVectors(
     return "%d-%s-%s-%d".formatted(collection, name, metric, dimension);
   }
 
-  /** ZERO for none. */
+  /** Returns the hash of the normalized vector, or {@link Hash128#ZERO} if the vector is empty. */
   static Hash128 hash(StoredCollection collection, List<Float> vector) {
     return vector.isEmpty()
         ? Hash128.ZERO
         : RecordHasher.hash(
-            Similarity.store(
-                    Similarity.essence(
-                        collection.options().getMetric(), Similarity.numbers(vector)))
+            Similarity.encode(
+                    Similarity.normalize(
+                        collection.options().getMetric(), Similarity.toFloats(vector)))
                 .array());
   }
 
-  /** Shows the ids of those who have the vector, in their order, until the visitor says false. */
-  static void holders(
+  /**
+   * Visits the IDs of the documents that have the given vector, in ID order, until the visitor
+   * returns false.
+   */
+  static void documentIds(
       StateReader state, long collection, Hash128 vector, Predicate<Bytes> visitor) {
-    Bytes prefix = Keyspace.vectorHolders(collection, vector);
+    Bytes prefix = Keyspace.documentsByVector(collection, vector);
     state.scanPrefix(
         ColumnFamily.DOCUMENT, prefix, (key, value) -> visitor.test(key.from(prefix.size())));
   }
 
   /**
-   * The first documents that have the vector with this hash.
+   * Returns the IDs of the first documents that have the vector with the given hash.
    *
-   * @param most ids that are answered
+   * @param limit the maximum number of IDs to return
    */
-  public List<Bytes> holders(StateReader state, Hash128 vector, int most) {
+  public List<Bytes> documentIds(StateReader state, Hash128 vector, int limit) {
     var found = new ArrayList<Bytes>();
-    holders(
+    documentIds(
         state,
         collection,
         vector,
         id -> {
           found.add(id);
-          return found.size() < most;
+          return found.size() < limit;
         });
     return found;
   }
 
-  /** The vector of a document that has one; for cosine with length 1. */
+  /**
+   * Returns the vector of a document, which must have one. For the cosine metric, the vector is
+   * normalized to unit length.
+   */
   public float[] vector(StateReader state, Bytes id) {
     Bytes stored =
         Objects.requireNonNull(
-            state.get(ColumnFamily.VECTOR, Keyspace.vectors(collection).plus(id)),
-            "a holder without its vector");
-    return Similarity.essence(metric, Similarity.numbers(stored));
+            state.get(ColumnFamily.VECTOR, Keyspace.vectors(collection).concat(id)),
+            "document is listed as having a vector, but the vector record is missing");
+    return Similarity.normalize(metric, Similarity.toFloats(stored));
   }
 
-  /** The hashes of the first vectors, in their order. */
-  public List<Hash128> list(StateReader state, @Nullable Hash128 after, int most) {
-    Bytes all = Keyspace.vectorHolders(collection);
+  /**
+   * Returns a page of distinct vector hashes in key order, starting after the given hash, or at the
+   * beginning if it is null.
+   */
+  public List<Hash128> list(StateReader state, @Nullable Hash128 after, int limit) {
+    Bytes prefix = Keyspace.documentsByVector(collection);
     var found = new ArrayList<Hash128>();
-    while (found.size() < most) {
+    while (found.size() < limit) {
       int before = found.size();
       Hash128 last = found.isEmpty() ? after : found.getLast();
       state.scan(
           ColumnFamily.DOCUMENT,
-          last == null ? all : Keyspace.vectorHolders(collection, last).prefixEnd(),
-          all.prefixEnd(),
+          last == null ? prefix : Keyspace.documentsByVector(collection, last).prefixEnd(),
+          prefix.prefixEnd(),
           (key, value) -> {
-            Hash128 next = Hash128.read(key.array(), all.size());
+            Hash128 next = Hash128.read(key.array(), prefix.size());
             if (found.size() > before && found.getLast().equals(next)) {
-              return false; // jumps over the others that have it
+              return false; // seek past the duplicates
             }
             found.add(next);
-            return found.size() < most;
+            return found.size() < limit;
           });
       if (found.size() == before) {
         break;

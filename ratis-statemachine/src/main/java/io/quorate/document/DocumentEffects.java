@@ -4,17 +4,24 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.store.Hash128;
 
-/** What changing documents means elsewhere: the change log. */
+/**
+ * Receives notifications of document and collection changes, so that they can be recorded in the
+ * change log.
+ */
 public interface DocumentEffects {
   /**
-   * With its version and indexes, without its vector.
+   * Reports that a document was written. The document includes its version, create index and modify
+   * index, but not its vector.
    *
-   * @param before hash of the vector that it had
-   * @param now hash of the one that it has; {@link Hash128#ZERO} = none
+   * @param oldVector the hash of the previous vector, or {@link Hash128#ZERO} if there was none
+   * @param newVector the hash of the new vector, or {@link Hash128#ZERO} if there is none
    */
-  void put(String collection, Document document, Hash128 before, Hash128 now);
+  void put(String collection, Document document, Hash128 oldVector, Hash128 newVector);
 
-  /** The document as it was, without metadata and vector. */
+  /**
+   * Reports that a document was deleted. The argument describes its last version, without metadata
+   * and vector.
+   */
   void deleted(String collection, Document document, Hash128 vector);
 
   void created(Collection collection);

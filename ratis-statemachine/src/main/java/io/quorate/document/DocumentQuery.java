@@ -30,28 +30,28 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads of collections and documents, by the requests of document.proto. All throw {@link
- * InvalidCommandException} for a request that can never be answered, and {@link
- * NoSuchCollectionException}.
+ * Executes the collection and document read requests defined in document.proto. The methods throw
+ * {@link InvalidCommandException} if a request is invalid, and {@link NoSuchCollectionException} if
+ * the collection does not exist.
  */
 public final class DocumentQuery {
-  private static final int USUAL_LIMIT = 100;
+  private static final int DEFAULT_LIMIT = 100;
 
   /** Heap per vector component in a reply: its floats, and their boxed form for JSON. */
   private static final int COMPONENT_BYTES = 28;
 
-  /** Code points of a text by which documents are ordered. */
-  private static final int ORDERED_POINTS = 256;
+  /** The number of leading code points of a string that are compared when sorting documents. */
+  private static final int MAX_SORT_CODE_POINTS = 256;
 
   private DocumentQuery() {}
 
-  /** Sees documents that match. */
+  /** Receives the documents that match a filter. */
   private interface Visitor {
-    /** True to see the next one as well. */
+    /** Handles one document, and returns true to continue or false to stop. */
     boolean visit(Bytes id, DocumentRecord document, Fields metadata);
   }
 
-  /** Whether a dropped collection has documents left. */
+  /** Returns whether a dropped collection still has records that must be deleted. */
   public static boolean hasDropped(StateReader state) {
     boolean[] found = {false};
     state.scanPrefix(
@@ -65,14 +65,17 @@ public final class DocumentQuery {
   }
 
   /**
-   * The collections from a name on, or one; a request for one that is not there is answered empty.
+   * Lists collections starting at a given name, or looks up a single collection by name. The list
+   * is empty if the requested collection does not exist.
    */
   public static CollectionList collections(
       StateReader state, ListCollections request, SearchIndex indexes) {
     var list = CollectionList.newBuilder();
     if (!request.getName().isEmpty()) {
-      StoredCollection one = StoredCollection.find(state, request.getName());
-      return one == null ? list.build() : list.addCollections(one.describe(state, indexes)).build();
+      StoredCollection named = StoredCollection.find(state, request.getName());
+      return named == null
+          ? list.build()
+          : list.addCollections(named.describe(state, indexes)).build();
     }
     var found = new ArrayList<StoredCollection>();
     state.scan(
@@ -84,28 +87,31 @@ public final class DocumentQuery {
           found.add(StoredCollection.decode(value.bytes()));
           return found.size() <= Limits.DOCUMENTS;
         });
-    for (StoredCollection each : found) {
+    for (StoredCollection collection : found) {
       if (list.getCollectionsCount() < Limits.DOCUMENTS) {
-        list.addCollections(each.describe(state, indexes));
+        list.addCollections(collection.describe(state, indexes));
       } else {
-        list.setNext(each.options().getName());
+        list.setNext(collection.options().getName());
       }
     }
     return list.build();
   }
 
-  /** Of the collection with this number; the number itself when there is none. */
+  /**
+   * Returns the name of the collection with the given number, or the number as a string if there is
+   * no such collection.
+   */
   public static String nameOf(StateReader state, long number) {
     String[] name = {Long.toUnsignedString(number)};
     state.scanPrefix(
         ColumnFamily.DOCUMENT,
         Keyspace.COLLECTIONS,
         (key, value) -> {
-          StoredCollection each = StoredCollection.decode(value.bytes());
-          if (each.number() == number) {
-            name[0] = each.options().getName();
+          StoredCollection collection = StoredCollection.decode(value.bytes());
+          if (collection.number() == number) {
+            name[0] = collection.options().getName();
           }
-          return each.number() != number;
+          return collection.number() != number;
         });
     return name[0];
   }
@@ -118,11 +124,11 @@ public final class DocumentQuery {
     return collection;
   }
 
-  /** Those that exist, in the order asked for. */
+  /** Returns the requested documents in request order, omitting those that do not exist. */
   public static DocumentList get(StateReader state, GetDocuments request) {
     if (request.getIdsCount() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "a read takes at most %d documents; found %d"
+          "a read may request at most %d documents; found %d"
               .formatted(Limits.DOCUMENTS, request.getIdsCount()));
     }
     StoredCollection collection = collection(state, request.getCollection());
@@ -169,7 +175,7 @@ public final class DocumentQuery {
       Bytes stored = state.get(ColumnFamily.VECTOR, collection.vectorKeyOf(id));
       if (stored != null) {
         state.retain((long) COMPONENT_BYTES * collection.options().getDimension());
-        for (float number : Similarity.numbers(stored)) {
+        for (float number : Similarity.toFloats(stored)) {
           document.addVector(number);
         }
       }
@@ -178,29 +184,29 @@ public final class DocumentQuery {
   }
 
   /**
-   * A page of the documents that match.
+   * Returns one page of the documents that match the request's filter.
    *
-   * @param pause called now and then; what it throws ends the query
+   * @param pause a callback that is invoked periodically and may throw to cancel the query
    */
   public static DocumentList query(StateReader state, QueryDocuments request, Runnable pause) {
-    int limit = limit(request.getLimit(), USUAL_LIMIT);
+    int limit = limit(request.getLimit(), DEFAULT_LIMIT);
     Filter filter = Filter.of(request.getFilter());
     StoredCollection collection = collection(state, request.getCollection());
     Order order = new Order(request.getOrderBy(), request.getDescending());
     ByteString query = fingerprint(collection, request);
-    Field after = request.getPage().isEmpty() ? null : page(query, request.getPage());
+    Field after = request.getPage().isEmpty() ? null : parsePageToken(query, request.getPage());
     List<Field> found =
-        order.isOfIds()
-            ? first(state, collection, filter, after, limit, pause)
-            : first(state, collection, filter, order, after, limit, pause);
+        order.isIdOrder()
+            ? firstSortKeys(state, collection, filter, after, limit, pause)
+            : firstSortKeys(state, collection, filter, order, after, limit, pause);
     var list = DocumentList.newBuilder();
     var size = new ReplySize();
-    for (Field each : found) {
+    for (Field sortKey : found) {
       if (list.getDocumentsCount() == limit || size.isFull()) {
         list.setNextPage(query.concat(found.get(list.getDocumentsCount() - 1).toByteString()));
         break;
       }
-      String id = each.getName();
+      String id = sortKey.getName();
       DocumentRecord record =
           DocumentRecord.decode(
               Objects.requireNonNull(state.get(ColumnFamily.DOCUMENT, collection.keyOf(id))));
@@ -214,16 +220,16 @@ public final class DocumentQuery {
     return list.build();
   }
 
-  static int limit(int asked, int usual) {
-    if (asked < 0 || asked > Limits.DOCUMENTS) {
+  static int limit(int requested, int defaultLimit) {
+    if (requested < 0 || requested > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "an answer has at most %d documents; asked for %s"
-              .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(asked)));
+          "limit must be at most %d documents; found %s"
+              .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(requested)));
     }
-    return asked == 0 ? usual : asked;
+    return requested == 0 ? defaultLimit : requested;
   }
 
-  /** What every page of a query begins with. */
+  /** Returns the prefix of every page token of a query, which ties the token to that query. */
   private static ByteString fingerprint(StoredCollection collection, QueryDocuments request) {
     var order =
         QueryDocuments.newBuilder()
@@ -234,19 +240,23 @@ public final class DocumentQuery {
     return ByteString.copyFrom(RecordHasher.hash(order.build().toByteArray()).bytes(), 0, 8);
   }
 
-  private static Field page(ByteString query, ByteString page) {
+  private static Field parsePageToken(ByteString query, ByteString page) {
     if (page.startsWith(query)) {
       try {
         return Field.parseFrom(page.substring(query.size()));
       } catch (InvalidProtocolBufferException e) {
-        // told below
+        // Reported below as an invalid page token.
       }
     }
-    throw new InvalidCommandException("this is no page of this query: begin without a page");
+    throw new InvalidCommandException(
+        "page token is not valid for this query; restart the query without a page token");
   }
 
-  /** One more than the limit, in the order of their ids. */
-  private static List<Field> first(
+  /**
+   * Returns the sort keys of up to {@code limit + 1} matching documents in ID order. The extra key
+   * shows that another page exists.
+   */
+  private static List<Field> firstSortKeys(
       StateReader state,
       StoredCollection collection,
       Filter filter,
@@ -267,8 +277,11 @@ public final class DocumentQuery {
     return found;
   }
 
-  /** One more than the limit, in this order. */
-  private static List<Field> first(
+  /**
+   * Returns the sort keys of up to {@code limit + 1} matching documents in the given order. The
+   * extra key shows that another page exists.
+   */
+  private static List<Field> firstSortKeys(
       StateReader state,
       StoredCollection collection,
       Filter filter,
@@ -284,10 +297,10 @@ public final class DocumentQuery {
         Bytes.EMPTY,
         pause,
         (id, document, metadata) -> {
-          Field place = order.place(id.utf8(), metadata);
-          if ((after == null || order.compare(place, after) > 0)
-              && (found.size() <= limit || order.compare(place, found.last()) < 0)) {
-            found.add(place);
+          Field sortKey = order.sortKey(id.utf8(), metadata);
+          if ((after == null || order.compare(sortKey, after) > 0)
+              && (found.size() <= limit || order.compare(sortKey, found.last()) < 0)) {
+            found.add(sortKey);
             if (found.size() > limit + 1) {
               found.removeLast();
             }
@@ -297,41 +310,45 @@ public final class DocumentQuery {
     return List.copyOf(found);
   }
 
-  /** Of a document: its id as the name, and what it is ordered by as the value. */
+  /**
+   * The sort order of a query. It compares sort keys, which are represented as a {@link Field} with
+   * the document ID as its name and the value of the sort field as its value.
+   */
   private record Order(String field, boolean descending) implements Comparator<Field> {
-    boolean isOfIds() {
+    boolean isIdOrder() {
       return field.isEmpty() && !descending;
     }
 
-    Field place(String id, Fields metadata) {
-      Field.Builder place = Field.newBuilder().setName(id);
+    Field sortKey(String id, Fields metadata) {
+      Field.Builder sortKey = Field.newBuilder().setName(id);
       Value found = field.isEmpty() ? null : Values.find(metadata, field);
-      List<Value> values = found == null ? List.of() : Values.each(found);
+      List<Value> values = found == null ? List.of() : Values.elements(found);
       if (!values.isEmpty()) {
-        place.setValue(shortened(values.getFirst()));
+        sortKey.setValue(truncated(values.getFirst()));
       }
-      return place.build();
+      return sortKey.build();
     }
 
-    private static Value shortened(Value value) {
+    private static Value truncated(Value value) {
       String text = value.getText();
-      return text.codePointCount(0, text.length()) <= ORDERED_POINTS
+      return text.codePointCount(0, text.length()) <= MAX_SORT_CODE_POINTS
           ? value
           : Value.newBuilder()
-              .setText(text.substring(0, text.offsetByCodePoints(0, ORDERED_POINTS)))
+              .setText(text.substring(0, text.offsetByCodePoints(0, MAX_SORT_CODE_POINTS)))
               .build();
     }
 
     /**
-     * Missing ones first; equal ones by id, which goes the same way for those that have no field.
+     * Compares two sort keys. A missing value is lower than any other, and ties are broken by
+     * ascending ID. If the query has no sort field, IDs are compared in the requested direction.
      */
     @Override
-    public int compare(Field one, Field other) {
-      int order = Boolean.compare(one.hasValue(), other.hasValue());
+    public int compare(Field left, Field right) {
+      int order = Boolean.compare(left.hasValue(), right.hasValue());
       if (order == 0) {
-        order = Values.ORDER.compare(one.getValue(), other.getValue());
+        order = Values.ORDER.compare(left.getValue(), right.getValue());
       }
-      int ids = Bytes.utf8(one.getName()).compareTo(Bytes.utf8(other.getName()));
+      int ids = Bytes.utf8(left.getName()).compareTo(Bytes.utf8(right.getName()));
       if (field.isEmpty()) {
         return descending ? -ids : ids;
       }
@@ -339,7 +356,7 @@ public final class DocumentQuery {
     }
   }
 
-  /** Documents that match, in the order of their ids, from this id on. */
+  /** Visits the documents that match the filter in ID order, starting at the given ID. */
   private static void visit(
       StateReader state,
       StoredCollection collection,
@@ -350,23 +367,23 @@ public final class DocumentQuery {
     SortedSet<Bytes> indexed = new FieldIndex(collection).find(state, filter);
     Bytes prefix = Keyspace.documents(collection.number());
     if (indexed != null) {
-      int seen = 0;
+      int visited = 0;
       for (Bytes id : indexed.tailSet(from)) {
-        pauseAt(++seen, pause);
-        DocumentRecord document = DocumentRecord.find(state, prefix.plus(id));
+        pausePeriodically(++visited, pause);
+        DocumentRecord document = DocumentRecord.find(state, prefix.concat(id));
         if (document != null && !visitIfMatching(state, id, document, filter, visitor)) {
           return;
         }
       }
       return;
     }
-    int[] seen = {0};
+    int[] visited = {0};
     state.scan(
         ColumnFamily.DOCUMENT,
-        prefix.plus(from),
+        prefix.concat(from),
         prefix.prefixEnd(),
         (key, value) -> {
-          pauseAt(++seen[0], pause);
+          pausePeriodically(++visited[0], pause);
           return visitIfMatching(
               state,
               key.from(prefix.size()),
@@ -376,8 +393,8 @@ public final class DocumentQuery {
         });
   }
 
-  static void pauseAt(int seen, Runnable pause) {
-    if (seen % 1024 == 0) {
+  static void pausePeriodically(int visited, Runnable pause) {
+    if (visited % 1024 == 0) {
       pause.run();
     }
   }

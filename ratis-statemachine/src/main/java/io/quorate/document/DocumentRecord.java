@@ -19,11 +19,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is stored of a document beside its vector.
+ * The stored form of a document, excluding its vector, which is kept in a separate record.
  *
- * @param vectorHash of the record with its vector; {@link Hash128#ZERO} = it has none
- * @param vector see {@link DistinctVectors}; ZERO = it has none
- * @param metadata as stored
+ * @param vectorHash the digest hash of the vector record, or {@link Hash128#ZERO} if the document
+ *     has no vector
+ * @param vector the hash that identifies the vector in {@link DistinctVectors}, or {@link
+ *     Hash128#ZERO} if the document has no vector
+ * @param metadata the serialized metadata
  */
 record DocumentRecord(
     long version,
@@ -32,10 +34,10 @@ record DocumentRecord(
     Hash128 vectorHash,
     Hash128 vector,
     Bytes metadata) {
-  private static final int HEADER = 3 * 8 + 2 * Hash128.BYTES;
+  private static final int HEADER_BYTES = 3 * 8 + 2 * Hash128.BYTES;
 
   /** Up to this size, decoding needs too little memory to be worth estimating. */
-  private static final int SMALL_METADATA = 8 << 10;
+  private static final int SMALL_METADATA_BYTES = 8 << 10;
 
   static @Nullable DocumentRecord find(StateReader state, Bytes key) {
     Bytes stored = state.get(ColumnFamily.DOCUMENT, key);
@@ -50,17 +52,17 @@ record DocumentRecord(
         Longs.get(header, 16),
         Hash128.read(header, 24),
         Hash128.read(header, 24 + Hash128.BYTES),
-        stored.from(HEADER));
+        stored.from(HEADER_BYTES));
   }
 
   Bytes encode() {
-    byte[] header = new byte[HEADER];
+    byte[] header = new byte[HEADER_BYTES];
     Longs.put(header, 0, version);
     Longs.put(header, 8, createIndex);
     Longs.put(header, 16, modifyIndex);
     vectorHash.write(header, 24);
     vector.write(header, 24 + Hash128.BYTES);
-    return Bytes.wrap(header).plus(metadata);
+    return Bytes.wrap(header).concat(metadata);
   }
 
   boolean hasVector() {
@@ -81,8 +83,8 @@ record DocumentRecord(
 
   /** Decodes the metadata for a caller that drops it before reading the next document. */
   Fields fields(StateReader state) {
-    if (metadata.size() > SMALL_METADATA) {
-      state.useBriefly(heapBytes());
+    if (metadata.size() > SMALL_METADATA_BYTES) {
+      state.reserveTransient(heapBytes());
     }
     return fields();
   }
@@ -124,7 +126,7 @@ record DocumentRecord(
     return fields;
   }
 
-  /** As clients see it, without metadata and vector. */
+  /** Returns the client-facing form of the document, without metadata and vector. */
   Document.Builder describe(String id) {
     return Document.newBuilder()
         .setId(id)

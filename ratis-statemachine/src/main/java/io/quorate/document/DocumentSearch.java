@@ -18,15 +18,19 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds documents by their vectors, by their words, or by both: then the ranks that a document has
- * in both lists are joined (reciprocal rank fusion), as scores of different kinds do not compare.
+ * Executes vector, full-text and hybrid searches. A hybrid search combines a document's ranks in
+ * the two result lists with reciprocal rank fusion, because vector scores and text scores are not
+ * comparable.
  */
 public final class DocumentSearch {
-  /** How far down both lists the ranks count. */
-  private static final int RANKED = 100;
+  /** The minimum number of top results requested from each of the two searches for rank fusion. */
+  private static final int FUSION_WINDOW = 100;
 
-  /** What the first ranks have in common: without it they would outweigh all others. */
-  private static final int DAMPING = 60;
+  /**
+   * The constant added to each rank in reciprocal rank fusion, which keeps the top ranks from
+   * outweighing all others.
+   */
+  private static final int RANK_CONSTANT = 60;
 
   private final StateReader state;
   private final StoredCollection collection;
@@ -40,7 +44,7 @@ public final class DocumentSearch {
     }
     if (!(request.getTextWeight() >= 0 && request.getTextWeight() <= 1_000)) {
       throw new InvalidCommandException(
-          "the weight of the text is 0 to 1000; found " + request.getTextWeight());
+          "text weight must be 0 to 1000; found " + request.getTextWeight());
     }
     this.state = state;
     this.collection = DocumentQuery.collection(state, request.getCollection());
@@ -48,54 +52,59 @@ public final class DocumentSearch {
   }
 
   /**
-   * Answers the k best documents that match the filter.
+   * Returns the {@code k} best documents that match the request's filter.
    *
-   * @param pause called now and then; what it throws ends the search
-   * @throws InvalidCommandException it can never be answered
-   * @throws NoSuchCollectionException there is none of that name
-   * @throws IndexBehindException it can be answered later
+   * @param pause a callback that is invoked periodically and may throw to cancel the search
+   * @throws InvalidCommandException if the request is invalid
+   * @throws NoSuchCollectionException if the collection does not exist
+   * @throws IndexBehindException if the full-text index has not caught up yet; the caller may retry
+   *     later
    */
   public static SearchResult search(
       StateReader state, SearchDocuments request, Indexes indexes, Runnable pause) {
     var search = new DocumentSearch(state, request);
     if (request.getText().isEmpty()) {
       var vectors = search.vectors(indexes, pause);
-      return search.answer(
+      return search.buildResult(
           vectors.find(request.getK()),
           vectors.isExact(),
           vectors::distance,
           vectors::record,
           null);
     }
-    try (var words = new TextSearch(state, search.collection, request, indexes, pause)) {
+    try (var textSearch = new TextSearch(state, search.collection, request, indexes, pause)) {
       if (request.getVectorCount() == 0) {
-        return search.answer(
-            words.find(request.getK()),
+        return search.buildResult(
+            textSearch.find(request.getK()),
             true,
-            each -> -each.score(),
+            hit -> -hit.score(),
             id -> search.collection.record(state, id),
-            words);
+            textSearch);
       }
-      int most = Math.max(RANKED, request.getK());
+      int limit = Math.max(FUSION_WINDOW, request.getK());
       var vectors = search.vectors(indexes, pause);
       var ranks = new TreeMap<Bytes, Double>();
-      join(ranks, vectors.find(most), 1);
-      join(ranks, words.find(most), request.getTextWeight() == 0 ? 1 : request.getTextWeight());
+      fuseRanks(ranks, vectors.find(limit), 1);
+      fuseRanks(
+          ranks,
+          textSearch.find(limit),
+          request.getTextWeight() == 0 ? 1 : request.getTextWeight());
       List<SearchHit> best =
           ranks.entrySet().stream()
-              .map(each -> new SearchHit(each.getValue(), each.getKey()))
+              .map(hit -> new SearchHit(hit.getValue(), hit.getKey()))
               .sorted(SearchHit.ORDER)
               .limit(request.getK())
               .toList();
-      return search.answer(best, vectors.isExact(), each -> -each.score(), vectors::record, words);
+      return search.buildResult(
+          best, vectors.isExact(), hit -> -hit.score(), vectors::record, textSearch);
     }
   }
 
-  private static void join(
+  private static void fuseRanks(
       SortedMap<Bytes, Double> ranks, Collection<SearchHit> list, double weight) {
     int rank = 0;
-    for (SearchHit each : list) {
-      ranks.merge(each.id(), weight / (DAMPING + ++rank), Double::sum);
+    for (SearchHit hit : list) {
+      ranks.merge(hit.id(), weight / (RANK_CONSTANT + ++rank), Double::sum);
     }
   }
 
@@ -103,22 +112,22 @@ public final class DocumentSearch {
     return new VectorSearch(state, collection, request, indexes, pause);
   }
 
-  private SearchResult answer(
+  private SearchResult buildResult(
       Collection<SearchHit> found,
       boolean exact,
       ToDoubleFunction<SearchHit> distance,
       Function<Bytes, DocumentRecord> records,
-      @Nullable TextSearch words) {
+      @Nullable TextSearch textSearch) {
     var result = SearchResult.newBuilder().setExact(exact);
     var size = new ReplySize();
-    for (SearchHit each : found) {
+    for (SearchHit match : found) {
       List<Excerpt> excerpts =
-          words == null || request.getIdsOnly() ? List.of() : words.excerpts(each.id());
+          textSearch == null || request.getIdsOnly() ? List.of() : textSearch.excerpts(match.id());
       Hit hit =
           Hit.newBuilder()
-              .setScore(each.score())
-              .setDistance(distance.applyAsDouble(each))
-              .setDocument(document(each.id().utf8(), records.apply(each.id())))
+              .setScore(match.score())
+              .setDistance(distance.applyAsDouble(match))
+              .setDocument(document(match.id().utf8(), records.apply(match.id())))
               .addAllExcerpts(excerpts)
               .build();
       hit.getExcerptsList()

@@ -30,10 +30,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes of collections and documents in one entry.
+ * Applies the collection and document writes of one log entry. Only used by the apply thread.
  *
- * <p>A version is 1 when the document is created and one more with every put, but see {@link
- * DeletedVersions}.
+ * <p>A document is created at version 1, and every put increments the version. See {@link
+ * DeletedVersions} for the exception.
  */
 public final class DocumentTable {
   private final Batch batch;
@@ -41,10 +41,10 @@ public final class DocumentTable {
   private final DocumentEffects effects;
   private final DeletedVersions deletedVersions;
 
-  /** By this entry. */
+  /** The names of the collections that the current log entry has dropped. */
   private final TreeSet<String> droppedNames = new TreeSet<>();
 
-  /** For one entry. */
+  /** Creates a table for the log entry that the given batch belongs to. */
   public DocumentTable(Batch batch, DocumentEffects effects) {
     this.batch = batch;
     this.budget = batch.budget();
@@ -53,10 +53,11 @@ public final class DocumentTable {
   }
 
   /**
-   * Creates a collection without documents.
+   * Creates an empty collection.
    *
-   * @param number that no other collection of this log has or had
-   * @param entryVersion selects the text analyzer, so that all members choose the same one
+   * @param number a collection number that has never been used in this log
+   * @param entryVersion the log entry version, which selects the text analyzer so that all members
+   *     choose the same one
    */
   public Result create(DocumentOperation.CreateCollection create, long number, int entryVersion) {
     String name = create.collection().getName();
@@ -65,7 +66,7 @@ public final class DocumentTable {
           Result.Reason.ALREADY_EXISTS, "collection " + name + " exists already", 0);
     }
     if (droppedNames.contains(name)) {
-      // Documents of both would have the same versions and create indexes.
+      // Otherwise, old and new documents could have the same version and create index.
       return new Result.Rejected(
           Result.Reason.ALREADY_EXISTS,
           "collection " + name + " is being dropped at this moment: create it again",
@@ -83,11 +84,14 @@ public final class DocumentTable {
     return new Result.CollectionDone(options);
   }
 
-  /** Its documents are out of everybody's sight at once; {@link #deleteDropped} deletes them. */
+  /**
+   * Drops a collection. Its documents become invisible immediately, and {@link #deleteDropped}
+   * deletes them later.
+   */
   public Result drop(DocumentOperation.DropCollection drop) {
     StoredCollection collection = StoredCollection.find(batch, drop.name());
     if (collection == null) {
-      return unknown(drop.name());
+      return collectionNotFound(drop.name());
     }
     batch.delete(ColumnFamily.DOCUMENT, Keyspace.collection(drop.name()));
     droppedNames.add(drop.name());
@@ -98,8 +102,8 @@ public final class DocumentTable {
   }
 
   /**
-   * Deletes records of a dropped collection, at most as many as the command says. It notes where it
-   * stopped: to find the next one again would take longer with each that is gone.
+   * Deletes records of a dropped collection, up to the command's limit. The last deleted key is
+   * stored as a cursor, because scanning from the start would get slower with every deleted record.
    */
   public Result deleteDropped(Command.DeleteDropped command) {
     batch.scanPrefix(
@@ -113,46 +117,54 @@ public final class DocumentTable {
   }
 
   /**
-   * @param stopped empty, or the place of a space in {@code prefixes} and the last key deleted
-   *     there
+   * Deletes the next chunk of records of one dropped collection.
+   *
+   * @param cursor the cursor: an index into {@code prefixes} followed by the last key deleted under
+   *     that prefix, or empty for the first chunk
    */
-  private void deleteDropped(Bytes dropped, Bytes stopped, int limit) {
-    long number = Keyspace.first(dropped);
+  private void deleteDropped(Bytes droppedKey, Bytes cursor, int limit) {
+    long number = Keyspace.firstNumber(droppedKey);
     var prefixes =
         List.of(
             Map.entry(ColumnFamily.DOCUMENT, Keyspace.documents(number)),
             Map.entry(ColumnFamily.DOCUMENT, Keyspace.fieldIndexes(number)),
-            Map.entry(ColumnFamily.DOCUMENT, Keyspace.vectorHolders(number)),
+            Map.entry(ColumnFamily.DOCUMENT, Keyspace.documentsByVector(number)),
             Map.entry(ColumnFamily.VECTOR, Keyspace.vectors(number)));
-    int left = limit;
-    for (int i = stopped.isEmpty() ? 0 : stopped.array()[0]; i < prefixes.size(); i++) {
-      ColumnFamily space = prefixes.get(i).getKey();
+    int remaining = limit;
+    for (int i = cursor.isEmpty() ? 0 : cursor.array()[0]; i < prefixes.size(); i++) {
+      ColumnFamily columnFamily = prefixes.get(i).getKey();
       Bytes prefix = prefixes.get(i).getValue();
-      boolean isStart = stopped.isEmpty() || stopped.array()[0] < i;
+      boolean isStart = cursor.isEmpty() || cursor.array()[0] < i;
       SortedMap<Bytes, Hash128> keys =
-          keys(space, isStart ? prefix : stopped.from(1), prefix.prefixEnd(), left);
-      keys.forEach((key, hash) -> batch.delete(space, key, hash));
-      left -= keys.size();
-      if (left == 0 || (!keys.isEmpty() && budget.isExhausted())) {
+          keys(columnFamily, isStart ? prefix : cursor.from(1), prefix.prefixEnd(), remaining);
+      keys.forEach((key, hash) -> batch.delete(columnFamily, key, hash));
+      remaining -= keys.size();
+      if (remaining == 0 || (!keys.isEmpty() && budget.isExhausted())) {
         batch.put(
-            ColumnFamily.DOCUMENT, dropped, Bytes.wrap(new byte[] {(byte) i}).plus(keys.lastKey()));
+            ColumnFamily.DOCUMENT,
+            droppedKey,
+            Bytes.wrap(new byte[] {(byte) i}).concat(keys.lastKey()));
         return;
       }
     }
     batch.delete(ColumnFamily.DOCUMENT, Keyspace.documentCount(number));
-    batch.delete(ColumnFamily.DOCUMENT, dropped);
+    batch.delete(ColumnFamily.DOCUMENT, droppedKey);
   }
 
-  /** The first keys, with the hashes of their records. */
-  private SortedMap<Bytes, Hash128> keys(ColumnFamily space, Bytes start, Bytes end, int most) {
+  /**
+   * Returns the first keys of a range with their record hashes, stopping at the limit or when the
+   * work budget is exhausted.
+   */
+  private SortedMap<Bytes, Hash128> keys(
+      ColumnFamily columnFamily, Bytes start, Bytes end, int limit) {
     var keys = new TreeMap<Bytes, Hash128>();
     batch.scan(
-        space,
+        columnFamily,
         start,
         end,
         (key, value) -> {
-          keys.put(key, batch.hasher().compute(space, key, value.bytes().array()));
-          return keys.size() < most && !budget.isExhausted();
+          keys.put(key, batch.hasher().compute(columnFamily, key, value.bytes().array()));
+          return keys.size() < limit && !budget.isExhausted();
         });
     return keys;
   }
@@ -164,21 +176,21 @@ public final class DocumentTable {
   public Result put(DocumentOperation.Put put) {
     StoredCollection collection = StoredCollection.find(batch, put.collection());
     if (collection == null) {
-      return unknown(put.collection());
+      return collectionNotFound(put.collection());
     }
     for (Document document : put.documents()) {
-      String misfit = collection.misfit(document);
-      if (misfit != null) {
-        return new Result.Rejected(Result.Reason.INVALID, misfit, 0);
+      String validationError = collection.validationError(document);
+      if (validationError != null) {
+        return new Result.Rejected(Result.Reason.INVALID, validationError, 0);
       }
       budget.decode(Values.count(document.getMetadata()));
       budget.vector(document.getVectorCount());
     }
-    Result refusal =
-        refusal(
+    Result rejection =
+        checkPrecondition(
             collection, put.documents().stream().map(Document::getId).toList(), put.precondition());
-    if (refusal != null) {
-      return refusal;
+    if (rejection != null) {
+      return rejection;
     }
     var versions = new ArrayList<Long>();
     var createIndexes = new ArrayList<Long>();
@@ -193,12 +205,15 @@ public final class DocumentTable {
       createIndexes.add(written.createIndex());
       created += old == null ? 1 : 0;
     }
-    count(collection, created);
+    adjustDocumentCount(collection, created);
     return new Result.DocumentsPut(versions, createIndexes);
   }
 
-  /** Null when all fulfil the precondition. Keeps none of them in memory. */
-  private @Nullable Result refusal(
+  /**
+   * Returns a rejection, or null if all the documents satisfy the precondition. The documents are
+   * read one at a time and not kept in memory.
+   */
+  private @Nullable Result checkPrecondition(
       StoredCollection collection, List<String> ids, Precondition precondition) {
     if (precondition.isNone()) {
       return null;
@@ -210,8 +225,8 @@ public final class DocumentTable {
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       long version = old == null ? 0 : old.version();
       long createIndex = old == null ? 0 : old.createIndex();
-      if (!precondition.holds(version, createIndex)) {
-        return precondition.refusal(
+      if (!precondition.isSatisfiedBy(version, createIndex)) {
+        return precondition.rejection(
             "document \"%s\" of %s".formatted(id, collection.options().getName()),
             version,
             createIndex);
@@ -234,8 +249,8 @@ public final class DocumentTable {
             vector,
             Bytes.wrap(document.getMetadata().toByteArray()));
     batch.put(ColumnFamily.DOCUMENT, key, record.encode());
-    index(collection, document.getId(), old, document.getMetadata());
-    hold(collection, document.getId(), vectorBefore, vector);
+    updateFieldIndexes(collection, document.getId(), old, document.getMetadata());
+    updateVectorMapping(collection, document.getId(), vectorBefore, vector);
     effects.put(
         collection.options().getName(),
         document.toBuilder()
@@ -249,27 +264,31 @@ public final class DocumentTable {
     return record;
   }
 
-  /** Notes who has which vector. */
-  private void hold(StoredCollection collection, String id, Hash128 before, Hash128 now) {
-    if (before.equals(now)) {
+  /** Updates the mapping from vector hashes to document IDs. */
+  private void updateVectorMapping(
+      StoredCollection collection, String id, Hash128 oldVector, Hash128 newVector) {
+    if (oldVector.equals(newVector)) {
       return;
     }
-    if (!before.equals(Hash128.ZERO)) {
-      Bytes key = Keyspace.vectorHolders(collection.number(), before).plus(Bytes.utf8(id));
+    if (!oldVector.equals(Hash128.ZERO)) {
+      Bytes key = Keyspace.documentsByVector(collection.number(), oldVector).concat(Bytes.utf8(id));
       batch.delete(
           ColumnFamily.DOCUMENT,
           key,
           batch.hasher().compute(ColumnFamily.DOCUMENT, key, Bytes.EMPTY.array()));
     }
-    if (!now.equals(Hash128.ZERO)) {
+    if (!newVector.equals(Hash128.ZERO)) {
       batch.putNew(
           ColumnFamily.DOCUMENT,
-          Keyspace.vectorHolders(collection.number(), now).plus(Bytes.utf8(id)),
+          Keyspace.documentsByVector(collection.number(), newVector).concat(Bytes.utf8(id)),
           Bytes.EMPTY);
     }
   }
 
-  /** The hash of the old one is known, so that nobody needs to read it. */
+  /**
+   * Writes or deletes the vector record of a document, and returns its hash. The old vector is not
+   * read, because the document record contains its hash.
+   */
   private Hash128 writeVector(
       StoredCollection collection, Document document, @Nullable DocumentRecord old) {
     Bytes key = collection.vectorKeyOf(document.getId());
@@ -282,14 +301,17 @@ public final class DocumentTable {
       }
       return Hash128.ZERO;
     }
-    Bytes vector = Similarity.store(Similarity.numbers(document.getVectorList()));
+    Bytes vector = Similarity.encode(Similarity.toFloats(document.getVectorList()));
     Hash128 hash = batch.hasher().compute(ColumnFamily.VECTOR, key, vector.array());
     batch.putNew(ColumnFamily.VECTOR, key, vector, hash);
     return hash;
   }
 
-  /** Makes the indexes have the document with this metadata; null = not at all. */
-  private void index(
+  /**
+   * Updates the field indexes for a document's new metadata. Null metadata removes the document
+   * from the indexes.
+   */
+  private void updateFieldIndexes(
       StoredCollection collection,
       String id,
       @Nullable DocumentRecord old,
@@ -298,26 +320,26 @@ public final class DocumentTable {
       return;
     }
     var index = new FieldIndex(collection);
-    SortedSet<Bytes> now =
+    SortedSet<Bytes> newKeys =
         index.keys(id, metadata == null ? Fields.getDefaultInstance() : metadata);
-    SortedSet<Bytes> before =
+    SortedSet<Bytes> oldKeys =
         index.keys(
             id,
             old == null
                 ? Fields.getDefaultInstance()
                 : old.fields(Set.copyOf(collection.options().getIndexesList()), budget));
-    budget.compare(now.size(), 0);
+    budget.compare(newKeys.size(), 0);
     Bytes value = Bytes.utf8(id);
-    for (Bytes key : before) {
-      if (!now.contains(key)) {
+    for (Bytes key : oldKeys) {
+      if (!newKeys.contains(key)) {
         batch.delete(
             ColumnFamily.DOCUMENT,
             key,
             batch.hasher().compute(ColumnFamily.DOCUMENT, key, value.array()));
       }
     }
-    for (Bytes key : now) {
-      if (!before.contains(key)) {
+    for (Bytes key : newKeys) {
+      if (!oldKeys.contains(key)) {
         batch.putNew(ColumnFamily.DOCUMENT, key, value);
       }
     }
@@ -333,11 +355,11 @@ public final class DocumentTable {
   public Result delete(DocumentOperation.Delete delete, boolean partial) {
     StoredCollection collection = StoredCollection.find(batch, delete.collection());
     if (collection == null) {
-      return unknown(delete.collection());
+      return collectionNotFound(delete.collection());
     }
-    Result refusal = refusal(collection, delete.ids(), delete.precondition());
-    if (refusal != null) {
-      return refusal;
+    Result rejection = checkPrecondition(collection, delete.ids(), delete.precondition());
+    if (rejection != null) {
+      return rejection;
     }
     Filter filter = Filter.of(delete.filter());
     Set<String> filtered = filter.fields().collect(Collectors.toUnmodifiableSet());
@@ -362,7 +384,7 @@ public final class DocumentTable {
         }
       }
     }
-    count(collection, -deleted);
+    adjustDocumentCount(collection, -deleted);
     return new Result.DocumentsDeleted(deleted, remaining);
   }
 
@@ -372,29 +394,32 @@ public final class DocumentTable {
     if (old.hasVector()) {
       batch.delete(ColumnFamily.VECTOR, collection.vectorKeyOf(id), old.vectorHash());
     }
-    index(collection, id, old, null);
-    hold(collection, id, old.vector(), Hash128.ZERO);
+    updateFieldIndexes(collection, id, old, null);
+    updateVectorMapping(collection, id, old.vector(), Hash128.ZERO);
     deletedVersions.add(key, old.version());
     effects.deleted(collection.options().getName(), old.describe(id).build(), old.vector());
   }
 
-  private void count(StoredCollection collection, int change) {
-    if (change != 0) {
+  private void adjustDocumentCount(StoredCollection collection, int delta) {
+    if (delta != 0) {
       batch.put(
           ColumnFamily.DOCUMENT,
           Keyspace.documentCount(collection.number()),
-          Bytes.wrap(Longs.bytes(collection.documents(batch) + change)));
+          Bytes.wrap(Longs.bytes(collection.documents(batch) + delta)));
     }
   }
 
-  /** For the conditions of transactions: without its metadata. Null = there is none. */
+  /**
+   * Returns a document without its metadata, for evaluating a transaction's conditions. Returns
+   * null if the document does not exist.
+   */
   public @Nullable Document find(String collection, String id) {
     StoredCollection stored = StoredCollection.find(batch, collection);
     DocumentRecord record = stored == null ? null : DocumentRecord.find(batch, stored.keyOf(id));
     return record == null ? null : record.describe(id).build();
   }
 
-  private static Result unknown(String collection) {
+  private static Result collectionNotFound(String collection) {
     return new Result.Rejected(Result.Reason.NOT_FOUND, "there is no collection " + collection, 0);
   }
 }

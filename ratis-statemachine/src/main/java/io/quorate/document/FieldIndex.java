@@ -18,16 +18,24 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /*
- * A key is: prefix of the collection, place of the field, kind of the value, the value, 0, id. Keys sort as the values do, but roughly:
- * numbers count as doubles, and of texts the first bytes. So what is found here may match, and what is not found does not.
+ * An index key consists of the collection prefix, the field's position, the value's type, the
+ * value, a zero byte, and the document ID. Keys sort approximately like values: numbers are encoded
+ * as doubles, and strings are truncated. A lookup can therefore return false positives, but no
+ * false negatives.
  */
-/** Finds documents by the fields that their collection has indexes of. */
+/**
+ * The secondary indexes on the metadata fields of one collection. Computes index keys for writes,
+ * and finds candidate documents for filters.
+ */
 final class FieldIndex {
-  /** Of a text. */
-  private static final int TEXT_BYTES = 128;
+  /** The maximum number of bytes of a string value that are included in an index key. */
+  private static final int MAX_TEXT_BYTES = 128;
 
-  /** With more it is quicker to read all documents. */
-  private static final int MOST_FOUND = 20_000;
+  /**
+   * The maximum number of candidates from an index lookup. Above this number, a full scan is
+   * faster.
+   */
+  private static final int MAX_CANDIDATES = 20_000;
 
   private final StoredCollection collection;
 
@@ -35,23 +43,26 @@ final class FieldIndex {
     this.collection = collection;
   }
 
-  /** Everything that the indexes have of a document. */
+  /** Returns all index keys of a document. */
   SortedSet<Bytes> keys(String id, Fields metadata) {
     var keys = new TreeSet<Bytes>();
     for (int field = 0; field < collection.options().getIndexesCount(); field++) {
       Value found = Values.find(metadata, collection.options().getIndexes(field));
       if (found != null) {
-        for (Value each : Values.each(found)) {
-          keys.add(prefix(field, each).plus(Bytes.utf8(id)));
+        for (Value element : Values.elements(found)) {
+          keys.add(prefix(field, element).concat(Bytes.utf8(id)));
         }
       }
     }
     return keys;
   }
 
-  /** Ids of all documents that may match; null = the indexes do not tell, or far too many. */
+  /**
+   * Returns the IDs of all documents that may match the filter. Returns null if no index applies or
+   * there are too many candidates.
+   */
   @Nullable SortedSet<Bytes> find(StateReader state, Filter filter) {
-    for (Comparison comparison : filter.required()) {
+    for (Comparison comparison : filter.requiredComparisons()) {
       int field = collection.options().getIndexesList().indexOf(comparison.field());
       if (field >= 0) {
         SortedSet<Bytes> found = find(state, field, comparison);
@@ -68,30 +79,34 @@ final class FieldIndex {
     boolean isUseful =
         switch (comparison.operator()) {
           case EQ, IN ->
-              comparison.values().stream().allMatch(value -> equal(state, field, value, found));
+              comparison.values().stream()
+                  .allMatch(value -> collectEqual(state, field, value, found));
           case ALL ->
               !comparison.values().isEmpty()
-                  && equal(state, field, comparison.values().getFirst(), found);
+                  && collectEqual(state, field, comparison.values().getFirst(), found);
           case GT, GTE -> {
             Value value = comparison.values().getFirst();
-            yield read(state, prefix(field, value), kind(field, value).prefixEnd(), found);
+            yield collectRange(
+                state, prefix(field, value), typePrefix(field, value).prefixEnd(), found);
           }
           case LT, LTE -> {
             Value value = comparison.values().getFirst();
-            yield read(state, kind(field, value), prefix(field, value).prefixEnd(), found);
+            yield collectRange(
+                state, typePrefix(field, value), prefix(field, value).prefixEnd(), found);
           }
           case NE, NIN, EXISTS -> false;
         };
     return isUseful ? found : null;
   }
 
-  private boolean equal(StateReader state, int field, Value value, SortedSet<Bytes> found) {
+  private boolean collectEqual(StateReader state, int field, Value value, SortedSet<Bytes> found) {
     Bytes start = prefix(field, value);
-    return read(state, start, start.prefixEnd(), found);
+    return collectRange(state, start, start.prefixEnd(), found);
   }
 
-  /** False when there are too many. */
-  private static boolean read(StateReader state, Bytes start, Bytes end, SortedSet<Bytes> found) {
+  /** Adds the document IDs in a key range to the set, and returns false if there are too many. */
+  private static boolean collectRange(
+      StateReader state, Bytes start, Bytes end, SortedSet<Bytes> found) {
     state.scan(
         ColumnFamily.DOCUMENT,
         start,
@@ -101,13 +116,16 @@ final class FieldIndex {
           if (found.add(id)) {
             state.retain(DecodedSize.OBJECT_BYTES + id.size());
           }
-          return found.size() <= MOST_FOUND;
+          return found.size() <= MAX_CANDIDATES;
         });
-    return found.size() <= MOST_FOUND;
+    return found.size() <= MAX_CANDIDATES;
   }
 
-  /** Of all values of this kind. */
-  private Bytes kind(int field, Value value) {
+  /**
+   * Returns the key prefix shared by all values of the field that have the same type as the given
+   * value.
+   */
+  private Bytes typePrefix(int field, Value value) {
     int kind =
         switch (value.getKindCase()) {
           case KIND_NOT_SET, LIST, OBJECT -> 0;
@@ -116,13 +134,13 @@ final class FieldIndex {
           case TEXT -> 3;
         };
     return Keyspace.fieldIndexes(collection.number())
-        .plus(Bytes.wrap(new byte[] {(byte) field, (byte) kind}));
+        .concat(Bytes.wrap(new byte[] {(byte) field, (byte) kind}));
   }
 
-  /** Of all documents with this value. */
+  /** Returns the key prefix shared by all documents that have the given value in the field. */
   private Bytes prefix(int field, Value value) {
-    return kind(field, value)
-        .plus(
+    return typePrefix(field, value)
+        .concat(
             switch (value.getKindCase()) {
               case KIND_NOT_SET, LIST, OBJECT -> Bytes.EMPTY;
               case BOOLEAN -> Bytes.wrap(new byte[] {(byte) (value.getBoolean() ? 1 : 0)});
@@ -132,17 +150,23 @@ final class FieldIndex {
             });
   }
 
-  /** Negative ones with all bits turned, the others with the first. */
+  /**
+   * Encodes a number so that byte order matches numeric order: all bits of a negative number are
+   * flipped, and only the sign bit of any other.
+   */
   private static Bytes sortable(double number) {
     long bits = Double.doubleToLongBits(number + 0.0);
     return Bytes.wrap(Longs.bytes(bits < 0 ? ~bits : bits ^ Long.MIN_VALUE));
   }
 
-  /** Ended by a 0, and a 0 inside followed by 255, which no text has. */
+  /**
+   * Encodes a string with a terminating zero byte. An embedded zero byte is escaped by appending
+   * 0xff, which never occurs in UTF-8.
+   */
   private static Bytes sortable(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     var sortable = new ByteArrayOutputStream();
-    for (int i = 0; i < Math.min(bytes.length, TEXT_BYTES); i++) {
+    for (int i = 0; i < Math.min(bytes.length, MAX_TEXT_BYTES); i++) {
       sortable.write(bytes[i]);
       if (bytes[i] == 0) {
         sortable.write(0xff);

@@ -1,8 +1,13 @@
 package io.quorate.document;
 
-/** The search cannot be answered yet; what it needs is being made. */
+/**
+ * Thrown when a search needs a full-text index that is still being built. The search can be retried
+ * later.
+ */
 public final class IndexBehindException extends RuntimeException {
   public IndexBehindException() {
-    super("the words of this collection are still being indexed on this node; try again");
+    super(
+        "the full-text index of this collection is still being built on this node; try again"
+            + " later");
   }
 }

@@ -5,13 +5,15 @@ import java.util.Set;
 import java.util.SortedSet;
 
 /**
- * An index, and what has changed between its state and the one that is searched.
+ * An index snapshot, together with the changes made between that snapshot and the state being
+ * searched.
  *
- * @param changed ids of documents that were written or deleted
- * @param left hashes of vectors that documents had and have no more; others may have them
+ * @param changed the IDs of the documents that were written or deleted since the snapshot
+ * @param removedVectors the hashes of the vectors that those documents no longer have; other
+ *     documents may still have them
  */
-public record IndexWithChanges<P extends SearchIndex.Part>(
-    P index, SortedSet<String> changed, Set<Hash128> left) implements AutoCloseable {
+public record IndexWithChanges<P extends SearchIndex.IndexSnapshot>(
+    P index, SortedSet<String> changed, Set<Hash128> removedVectors) implements AutoCloseable {
   @Override
   public void close() {
     index.close();

@@ -6,21 +6,30 @@ import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What an index beside the state is made of: one kind of content of one collection. */
+/**
+ * The source data of a node-local search index: either the vectors or the text fields of one
+ * collection.
+ */
 public sealed interface IndexedContent permits DistinctVectors, TextFields {
-  /** The collection's number. */
+  /** Returns the collection number. */
   long collection();
 
-  /** The collection's name. */
+  /** Returns the collection name. */
   String name();
 
-  /** How many the collection has, with this content and without. */
+  /**
+   * Returns the number of documents in the collection, including those without this kind of
+   * content.
+   */
   long documents();
 
-  /** Tells it from any other that has the same number, in another history say; fit for a file. */
+  /**
+   * Returns a label that is safe to use as a file name. It distinguishes this content from other
+   * content with the same collection number, for example in a diverged history.
+   */
   String label();
 
-  /** All that there is in a state. */
+  /** Returns the indexable content of all collections in the given state. */
   static List<IndexedContent> all(StateReader state) {
     var all = new ArrayList<IndexedContent>();
     state.scanPrefix(

@@ -2,18 +2,24 @@ package io.quorate.document;
 
 import org.jspecify.annotations.Nullable;
 
-/** The indexes that can be used with the state that is searched, which close them. */
+/**
+ * Provides the search indexes that are usable with the state being searched. The caller must close
+ * each returned index.
+ */
 public interface Indexes {
   /**
-   * Of a collection, by its name and number.
+   * Returns the vector index of the collection with the given name and number.
    *
-   * @return null = there is none, or too much has changed since
+   * @return the index, or null if there is none or it is too far behind
    */
-  @Nullable IndexWithChanges<SearchIndex.Vectors> vectors(String collection, long number);
+  @Nullable IndexWithChanges<SearchIndex.VectorSnapshot> vectorIndex(
+      String collection, long number);
 
-  /** As above. */
-  @Nullable IndexWithChanges<SearchIndex.Words> words(String collection, long number);
+  /**
+   * Returns the full-text index of a collection, or null if there is none or it is too far behind.
+   */
+  @Nullable IndexWithChanges<SearchIndex.TextSnapshot> textIndex(String collection, long number);
 
-  /** See {@link SearchIndex#noWords}. */
-  SearchIndex.Words noWords();
+  /** Returns an empty full-text index, as {@link SearchIndex#emptyTextIndex} does. */
+  SearchIndex.TextSnapshot emptyTextIndex();
 }

@@ -2,7 +2,7 @@ package io.quorate.document;
 
 import java.io.Serial;
 
-/** A read names a collection that does not exist in the state that is read. */
+/** Thrown when a read refers to a collection that does not exist in the state being read. */
 public final class NoSuchCollectionException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 

@@ -34,7 +34,7 @@ final class ReplySize {
     return bytes > MAX_BYTES || values > MAX_VALUES;
   }
 
-  /** Returns whether a reply that cannot be paged must be refused. */
+  /** Returns whether a reply that cannot be paginated must be rejected. */
   boolean isTooLarge() {
     return documents > 1 && isFull();
   }

@@ -4,12 +4,15 @@ import io.quorate.command.Bytes;
 import java.util.Comparator;
 
 /**
- * A document that a search has found.
+ * A document found by a search.
  *
- * @param score higher is better
+ * @param score the relevance score; higher is better
  */
 public record SearchHit(double score, Bytes id) {
-  /** Best first, equally good ones by id: the same order on every node. */
+  /**
+   * Orders hits by descending score and breaks ties by ID, so that the order is the same on every
+   * node.
+   */
   public static final Comparator<SearchHit> ORDER =
       Comparator.comparingDouble(SearchHit::score).reversed().thenComparing(SearchHit::id);
 }

@@ -12,54 +12,62 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node may have beside its state to find documents without reading all. It is derived from
- * the state, and behind it. Any thread.
+ * Provides a node's local search indexes, which find documents without a full scan. The indexes are
+ * derived from the state machine's data and may lag behind it. Thread-safe.
  */
 public interface SearchIndex {
-  /** For states that nobody has an index of yet. */
+  /** An instance without any indexes, for a state that has not been indexed yet. */
   SearchIndex NONE =
       new SearchIndex() {
         @Override
-        public @Nullable Vectors vectors(long collection, long changes) {
+        public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
           return null;
         }
 
         @Override
-        public @Nullable Words words(long collection, long changes) {
+        public @Nullable TextSnapshot textIndex(long collection, long changes) {
           return null;
         }
 
         @Override
-        public Words noWords() {
+        public TextSnapshot emptyTextIndex() {
           throw new IndexBehindException();
         }
       };
 
   /**
-   * The vectors of a collection, to be used with one state.
+   * Returns a snapshot of a collection's vector index that is usable with a given state.
    *
-   * @param changes how many that state has
-   * @return null = none that fits; all vectors must be compared
+   * @param changes the total number of changes that the state has applied
+   * @return the snapshot, or null if none is usable and the search must compare all vectors
    */
-  @Nullable Vectors vectors(long collection, long changes);
+  @Nullable VectorSnapshot vectorIndex(long collection, long changes);
 
-  /** Its words, as above. */
-  @Nullable Words words(long collection, long changes);
+  /**
+   * Returns a snapshot of a collection's full-text index that is usable with a state that has
+   * applied the given number of changes, or null if there is none.
+   */
+  @Nullable TextSnapshot textIndex(long collection, long changes);
 
-  /** Words of no document, to which those are added that a search reads itself. */
-  Words noWords();
+  /**
+   * Returns an empty full-text index. A search that uses it reads and indexes all documents in
+   * memory.
+   */
+  TextSnapshot emptyTextIndex();
 
-  /** How far the indexes of a collection are. */
+  /** Returns the indexing progress of each index of a collection. */
   default List<IndexProgress> progress(long collection) {
     return List.of();
   }
 
-  /** An index as it was at one time. Not for several threads. */
-  interface Part extends AutoCloseable {
-    /** What documents have changed since, as far as the index knows; oldest first. */
-    List<Touched> touched();
+  /** A point-in-time snapshot of an index. Not thread-safe. */
+  interface IndexSnapshot extends AutoCloseable {
+    /**
+     * Returns the document changes that are known to be missing from this snapshot, oldest first.
+     */
+    List<DocumentUpdate> pendingUpdates();
 
-    /** How many changes were looked at for {@link #touched}. */
+    /** Returns the counter of the last change that was examined for {@link #pendingUpdates}. */
     long changes();
 
     @Override
@@ -67,62 +75,69 @@ public interface SearchIndex {
   }
 
   /**
-   * A near vector.
+   * A result of a nearest-neighbor search.
    *
-   * @param vector its hash
-   * @param holder id of the one document that had it when it was indexed; null = ask the state
+   * @param vector the hash of the vector
+   * @param documentId the ID of the only document that had the vector when it was indexed, or null
+   *     if the IDs must be looked up in the state
    */
-  record Near(Hash128 vector, @Nullable Bytes holder) {}
+  record Neighbor(Hash128 vector, @Nullable Bytes documentId) {}
 
-  /** Finds near vectors. */
-  interface Vectors extends Part {
-    /** That a search considers at least: the more dimensions, the more it needs for one recall. */
+  /** A snapshot of a vector index, which supports approximate nearest-neighbor search. */
+  interface VectorSnapshot extends IndexSnapshot {
+    /**
+     * Returns the minimum number of candidates that a search should consider. Vectors with more
+     * dimensions need more candidates for the same recall.
+     */
     static int candidates(int dimension) {
       return 64 + dimension / 8;
     }
 
     /**
-     * The nearest of the {@link DistinctVectors}, nearest first, and those after them that may be
-     * as near but for a rounding. Some nearer ones may be missing, and some may be of vectors that
-     * no document has any more.
+     * Returns the nearest {@link DistinctVectors}, nearest first, followed by any that may be tied
+     * with them within rounding error. The result is approximate: it may miss closer vectors, and
+     * may include vectors that no document has anymore.
      *
-     * @param candidates that are looked at; the more, the fewer are missing
-     * @param accepts null = all
+     * @param candidates the number of candidates to consider; more candidates improve recall
+     * @param filter a filter on vector hashes, or null to accept all vectors
      */
-    List<Near> nearest(
-        float[] wanted, int most, int candidates, @Nullable Predicate<Hash128> accepts);
+    List<Neighbor> nearest(
+        float[] query, int limit, int candidates, @Nullable Predicate<Hash128> filter);
   }
 
-  /** Finds words. */
-  interface Words extends Part {
+  /** A snapshot of a full-text index. */
+  interface TextSnapshot extends IndexSnapshot {
     /**
-     * The documents that have the words best, as of the state that {@code now} belongs to: the same
-     * ones with the same scores, whatever the index is behind by.
+     * Returns the documents that best match the query, as of the state that {@code texts} reads
+     * from. The documents and scores are the same however far the index lags behind.
      *
-     * @param changed ids of all documents that have changed since, whose texts are read one by one
-     * @param accepts asked only of those that are good enough
-     * @param pause called now and then; what it throws ends the search
-     * @return best first, equally good ones by id
-     * @throws IndexBehindException the texts are too large for that, or the index is damaged
+     * @param changed the IDs of all documents that changed since this snapshot; their text is read
+     *     one document at a time
+     * @param filter a filter that is evaluated only for documents that score high enough
+     * @param pause a callback that is invoked periodically and may throw to cancel the search
+     * @return the hits, ordered by descending score and then by ID
+     * @throws IndexBehindException if the changed documents are too large to index during the
+     *     search, or the index is corrupt
      */
     List<SearchHit> search(
-        TextQuery wanted,
+        TextQuery query,
         SortedSet<String> changed,
         Function<String, SortedMap<String, List<String>>> texts,
-        int most,
-        Predicate<Bytes> accepts,
+        int limit,
+        Predicate<Bytes> filter,
         Runnable pause);
 
-    /** Where the words are; one excerpt at most of each field. */
-    List<Excerpt> excerpts(TextQuery wanted, SortedMap<String, List<String>> texts);
+    /** Returns excerpts that highlight the query terms, at most one per field. */
+    List<Excerpt> excerpts(TextQuery query, SortedMap<String, List<String>> texts);
   }
 
   /**
-   * A document that was written or deleted.
+   * A write or deletion of a document.
    *
-   * @param change counter of the change
-   * @param before hash of the vector that it had, {@code now} of the one that it has; ZERO = none,
-   *     both ZERO = it has kept it
+   * @param change the change log counter
+   * @param oldVector the hash of the previous vector, or {@link Hash128#ZERO} if there was none
+   * @param newVector the hash of the new vector, or {@link Hash128#ZERO} if there is none; both
+   *     hashes are zero if the vector did not change
    */
-  record Touched(long change, String id, Hash128 before, Hash128 now) {}
+  record DocumentUpdate(long change, String id, Hash128 oldVector, Hash128 newVector) {}
 }

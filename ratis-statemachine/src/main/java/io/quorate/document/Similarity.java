@@ -9,108 +9,114 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * How near stored vectors are to one that is searched for. Sums are made of doubles in a fixed
- * order, so that every processor comes to the same scores. The four sums of each loop do not wait
- * for each other.
+ * Scores stored vectors by their similarity to a query vector. Sums are accumulated as doubles in a
+ * fixed order, so that scores are identical on every CPU. Each loop uses four independent
+ * accumulators, which the CPU can update in parallel.
  */
 final class Similarity {
-  private static final VarHandle NUMBERS =
+  private static final VarHandle FLOATS =
       MethodHandles.byteArrayViewVarHandle(float[].class, ByteOrder.LITTLE_ENDIAN);
 
   private final Metric metric;
   private final float[] vector;
-  private final double[] wanted;
+  private final double[] query;
   private final double length;
 
   Similarity(Metric metric, float[] vector) {
     this.metric = metric;
     this.vector = vector;
-    this.wanted = new double[vector.length];
-    Arrays.setAll(wanted, i -> vector[i]);
-    this.length = Math.sqrt(squares(vector));
+    this.query = new double[vector.length];
+    Arrays.setAll(query, i -> vector[i]);
+    this.length = Math.sqrt(sumOfSquares(vector));
   }
 
-  static float[] numbers(List<Float> vector) {
-    float[] numbers = new float[vector.size()];
-    for (int i = 0; i < numbers.length; i++) {
-      numbers[i] = vector.get(i);
+  static float[] toFloats(List<Float> vector) {
+    float[] components = new float[vector.size()];
+    for (int i = 0; i < components.length; i++) {
+      components[i] = vector.get(i);
     }
-    return numbers;
+    return components;
   }
 
-  static float[] numbers(Bytes stored) {
-    float[] numbers = new float[stored.size() / 4];
-    for (int i = 0; i < numbers.length; i++) {
-      numbers[i] = number(stored.array(), i);
+  static float[] toFloats(Bytes stored) {
+    float[] components = new float[stored.size() / 4];
+    for (int i = 0; i < components.length; i++) {
+      components[i] = component(stored.array(), i);
     }
-    return numbers;
+    return components;
   }
 
-  /** As it is stored. */
-  static Bytes store(float[] vector) {
+  /** Encodes a vector in its stored form: little-endian 32-bit floats. */
+  static Bytes encode(float[] vector) {
     byte[] stored = new byte[4 * vector.length];
     for (int i = 0; i < vector.length; i++) {
-      NUMBERS.set(stored, 4 * i, vector[i]);
+      FLOATS.set(stored, 4 * i, vector[i]);
     }
     return Bytes.wrap(stored);
   }
 
-  private static float number(byte[] stored, int place) {
-    return (float) NUMBERS.get(stored, 4 * place);
+  private static float component(byte[] stored, int index) {
+    return (float) FLOATS.get(stored, 4 * index);
   }
 
   /**
-   * All that counts of a vector. For cosine that is its direction, with length 1, so that those
-   * that only differ in length are equal.
+   * Normalizes a vector for the given metric. For cosine, the result has unit length, so that
+   * vectors that differ only in length become equal. Other metrics leave the vector unchanged.
    */
-  static float[] essence(Metric metric, float[] vector) {
+  static float[] normalize(Metric metric, float[] vector) {
     if (metric != Metric.COSINE) {
       return vector;
     }
-    double length = Math.sqrt(squares(vector));
+    double length = Math.sqrt(sumOfSquares(vector));
     float[] direction = new float[vector.length];
     for (int i = 0; i < vector.length; i++) {
-      direction[i] = (float) (vector[i] / length) + 0.0f; // not -0.0
+      direction[i] = (float) (vector[i] / length) + 0.0f; // avoids -0.0
     }
     return direction;
   }
 
-  /** So short that its direction is noise. */
+  /** Returns whether the vector is so short that its direction is only rounding noise. */
   static boolean isNearlyZero(float[] vector) {
-    return squares(vector) < Float.MIN_NORMAL;
+    return sumOfSquares(vector) < Float.MIN_NORMAL;
   }
 
-  /** Whether all of its numbers are: their squares are far too small to overflow a double. */
+  /**
+   * Returns whether all components are finite. Checking the sum of squares is enough, because
+   * squares of finite floats cannot overflow a double.
+   */
   static boolean isFinite(float[] vector) {
-    return Double.isFinite(squares(vector));
+    return Double.isFinite(sumOfSquares(vector));
   }
 
-  private static double squares(float[] vector) {
+  private static double sumOfSquares(float[] vector) {
     double squares = 0;
-    for (float each : vector) {
-      squares += (double) each * each;
+    for (float component : vector) {
+      squares += (double) component * component;
     }
     return squares;
   }
 
-  /** What an index is to look for. */
-  float[] essence() {
-    return essence(metric, vector);
+  /** Returns the normalized query vector, for searching an index. */
+  float[] normalize() {
+    return normalize(metric, vector);
   }
 
-  /** Higher is nearer. */
+  /**
+   * Returns the similarity of a stored vector to the query vector. A higher score means a closer
+   * vector.
+   */
   double score(Bytes stored) {
     double score =
         switch (metric) {
           case COSINE -> cosine(stored.array());
           case DOT -> dot(stored.array());
           case EUCLIDEAN -> -distance(stored.array());
-          case UNRECOGNIZED -> throw new IllegalStateException("a collection of an unknown metric");
+          case UNRECOGNIZED -> throw new IllegalStateException("collection has an unknown metric");
         };
-    return score + 0.0; // not -0.0, which sorts before 0.0
+    return score + 0.0; // avoids -0.0, which sorts before 0.0
   }
 
-  /** Lower is nearer. */
+  /** Converts a score to a distance. A lower distance means a closer vector. */
   double distance(double score) {
     return metric == Metric.COSINE ? 1 - score : 0 - score;
   }
@@ -121,14 +127,14 @@ final class Similarity {
     double c = 0;
     double d = 0;
     int i = 0;
-    for (; i + 3 < wanted.length; i += 4) {
-      a += wanted[i] * number(stored, i);
-      b += wanted[i + 1] * number(stored, i + 1);
-      c += wanted[i + 2] * number(stored, i + 2);
-      d += wanted[i + 3] * number(stored, i + 3);
+    for (; i + 3 < query.length; i += 4) {
+      a += query[i] * component(stored, i);
+      b += query[i + 1] * component(stored, i + 1);
+      c += query[i + 2] * component(stored, i + 2);
+      d += query[i + 3] * component(stored, i + 3);
     }
-    for (; i < wanted.length; i++) {
-      a += wanted[i] * number(stored, i);
+    for (; i < query.length; i++) {
+      a += query[i] * component(stored, i);
     }
     return a + b + c + d;
   }
@@ -139,21 +145,21 @@ final class Similarity {
     double squaresOfEven = 0;
     double squaresOfOdd = 0;
     int i = 0;
-    for (; i + 1 < wanted.length; i += 2) {
-      double even = number(stored, i);
-      double odd = number(stored, i + 1);
-      dotOfEven += wanted[i] * even;
-      dotOfOdd += wanted[i + 1] * odd;
+    for (; i + 1 < query.length; i += 2) {
+      double even = component(stored, i);
+      double odd = component(stored, i + 1);
+      dotOfEven += query[i] * even;
+      dotOfOdd += query[i + 1] * odd;
       squaresOfEven += even * even;
       squaresOfOdd += odd * odd;
     }
-    if (i < wanted.length) {
-      double last = number(stored, i);
-      dotOfEven += wanted[i] * last;
+    if (i < query.length) {
+      double last = component(stored, i);
+      dotOfEven += query[i] * last;
       squaresOfEven += last * last;
     }
     double cosine = (dotOfEven + dotOfOdd) / (length * Math.sqrt(squaresOfEven + squaresOfOdd));
-    return Math.clamp(cosine, -1, 1); // of equal vectors it may come out a little above
+    return Math.clamp(cosine, -1, 1); // rounding can push it slightly above 1
   }
 
   private double distance(byte[] stored) {
@@ -162,18 +168,18 @@ final class Similarity {
     double c = 0;
     double d = 0;
     int i = 0;
-    for (; i + 3 < wanted.length; i += 4) {
-      double first = wanted[i] - number(stored, i);
-      double second = wanted[i + 1] - number(stored, i + 1);
-      double third = wanted[i + 2] - number(stored, i + 2);
-      double fourth = wanted[i + 3] - number(stored, i + 3);
+    for (; i + 3 < query.length; i += 4) {
+      double first = query[i] - component(stored, i);
+      double second = query[i + 1] - component(stored, i + 1);
+      double third = query[i + 2] - component(stored, i + 2);
+      double fourth = query[i + 3] - component(stored, i + 3);
       a += first * first;
       b += second * second;
       c += third * third;
       d += fourth * fourth;
     }
-    for (; i < wanted.length; i++) {
-      double difference = wanted[i] - number(stored, i);
+    for (; i < query.length; i++) {
+      double difference = query[i] - component(stored, i);
       a += difference * difference;
     }
     return Math.sqrt(a + b + c + d);

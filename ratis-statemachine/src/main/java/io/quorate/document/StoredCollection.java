@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A collection and the number that its records have in their keys. A collection that is dropped and
- * created again under the same name has another number, so it never sees records of the old one.
+ * A collection's options, and the number that prefixes the keys of its records. A collection that
+ * is dropped and recreated under the same name gets a new number, so it never sees the old records.
  */
 record StoredCollection(long number, Collection options) {
   static @Nullable StoredCollection find(StateReader state, String name) {
@@ -35,21 +35,22 @@ record StoredCollection(long number, Collection options) {
   }
 
   Bytes encode() {
-    return Bytes.wrap(Longs.bytes(number)).plus(Bytes.wrap(options.toByteArray()));
+    return Bytes.wrap(Longs.bytes(number)).concat(Bytes.wrap(options.toByteArray()));
   }
 
   Bytes keyOf(String id) {
-    return Keyspace.documents(number).plus(Bytes.utf8(id));
+    return Keyspace.documents(number).concat(Bytes.utf8(id));
   }
 
-  /** Of a document that is known to be there. */
+  /** Returns the record of a document that is known to exist. */
   DocumentRecord record(StateReader state, Bytes id) {
     return Objects.requireNonNull(
-        DocumentRecord.find(state, Keyspace.documents(number).plus(id)), "a document is gone");
+        DocumentRecord.find(state, Keyspace.documents(number).concat(id)),
+        "document record is missing");
   }
 
   Bytes vectorKeyOf(String id) {
-    return Keyspace.vectors(number).plus(Bytes.utf8(id));
+    return Keyspace.vectors(number).concat(Bytes.utf8(id));
   }
 
   long documents(StateReader state) {
@@ -57,7 +58,7 @@ record StoredCollection(long number, Collection options) {
     return stored == null ? 0 : Longs.get(stored.array(), 0);
   }
 
-  /** As clients see it. */
+  /** Returns the client-facing description of the collection, including its document count. */
   Collection describe(StateReader state) {
     return options.toBuilder().setDocuments(documents(state)).build();
   }
@@ -66,32 +67,32 @@ record StoredCollection(long number, Collection options) {
     return describe(state).toBuilder().addAllIndexing(indexes.progress(number)).build();
   }
 
-  /** Why the document does not fit the collection; null = it does. */
-  @Nullable String misfit(Document document) {
+  /** Returns the reason why the document is invalid for this collection, or null if it is valid. */
+  @Nullable String validationError(Document document) {
     int indexed =
         options.getIndexesList().stream()
             .map(field -> Values.find(document.getMetadata(), field))
             .filter(Objects::nonNull)
-            .mapToInt(found -> Values.each(found).size())
+            .mapToInt(found -> Values.elements(found).size())
             .sum();
     if (indexed > Limits.INDEXED_VALUES) {
       return "document \"%s\" has %d values in fields with an index; at most %d are allowed"
           .formatted(document.getId(), indexed, Limits.INDEXED_VALUES);
     }
-    int numbers = document.getVectorCount();
-    if (numbers == 0) {
+    int dimensions = document.getVectorCount();
+    if (dimensions == 0) {
       return null;
     }
-    if (numbers != options.getDimension()) {
+    if (dimensions != options.getDimension()) {
       return "the vector of document \"%s\" has %d dimensions; collection %s has %s"
           .formatted(
               document.getId(),
-              numbers,
+              dimensions,
               options.getName(),
               options.getDimension() == 0 ? "no vectors" : options.getDimension());
     }
     return options.getMetric() == Metric.COSINE
-            && Similarity.isNearlyZero(Similarity.numbers(document.getVectorList()))
+            && Similarity.isNearlyZero(Similarity.toFloats(document.getVectorList()))
         ? "the vector of document \"%s\" is zero, or nearly so: it has no direction, which cosine compares"
             .formatted(document.getId())
         : null;

@@ -20,11 +20,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata fields of a collection whose words are searched for.
+ * The metadata fields of a collection that are indexed for full-text search.
  *
- * @param collection its number
- * @param analyzer the version of the text analyzer, from 1
- * @param documents of the collection
+ * @param collection the collection number
+ * @param analyzer the version of the text analyzer, starting at 1
+ * @param documents the number of documents in the collection
  */
 public record TextFields(
     long collection, String name, List<String> fields, int analyzer, long documents)
@@ -46,15 +46,19 @@ public record TextFields(
 
   @Override
   public String label() {
-    Hash128 all = RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
-    String label = "%d-%s-words-%s".formatted(collection, name, all);
+    Hash128 fieldsHash =
+        RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
+    String label = "%d-%s-words-%s".formatted(collection, name, fieldsHash);
     return analyzer == 1 ? label : label + "-v" + analyzer; // existing indexes keep their directory
   }
 
-  /** Of a document, by field; a field without text is not there. Empty also without document. */
+  /**
+   * Returns the text values of a document by field, omitting fields without text. The map is empty
+   * if the document does not exist.
+   */
   public SortedMap<String, List<String>> texts(StateReader state, String id) {
     DocumentRecord found =
-        DocumentRecord.find(state, Keyspace.documents(collection).plus(Bytes.utf8(id)));
+        DocumentRecord.find(state, Keyspace.documents(collection).concat(Bytes.utf8(id)));
     return found == null
         ? new TreeMap<>()
         : texts(found.fields(Set.copyOf(fields), new WorkBudget()));
@@ -67,7 +71,7 @@ public record TextFields(
       List<String> found =
           value == null
               ? List.of()
-              : Values.each(value).stream().filter(Value::hasText).map(Value::getText).toList();
+              : Values.elements(value).stream().filter(Value::hasText).map(Value::getText).toList();
       if (!found.isEmpty()) {
         texts.put(field, found);
       }
@@ -75,17 +79,20 @@ public record TextFields(
     return texts;
   }
 
-  /** The first documents after an id, in their order. */
-  public List<String> ids(StateReader state, @Nullable String after, int most) {
-    Bytes all = Keyspace.documents(collection);
+  /**
+   * Returns a page of document IDs in order, starting after the given ID, or at the beginning if it
+   * is null.
+   */
+  public List<String> ids(StateReader state, @Nullable String after, int limit) {
+    Bytes prefix = Keyspace.documents(collection);
     var ids = new ArrayList<String>();
     state.scan(
         ColumnFamily.DOCUMENT,
-        after == null ? all : all.plus(Bytes.utf8(after + "\0")),
-        all.prefixEnd(),
+        after == null ? prefix : prefix.concat(Bytes.utf8(after + "\0")),
+        prefix.prefixEnd(),
         (key, value) -> {
-          ids.add(key.from(all.size()).utf8());
-          return ids.size() < most;
+          ids.add(key.from(prefix.size()).utf8());
+          return ids.size() < limit;
         });
     return ids;
   }

@@ -3,16 +3,18 @@ package io.quorate.document;
 import java.util.List;
 
 /**
- * What words a search is for.
+ * A full-text query.
  *
- * @param text words, and phrases in quotes
- * @param fields in which they are looked for
- * @param all each of them must be there; else the more, the better
+ * @param text the search terms, with phrases in quotes
+ * @param fields the fields to search
+ * @param matchAll whether every term must match; otherwise, documents that match more terms score
+ *     higher
  * @param analyzer the version of the collection's text analyzer
- * @param hybrid the search also has a vector, so a text with no words or too many is not an error
+ * @param hybrid whether the search also has a vector, in which case having no terms or too many is
+ *     not an error
  */
 public record TextQuery(
-    String text, List<String> fields, boolean all, int analyzer, boolean hybrid) {
+    String text, List<String> fields, boolean matchAll, int analyzer, boolean hybrid) {
   public TextQuery {
     fields = List.copyOf(fields);
   }

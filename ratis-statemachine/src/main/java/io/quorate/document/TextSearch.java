@@ -14,26 +14,29 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The documents that have some words best (BM25). Of one state every node finds the same ones with
- * the same scores: what its index lacks is read from the state, and words are counted in documents
- * that exist.
+ * Executes one full-text search with BM25 scoring. Given the same state, every node returns the
+ * same documents and scores: documents missing from the index are read from the state, and term
+ * statistics count only documents that still exist.
  */
 final class TextSearch implements AutoCloseable {
-  /** With fewer documents a search reads them all if there is no index. */
-  private static final int FEW = 2_000;
+  /**
+   * The maximum collection size at which a search without an index reads all documents instead of
+   * failing.
+   */
+  private static final int MAX_UNINDEXED_DOCUMENTS = 2_000;
 
-  // The heap that Lucene needs while it indexes a document of distinct words, and afterwards.
+  // The heap that Lucene needs for a document of distinct terms, during and after indexing.
   private static final int INDEXING_BYTES_PER_CHARACTER = 16;
   private static final int INDEX_BYTES_PER_CHARACTER = 4;
 
   private final StateReader state;
   private final StoredCollection collection;
   private final TextFields texts;
-  private final TextQuery wanted;
+  private final TextQuery query;
   private final Filter filter;
   private final boolean isFiltered;
   private final Runnable pause;
-  private final SearchIndex.Words index;
+  private final SearchIndex.TextSnapshot index;
   private final SortedSet<String> changed;
 
   TextSearch(
@@ -45,67 +48,69 @@ final class TextSearch implements AutoCloseable {
     this.state = state;
     this.collection = collection;
     this.texts = TextFields.of(collection, state);
-    this.wanted = wanted(request);
+    this.query = buildQuery(request);
     this.filter = Filter.of(request.getFilter());
     this.isFiltered = request.getFilter().getFieldsCount() > 0;
     this.pause = pause;
-    IndexWithChanges<SearchIndex.Words> found =
-        indexes.words(collection.options().getName(), collection.number());
+    IndexWithChanges<SearchIndex.TextSnapshot> found =
+        indexes.textIndex(collection.options().getName(), collection.number());
     if (found != null) {
       this.index = found.index();
       this.changed = found.changed();
-    } else if (texts.documents() <= FEW) {
-      this.index = indexes.noWords();
-      this.changed = new TreeSet<>(texts.ids(state, null, FEW));
+    } else if (texts.documents() <= MAX_UNINDEXED_DOCUMENTS) {
+      this.index = indexes.emptyTextIndex();
+      this.changed = new TreeSet<>(texts.ids(state, null, MAX_UNINDEXED_DOCUMENTS));
     } else {
       throw new IndexBehindException();
     }
   }
 
-  private TextQuery wanted(SearchDocuments request) {
-    List<String> all = collection.options().getTextsList();
-    if (all.isEmpty()) {
+  private TextQuery buildQuery(SearchDocuments request) {
+    List<String> textFields = collection.options().getTextsList();
+    if (textFields.isEmpty()) {
       throw new InvalidCommandException(
           "collection "
               + collection.options().getName()
-              + " has no text fields, which are named when it is created");
+              + " has no text fields; text fields must be declared when the collection is created");
     }
     for (String field : request.getTextFieldsList()) {
-      if (!all.contains(field)) {
+      if (!textFields.contains(field)) {
         throw new InvalidCommandException(
-            "\"%s\" is no text field of collection %s; these are: %s"
-                .formatted(field, collection.options().getName(), String.join(", ", all)));
+            "\"%s\" is not a text field of collection %s; its text fields are: %s"
+                .formatted(field, collection.options().getName(), String.join(", ", textFields)));
       }
     }
     boolean hybrid = request.getVectorCount() > 0;
-    if (request.getText().length() > Limits.WORDING && !hybrid) {
+    if (request.getText().length() > Limits.QUERY_TEXT_CHARS && !hybrid) {
       throw new InvalidCommandException(
-          "a search for %,d characters of text; at most %,d are allowed"
-              .formatted(request.getText().length(), Limits.WORDING));
+          "search text has %,d characters; at most %,d are allowed"
+              .formatted(request.getText().length(), Limits.QUERY_TEXT_CHARS));
     }
     return new TextQuery(
-        request.getText().substring(0, Math.min(request.getText().length(), Limits.WORDING)),
+        request
+            .getText()
+            .substring(0, Math.min(request.getText().length(), Limits.QUERY_TEXT_CHARS)),
         request.getTextFieldsCount() == 0
-            ? all
+            ? textFields
             : List.copyOf(new TreeSet<>(request.getTextFieldsList())),
         request.getAllWords(),
         texts.analyzer(),
         hybrid);
   }
 
-  /** Best first. */
-  List<SearchHit> find(int most) {
+  /** Returns the best matches, ordered by descending score. */
+  List<SearchHit> find(int limit) {
     SortedSet<Bytes> matching = new FieldIndex(collection).find(state, filter);
     Predicate<Bytes> accepts =
         isFiltered ? id -> (matching == null || matching.contains(id)) && matches(id) : id -> true;
-    return index.search(wanted, changed, this::textsToIndex, most, accepts, pause);
+    return index.search(query, changed, this::textsToIndex, limit, accepts, pause);
   }
 
   /** Reads the texts of a document that this search indexes in memory. */
   private SortedMap<String, List<String>> textsToIndex(String id) {
     SortedMap<String, List<String>> found = texts.texts(state, id);
     long characters = found.values().stream().flatMap(List::stream).mapToLong(String::length).sum();
-    state.useBriefly(characters * INDEXING_BYTES_PER_CHARACTER);
+    state.reserveTransient(characters * INDEXING_BYTES_PER_CHARACTER);
     state.retain(characters * INDEX_BYTES_PER_CHARACTER);
     return found;
   }
@@ -118,9 +123,9 @@ final class TextSearch implements AutoCloseable {
     return collection.record(state, id);
   }
 
-  /** Where the words are in a document. */
+  /** Returns excerpts of a document that highlight the query terms. */
   List<Excerpt> excerpts(Bytes id) {
-    return index.excerpts(wanted, texts.texts(state, id.utf8()));
+    return index.excerpts(query, texts.texts(state, id.utf8()));
   }
 
   @Override

@@ -22,18 +22,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The documents whose vectors are nearest to another one.
+ * Executes one nearest-neighbor search.
  *
- * <p>Without an index they are found by comparing with all: of one state every node finds the same.
- * With one, those that changed since it was made are compared, too. Scores are of the stored vector
- * always, and the same on every node.
+ * <p>Without an index, the search compares all vectors, so every node returns the same result for
+ * the same state. With an index, it also compares the documents that changed after the index
+ * snapshot. Scores are always computed from the stored vectors and are the same on every node.
  */
 final class VectorSearch {
-  /** Documents that are read together: each may take a megabyte. */
-  private static final int AT_ONCE = 8;
+  /**
+   * The number of documents read in one batch. It is small because each document may take a
+   * megabyte.
+   */
+  private static final int READ_BATCH_SIZE = 8;
 
-  /** Bytes of a document that is kept until it is asked for again. */
-  private static final int SMALL = 4 << 10;
+  /** The maximum size of a document record that is cached for the rest of the search. */
+  private static final int MAX_CACHED_RECORD_BYTES = 4 << 10;
 
   private final StateReader state;
   private final StoredCollection collection;
@@ -45,11 +48,11 @@ final class VectorSearch {
   private final Indexes indexes;
   private final TreeSet<SearchHit> nearest = new TreeSet<>(SearchHit.ORDER);
 
-  /** Small ones that have been read together. */
+  /** A cache of the small document records that were fetched by batched reads. */
   private final SortedMap<Bytes, DocumentRecord> records = new TreeMap<>();
 
-  private int most;
-  private int seen;
+  private int limit;
+  private int visited;
   private boolean isExact = true;
 
   VectorSearch(
@@ -58,8 +61,8 @@ final class VectorSearch {
       SearchDocuments request,
       Indexes indexes,
       Runnable pause) {
-    float[] vector = Similarity.numbers(request.getVectorList());
-    check(collection, vector);
+    float[] vector = Similarity.toFloats(request.getVectorList());
+    validate(collection, vector);
     this.state = state;
     this.collection = collection;
     this.similarity = new Similarity(collection.options().getMetric(), vector);
@@ -70,14 +73,14 @@ final class VectorSearch {
     this.indexes = indexes;
   }
 
-  private static void check(StoredCollection collection, float[] vector) {
+  private static void validate(StoredCollection collection, float[] vector) {
     int dimension = collection.options().getDimension();
     if (dimension == 0) {
       throw new InvalidCommandException(
           "collection " + collection.options().getName() + " has no vectors to search");
     }
     if (vector.length == 0) {
-      throw new InvalidCommandException("give a vector to search for, or a text");
+      throw new InvalidCommandException("a search requires a vector or a text query");
     }
     if (vector.length != dimension) {
       throw new InvalidCommandException(
@@ -85,21 +88,22 @@ final class VectorSearch {
               .formatted(vector.length, collection.options().getName(), dimension));
     }
     if (!Similarity.isFinite(vector)) {
-      throw new InvalidCommandException("the vector must hold finite numbers");
+      throw new InvalidCommandException("the vector must contain only finite numbers");
     }
     if (collection.options().getMetric() == Metric.COSINE && Similarity.isNearlyZero(vector)) {
       throw new InvalidCommandException(
-          "the vector is zero, or nearly so: it has no direction, which cosine compares");
+          "the vector is zero or nearly zero, so it has no direction for cosine similarity; use a"
+              + " nonzero vector");
     }
   }
 
-  /** Once; nearest first. */
-  SortedSet<SearchHit> find(int wanted) {
-    most = wanted;
+  /** Returns the nearest documents, nearest first. May be called only once. */
+  SortedSet<SearchHit> find(int k) {
+    limit = k;
     SortedSet<Bytes> indexed = new FieldIndex(collection).find(state, filter);
     if (indexed != null) {
       indexed.forEach(id -> consider(id));
-    } else if (!mustBeExact && findNearby()) {
+    } else if (!mustBeExact && searchIndex()) {
       isExact = false;
     } else {
       Bytes prefix = Keyspace.vectors(collection.number());
@@ -114,7 +118,7 @@ final class VectorSearch {
     return nearest;
   }
 
-  /** Whether no nearer document exists than those that were found. */
+  /** Returns whether the result is exact, meaning that no closer document was missed. */
   boolean isExact() {
     return isExact;
   }
@@ -123,96 +127,109 @@ final class VectorSearch {
     return similarity.distance(found.score());
   }
 
-  /** False when there may be more than the index tells; then nothing is found. */
-  private boolean findNearby() {
-    try (IndexWithChanges<SearchIndex.Vectors> nearby =
-        indexes.vectors(collection.options().getName(), collection.number())) {
-      if (nearby != null) {
-        find(nearby);
+  /**
+   * Searches the vector index. Returns false and discards the hits if the index is unusable or
+   * yields too few documents.
+   */
+  private boolean searchIndex() {
+    try (IndexWithChanges<SearchIndex.VectorSnapshot> snapshot =
+        indexes.vectorIndex(collection.options().getName(), collection.number())) {
+      if (snapshot != null) {
+        find(snapshot);
       }
-    } catch (TooRareException | UncheckedIOException e) {
-      nearest.clear(); // all vectors are compared instead
+    } catch (FilterTooSelectiveException | UncheckedIOException e) {
+      nearest.clear(); // fall back to comparing all vectors
     }
-    if (nearest.size() < most) {
+    if (nearest.size() < limit) {
       nearest.clear();
     }
     return !nearest.isEmpty();
   }
 
-  private void find(IndexWithChanges<SearchIndex.Vectors> nearby) {
-    List<SearchIndex.Near> all =
-        nearby
+  private void find(IndexWithChanges<SearchIndex.VectorSnapshot> snapshot) {
+    List<SearchIndex.Neighbor> neighbors =
+        snapshot
             .index()
             .nearest(
-                similarity.essence(),
-                most,
+                similarity.normalize(),
+                limit,
                 Math.max(
-                    3 * most, SearchIndex.Vectors.candidates(collection.options().getDimension())),
-                isFiltered || !nearby.left().isEmpty() ? new Wanted(nearby.left()) : null);
-    for (int i = 0; i < all.size(); i += AT_ONCE) {
-      compare(all.subList(i, Math.min(all.size(), i + AT_ONCE)));
+                    3 * limit,
+                    SearchIndex.VectorSnapshot.candidates(collection.options().getDimension())),
+                isFiltered || !snapshot.removedVectors().isEmpty()
+                    ? new CandidateFilter(snapshot.removedVectors())
+                    : null);
+    for (int i = 0; i < neighbors.size(); i += READ_BATCH_SIZE) {
+      compare(neighbors.subList(i, Math.min(neighbors.size(), i + READ_BATCH_SIZE)));
     }
-    nearby.changed().forEach(id -> consider(Bytes.utf8(id)));
+    snapshot.changed().forEach(id -> consider(Bytes.utf8(id)));
   }
 
-  private void compare(List<SearchIndex.Near> found) {
-    List<Bytes> holders =
-        found.stream().map(SearchIndex.Near::holder).filter(Objects::nonNull).toList();
-    List<@Nullable Bytes> documents = getAll(ColumnFamily.DOCUMENT, Keyspace::documents, holders);
-    List<@Nullable Bytes> vectors = getAll(ColumnFamily.VECTOR, Keyspace::vectors, holders);
+  private void compare(List<SearchIndex.Neighbor> found) {
+    List<Bytes> documentIds =
+        found.stream().map(SearchIndex.Neighbor::documentId).filter(Objects::nonNull).toList();
+    List<@Nullable Bytes> documents =
+        getAll(ColumnFamily.DOCUMENT, Keyspace::documents, documentIds);
+    List<@Nullable Bytes> vectors = getAll(ColumnFamily.VECTOR, Keyspace::vectors, documentIds);
     int next = 0;
-    for (SearchIndex.Near each : found) {
-      Bytes holder = each.holder();
-      Bytes document = holder == null ? null : documents.get(next);
-      Bytes vector = holder == null ? null : vectors.get(next++);
-      if (holder != null && document != null && vector != null) {
+    for (SearchIndex.Neighbor neighbor : found) {
+      Bytes documentId = neighbor.documentId();
+      Bytes document = documentId == null ? null : documents.get(next);
+      Bytes vector = documentId == null ? null : vectors.get(next++);
+      if (documentId != null && document != null && vector != null) {
         DocumentRecord record = DocumentRecord.decode(document);
-        if (record.vector().equals(each.vector())) {
-          if (document.size() <= SMALL) {
-            records.put(holder, record);
+        if (record.vector().equals(neighbor.vector())) {
+          if (document.size() <= MAX_CACHED_RECORD_BYTES) {
+            records.put(documentId, record);
           }
-          consider(holder, vector);
+          consider(documentId, vector);
           continue;
         }
       }
-      DistinctVectors.holders(state, collection.number(), each.vector(), this::consider);
+      DistinctVectors.documentIds(state, collection.number(), neighbor.vector(), this::consider);
     }
   }
 
   private List<@Nullable Bytes> getAll(
-      ColumnFamily space, LongFunction<Bytes> prefix, List<Bytes> documents) {
-    Bytes all = prefix.apply(collection.number());
-    return state.getAll(space, documents.stream().map(all::plus).toList());
+      ColumnFamily columnFamily, LongFunction<Bytes> prefix, List<Bytes> documents) {
+    Bytes keyPrefix = prefix.apply(collection.number());
+    return state.getAll(columnFamily, documents.stream().map(keyPrefix::concat).toList());
   }
 
-  /** So few documents match that it is quicker to compare all vectors. */
-  private static final class TooRareException extends RuntimeException {
-    TooRareException() {
+  /**
+   * Aborts an index search when so few documents match the filter that comparing all vectors is
+   * faster.
+   */
+  private static final class FilterTooSelectiveException extends RuntimeException {
+    FilterTooSelectiveException() {
       super("too few documents match", null, false, false);
     }
   }
 
-  /** Asks the filter of each vector that the index comes by. */
-  private final class Wanted implements Predicate<Hash128> {
-    private final Set<Hash128> left;
-    private final long most = 1000 + collection.documents(state) / 8;
-    private int asked;
+  /**
+   * Accepts a vector visited by the index search if an existing document with that vector matches
+   * the filter.
+   */
+  private final class CandidateFilter implements Predicate<Hash128> {
+    private final Set<Hash128> removedVectors;
+    private final long limit = 1000 + collection.documents(state) / 8;
+    private int evaluations;
 
-    Wanted(Set<Hash128> left) {
-      this.left = left;
+    CandidateFilter(Set<Hash128> removedVectors) {
+      this.removedVectors = removedVectors;
     }
 
     @Override
     public boolean test(Hash128 vector) {
-      if (!isFiltered && !left.contains(vector)) {
+      if (!isFiltered && !removedVectors.contains(vector)) {
         return true;
       }
-      DocumentQuery.pauseAt(++asked, pause);
-      if (asked > most) {
-        throw new TooRareException();
+      DocumentQuery.pausePeriodically(++evaluations, pause);
+      if (evaluations > limit) {
+        throw new FilterTooSelectiveException();
       }
       boolean[] found = {false};
-      DistinctVectors.holders(
+      DistinctVectors.documentIds(
           state,
           collection.number(),
           vector,
@@ -225,33 +242,35 @@ final class VectorSearch {
   }
 
   private boolean consider(Bytes id) {
-    Bytes vector = state.get(ColumnFamily.VECTOR, Keyspace.vectors(collection.number()).plus(id));
+    Bytes vector = state.get(ColumnFamily.VECTOR, Keyspace.vectors(collection.number()).concat(id));
     return vector == null || consider(id, vector);
   }
 
   /**
-   * The filter is asked last: of most vectors it is enough to know that they are too far away.
+   * Adds a document to the result if it is close enough and matches the filter. The filter is
+   * evaluated last, because most vectors are ruled out by distance alone.
    *
-   * @return false when it is too far away; so are then others with the same vector and a later id
+   * @return false if the vector is too far away, which also rules out documents with the same
+   *     vector and a higher ID
    */
   private boolean consider(Bytes id, Bytes vector) {
-    DocumentQuery.pauseAt(++seen, pause);
+    DocumentQuery.pausePeriodically(++visited, pause);
     var candidate = new SearchHit(similarity.score(vector), id);
-    if (nearest.size() == most && SearchHit.ORDER.compare(candidate, nearest.last()) >= 0) {
+    if (nearest.size() == limit && SearchHit.ORDER.compare(candidate, nearest.last()) >= 0) {
       return false;
     }
     if (!isFiltered || filter.matches(record(id).fields(state))) {
       nearest.add(candidate);
-      if (nearest.size() > most) {
+      if (nearest.size() > limit) {
         nearest.removeLast();
       }
     }
     return true;
   }
 
-  /** Of a document that was found. */
+  /** Returns the record of a document in the search result. */
   DocumentRecord record(Bytes id) {
-    DocumentRecord known = records.get(id);
-    return known != null ? known : collection.record(state, id);
+    DocumentRecord cached = records.get(id);
+    return cached != null ? cached : collection.record(state, id);
   }
 }

@@ -1,11 +1,12 @@
 /**
- * Collections of documents. A document has metadata, which filters are asked of, and perhaps a
- * vector, which is found by its nearness to others.
+ * Document collections. A document has metadata, which filters are evaluated against, and
+ * optionally a vector for nearest-neighbor search.
  *
- * <p>{@link io.quorate.document.DocumentTable} writes, {@link io.quorate.document.DocumentQuery}
- * reads. Vectors lie apart from the rest, so that who looks for one thing need not read the other.
- * Both, and the indexes of metadata fields, are of one entry: what a search finds is what its state
- * has, on every node the same.
+ * <p>{@link io.quorate.document.DocumentTable} applies writes, and {@link
+ * io.quorate.document.DocumentQuery} serves reads. Vectors are stored separately from metadata, so
+ * that a scan of one does not have to read the other. The metadata, the vector and the field
+ * indexes are updated atomically by one log entry, so a search is consistent with the state it
+ * reads, on every node.
  */
 @NullMarked
 package io.quorate.document;

@@ -16,15 +16,16 @@ import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compare, then one branch or the other, all or nothing: a step that is refused takes back those
- * before it, and the refusal is the result of the whole.
+ * Applies one transaction atomically: evaluates its comparisons, then executes one of its two
+ * branches. If a step is rejected, the earlier steps are rolled back and the rejection becomes the
+ * transaction's result.
  */
 final class AppliedTransaction {
   private final Batch batch;
   private final KvTable kv;
   private final DocumentTable documents;
-  private int deletesLeft = Limits.KEYS_PER_CHUNK;
-  private long resultBytesLeft = Limits.TRANSACTION_BYTES;
+  private int remainingDeletes = Limits.KEYS_PER_CHUNK;
+  private long remainingResultBytes = Limits.TRANSACTION_BYTES;
 
   private AppliedTransaction(Batch batch, KvTable kv, DocumentTable documents) {
     this.batch = batch;
@@ -33,9 +34,9 @@ final class AppliedTransaction {
   }
 
   /**
-   * The delete-ranges of one transaction together delete at most {@link Limits#KEYS_PER_CHUNK}
-   * keys; their results say what remains. If the result is a rejection, the caller must roll the
-   * batch back.
+   * Applies a transaction. Its range deletes together remove at most {@link Limits#KEYS_PER_CHUNK}
+   * keys, and their results report what remains. If the result is a rejection, the caller must roll
+   * the batch back.
    */
   static Result apply(
       KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {
@@ -49,7 +50,7 @@ final class AppliedTransaction {
       if (budget.isExhausted()) {
         return budget.rejection();
       }
-      if (!holds(compare)) {
+      if (!isSatisfied(compare)) {
         succeeded = false;
         break;
       }
@@ -71,18 +72,18 @@ final class AppliedTransaction {
           case KvOperation.Put put -> kv.put(put);
           case KvOperation.Delete delete -> kv.delete(delete);
           case KvOperation.DeleteRange range -> {
-            Result.RangeDeleted done = kv.deleteRange(range, deletesLeft);
+            Result.RangeDeleted done = kv.deleteRange(range, remainingDeletes);
             boolean overBudget =
-                done.more() && done.deleted() < Math.min(range.limit(), deletesLeft);
-            deletesLeft -= done.deleted();
+                done.more() && done.deleted() < Math.min(range.limit(), remainingDeletes);
+            remainingDeletes -= done.deleted();
             yield overBudget ? batch.budget().rejection() : done;
           }
           case KvOperation.Get get -> new Result.Found(kv.get(get.key()));
           case DocumentOperation.Put put -> documents.put(put);
           case DocumentOperation.Delete delete -> documents.delete(delete, false);
         };
-    resultBytesLeft -= valueBytes(result);
-    return resultBytesLeft >= 0
+    remainingResultBytes -= valueBytes(result);
+    return remainingResultBytes >= 0
         ? result
         : new Result.Rejected(
             Result.Reason.INVALID,
@@ -109,12 +110,12 @@ final class AppliedTransaction {
     return record == null ? 0 : record.value().size();
   }
 
-  private boolean holds(Compare compare) {
+  private boolean isSatisfied(Compare compare) {
     if (!compare.collection().isEmpty()) {
       Document document = documents.find(compare.collection(), compare.key().utf8());
       return document == null
-          ? holds(compare, 0, 0, 0, 0)
-          : holds(
+          ? isSatisfied(compare, 0, 0, 0, 0)
+          : isSatisfied(
               compare,
               document.getVersion(),
               document.getCreateIndex(),
@@ -124,11 +125,11 @@ final class AppliedTransaction {
     KeyValue record = kv.get(compare.key());
     if (compare.target() == Compare.Target.VALUE) {
       Bytes expected = compare.requiredValue();
-      return record != null && holds(compare.relation(), record.value().compareTo(expected));
+      return record != null && isSatisfied(compare.relation(), record.value().compareTo(expected));
     }
     return record == null
-        ? holds(compare, 0, 0, 0, 0)
-        : holds(
+        ? isSatisfied(compare, 0, 0, 0, 0)
+        : isSatisfied(
             compare,
             record.version(),
             record.createIndex(),
@@ -136,8 +137,11 @@ final class AppliedTransaction {
             record.leaseId());
   }
 
-  /** Of a record with these; all are 0 when there is none. */
-  private static boolean holds(
+  /**
+   * Evaluates a comparison against a record's attributes, which are all 0 if the record does not
+   * exist.
+   */
+  private static boolean isSatisfied(
       Compare compare, long version, long createIndex, long modifyIndex, long leaseId) {
     long found =
         switch (compare.target()) {
@@ -148,10 +152,10 @@ final class AppliedTransaction {
           case EXISTS -> version == 0 ? 0 : 1;
           case VALUE -> throw new IllegalArgumentException("a value is not a number");
         };
-    return holds(compare.relation(), Long.compare(found, compare.number()));
+    return isSatisfied(compare.relation(), Long.compare(found, compare.number()));
   }
 
-  private static boolean holds(Compare.Relation relation, int order) {
+  private static boolean isSatisfied(Compare.Relation relation, int order) {
     return switch (relation) {
       case EQUAL -> order == 0;
       case NOT_EQUAL -> order != 0;

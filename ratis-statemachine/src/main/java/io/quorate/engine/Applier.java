@@ -43,11 +43,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives every command to its feature, and tells one feature what another did: a lease that ends
- * deletes keys, a key that is put attaches to its lease, all of it is written to the change log.
+ * Dispatches each command to its feature (keys, leases, sessions or documents) and propagates
+ * effects between features. For example, an expiring lease deletes its keys, a put attaches its key
+ * to a lease, and every change is recorded in the change log.
  *
- * <p>Holds what the features keep in memory between entries. After a batch that was not written,
- * load a new one. Only touched by the thread that applies, but for {@link #room}.
+ * <p>This class owns the in-memory state that features keep between entries, so it must be
+ * recreated if a batch could not be written. Only used by the apply thread, except for {@link
+ * #sessionCapacity}.
  */
 final class Applier {
   private final ChangeLog changes;
@@ -65,13 +67,16 @@ final class Applier {
     replicas = ClusterTable.replicas(state);
   }
 
-  /** Evaluates the entry on the batch, which is complete then but for the applied position. */
+  /**
+   * Evaluates a log entry. Afterward, the batch contains all of the entry's writes except the
+   * applied position.
+   */
   synchronized List<AppliedCommand> apply(Entry entry, Batch batch) {
-    return new Turn(batch).apply(entry);
+    return new EntryContext(batch).apply(entry);
   }
 
-  synchronized SessionCapacity room(long sessionId, long timeMs) {
-    return sessions.room(sessionId, timeMs, sessionLimits());
+  synchronized SessionCapacity sessionCapacity(long sessionId, long timeMs) {
+    return sessions.capacity(sessionId, timeMs, sessionLimits());
   }
 
   private SessionLimits sessionLimits() {
@@ -95,8 +100,8 @@ final class Applier {
     return digest.root();
   }
 
-  /** One entry's application. */
-  private final class Turn implements KvEffects, LeaseEffects, DocumentEffects {
+  /** The context for applying one log entry. */
+  private final class EntryContext implements KvEffects, LeaseEffects, DocumentEffects {
     private final Batch batch;
     private final KvTable kv;
     private final LeaseTable leases;
@@ -104,7 +109,7 @@ final class Applier {
     private boolean digestMarked;
     private int entryVersion;
 
-    Turn(Batch batch) {
+    EntryContext(Batch batch) {
       this.batch = batch;
       this.kv = new KvTable(batch, headers, this);
       this.leases = new LeaseTable(batch, this);
@@ -120,7 +125,7 @@ final class Applier {
       entryVersion = entry.version();
       for (ProposedCommand proposed : entry.commands()) {
         if (proposed.command() instanceof KvOperation.Put put) {
-          headers.fetch(put.key());
+          headers.prefetch(put.key());
         }
       }
       var results = new ArrayList<AppliedCommand>(entry.commands().size());
@@ -141,16 +146,19 @@ final class Applier {
       if (digestMarked) {
         digest.mark(batch);
       }
-      headers.learn(batch);
+      headers.update(batch);
       return results;
     }
 
-    /** Cluster commands are cheap, and a put that may be acknowledged already must take effect. */
+    /**
+     * Returns whether a command may be deferred to a later entry. Cluster commands are cheap, and a
+     * put that may already have been acknowledged must take effect, so neither is deferred.
+     */
     private static boolean isDeferrable(Entry entry, Command command) {
       return switch (command) {
         case KvOperation.Put put -> !(entry.tentative() && put.isPlain());
         case Command.DigestMark _ -> false;
-        default -> command.isOfData();
+        default -> command.isDataCommand();
       };
     }
 
@@ -161,9 +169,9 @@ final class Applier {
         changes.endOperation(batch, ordinal, 0, 0, null);
         return new AppliedCommand(result, batch.index(), false);
       }
-      Optional<AppliedCommand> answer = sessions.answer(proposed, batch, sessionLimits());
-      if (answer.isPresent()) {
-        return answer.get();
+      Optional<AppliedCommand> earlyResult = sessions.precheck(proposed, batch, sessionLimits());
+      if (earlyResult.isPresent()) {
+        return earlyResult.get();
       }
       Result result = executeWithinBudget(proposed, ordinal);
       if (result.equals(Result.Rejected.DEFERRED)) {
@@ -178,8 +186,9 @@ final class Applier {
     }
 
     /**
-     * Earlier operations of an entry can add to the cost of a later one, for example by deleting
-     * keys that its scan must skip. So only the first operation is rejected for good.
+     * Executes an operation under the work budget. Only the first operation of an entry is rejected
+     * for exceeding the budget; later ones are deferred. Earlier operations can add to the cost of
+     * a later one, for example by deleting keys that its scan must skip.
      */
     private Result executeWithinBudget(ProposedCommand proposed, int ordinal) {
       batch.budget().beginOperation();
@@ -193,12 +202,12 @@ final class Applier {
 
     /** Undoes the writes of an operation that is rejected partway through. */
     private Result atomically(Supplier<Result> operation) {
-      batch.begin();
+      batch.setSavepoint();
       Result result = operation.get();
       if (result instanceof Result.Rejected) {
         batch.rollBack();
       } else {
-        batch.keep();
+        batch.releaseSavepoint();
       }
       return result;
     }
@@ -254,12 +263,15 @@ final class Applier {
     }
 
     private long sessionId(SessionOperation.Open open, int ordinal) {
-      return entryVersion >= Entry.SESSION_IDS_NAMED && open.sessionId() != 0
+      return entryVersion >= Entry.EXPLICIT_SESSION_IDS && open.sessionId() != 0
           ? open.sessionId()
           : derivedId(ordinal);
     }
 
-    /** Unique in this log: an entry holds fewer commands than the factor. */
+    /**
+     * Returns an ID that is unique in this log, because an entry has fewer commands than the
+     * multiplier.
+     */
     private long derivedId(int ordinal) {
       return batch.index() * Limits.ENTRY_COMMANDS + ordinal;
     }
@@ -271,7 +283,7 @@ final class Applier {
 
     @Override
     public boolean leaseAlive(long leaseId) {
-      return leases.alive(leaseId);
+      return leases.isAlive(leaseId);
     }
 
     @Override
@@ -308,8 +320,8 @@ final class Applier {
     }
 
     @Override
-    public void put(String collection, Document document, Hash128 before, Hash128 now) {
-      changes.document(collection, document, false, before, now, batch);
+    public void put(String collection, Document document, Hash128 oldVector, Hash128 newVector) {
+      changes.document(collection, document, false, oldVector, newVector, batch);
     }
 
     @Override

@@ -15,40 +15,45 @@ import io.quorate.store.RocksStore;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 
-/** Makes the copied state of one cluster the first state of another. */
+/** Converts a copy of one cluster's state into the initial state of a new cluster. */
 public final class ClusterStateReset {
   private ClusterStateReset() {}
 
-  /** Whether {@link #begin} drops this file of a state, and needs no more than to read it. */
+  /**
+   * Returns whether {@link #begin} discards the given database file, and therefore needs only read
+   * access to it.
+   */
   public static boolean drops(Path file) {
     return RocksStore.isTableOf(ColumnFamily.CHANGE, file);
   }
 
   /**
-   * Drops what the state knows of the former cluster's nodes, terms and elections, and its change
-   * log, which nobody can follow any more. Data, index, time and digest stay.
+   * Removes the old cluster's nodes, terms and elections from the state, along with its change log,
+   * which no consumer can resume. The data, applied index, cluster time and digest are preserved.
    *
-   * @param copy of the state, which is not to be used afterwards
-   * @param first does not exist; gets the state after which the new cluster's log begins
-   * @param origin describes where the state came from; {@link StateVerification#origin} returns it
-   * @throws CorruptStateException the copy cannot be opened
+   * @param copy the directory of the copied state, which must not be used afterward
+   * @param target the directory to create for the state that the new cluster's log starts from;
+   *     must not exist
+   * @param origin a description of where the state came from, which {@link
+   *     StateVerification#origin} returns
+   * @throws CorruptStateException if the copy cannot be opened
    */
-  public static Checkpoint begin(Path copy, Path first, Bytes origin) {
+  public static Checkpoint begin(Path copy, Path target, Bytes origin) {
     try (RocksStore store = RocksStore.open(copy, StoreOptions.SMALL)) {
       Position last = Position.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
-      // Terms begin anew as well: a first term that is lower than one before would look lost.
-      var begins = new TermIndex(1, last.applied().index());
+      // Restart terms too: a new term lower than the stored one would look like lost history.
+      var start = new TermIndex(1, last.applied().index());
       var batch =
-          new Batch(store, begins.term(), begins.index(), last.timeMs(), 0, new RecordHasher());
-      ClusterTable.forgetMembers(batch);
-      long next = ChangeLog.open(store).forget(batch);
+          new Batch(store, start.term(), start.index(), last.timeMs(), 0, new RecordHasher());
+      ClusterTable.clearMembership(batch);
+      long next = ChangeLog.open(store).clear(batch);
       batch.put(
-          ColumnFamily.META, Keyspace.APPLIED_KEY, new Position(begins, last.timeMs()).write());
+          ColumnFamily.META, Keyspace.APPLIED_KEY, new Position(start, last.timeMs()).write());
       batch.put(ColumnFamily.META, Keyspace.ORIGIN_KEY, origin);
       store.write(batch);
-      store.moveDown(ColumnFamily.CHANGE, Keyspace.change(next));
+      store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(next));
       store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(next));
-      return Checkpoint.take(store, first);
+      return Checkpoint.create(store, target);
     }
   }
 }

@@ -3,9 +3,9 @@ package io.quorate.engine;
 import io.quorate.command.TermIndex;
 
 /**
- * The digest of the whole state at a position: nodes that have the same position must have the same
- * root.
+ * The digest of the entire state at a log position. Nodes at the same position must have the same
+ * root hash.
  *
- * @param root 32 hex digits
+ * @param root the root hash as 32 hex digits
  */
 public record DigestRoot(TermIndex applied, String root) {}

@@ -2,31 +2,34 @@ package io.quorate.engine;
 
 import com.google.protobuf.ByteString;
 import io.quorate.change.ChangeRecord;
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.proto.internal.v1.DocumentChange;
 import io.quorate.store.Hash128;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What changes say of documents, for indexes. */
+/** Extracts document updates from change log records, for maintaining search indexes. */
 public final class DocumentChanges {
   private DocumentChanges() {}
 
-  /** Of one collection, which may have been dropped and created again between. */
-  public static List<Touched> of(String collection, List<ChangeRecord> changes) {
-    var touched = new ArrayList<Touched>();
+  /**
+   * Returns the document updates of the named collection. The collection may have been dropped and
+   * recreated between updates.
+   */
+  public static List<DocumentUpdate> of(String collection, List<ChangeRecord> changes) {
+    var updates = new ArrayList<DocumentUpdate>();
     for (ChangeRecord record : changes) {
       DocumentChange change = record.change().getDocument();
       if (record.change().hasDocument() && change.getCollection().equals(collection)) {
-        touched.add(
-            new Touched(
+        updates.add(
+            new DocumentUpdate(
                 record.counter(),
                 change.getDocument().getId(),
                 hash(change.getFormerVector()),
                 hash(change.getVector())));
       }
     }
-    return touched;
+    return updates;
   }
 
   private static Hash128 hash(ByteString bytes) {

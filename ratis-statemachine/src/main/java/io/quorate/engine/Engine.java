@@ -38,66 +38,73 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /*
- * The state of one node, and the one function that changes it.
+ * Each log entry produces one atomic batch that includes the entry's position. The state in memory
+ * and on disk therefore always corresponds to a log position, from which replay resumes. RocksDB's
+ * write-ahead log is disabled: a crash atomically loses the unflushed writes, and they are replayed
+ * from the Raft log.
  *
- * Everything an entry writes is one batch, with the position of the entry in it. So the state in memory and on disk is always that of
- * some position, and the position says where the log must be replayed from. There is no write-ahead log under it: what was not flushed
- * is lost in a crash, atomically, and comes again from the Raft log.
+ * The apply thread builds the batch without a lock. It then reports the results, writes the batch
+ * and publishes the new head while holding commitLock. The flush thread makes all earlier writes
+ * durable and then advances the durable position. Any thread may open a view, which takes a
+ * snapshot and the matching head together under commitLock.
  *
- *   apply thread     apply, advance: builds the batch without a lock, then tells the outcome, writes the batch and publishes the new head under `commit`
- *   flush thread     flush: everything written before the call becomes durable; then `durable` moves
- *   any thread       view: a snapshot and the head that belongs to it, taken together under `commit`
- *
- * close() may come at any time; whoever is inside is waited for, whoever comes later gets StateReplacedException.
+ * close() may be called at any time. It waits for calls in progress, and later calls throw
+ * StateReplacedException.
  */
 
 /**
- * The replicated state: {@link #apply} moves it from one log entry to the next, the same way on
- * every node.
+ * The replicated state machine. {@link #apply} applies one log entry at a time, deterministically
+ * on every node.
  *
- * <p>One thread applies and advances; everything else may be called by any thread.
+ * <p>Only the apply thread may call {@code apply} and {@code advance}. All other methods are
+ * thread-safe.
  */
 public final class Engine implements AutoCloseable {
   private final RocksStore store;
   private final KvCache cache;
-  private final RecordHasher hasher = new RecordHasher(); // only touched by the apply thread
+  private final RecordHasher hasher = new RecordHasher(); // only used by the apply thread
 
   /**
-   * Null = must be loaded from the store, because a batch was not written. Only written by the
-   * apply thread.
+   * The applier, or null if it must be reloaded from the store because a batch was not written.
+   * Only written by the apply thread.
    */
   private volatile @Nullable Applier applier;
 
-  /** What stopped apply for good. Only touched by the apply thread. */
+  /**
+   * The exception that permanently stopped the engine from applying entries. Only used by the apply
+   * thread.
+   */
   private @Nullable RuntimeException failure;
 
-  /** Held while a batch is written and its head published. */
-  private final Object commit = new Object();
+  /** The lock held while a batch is written and the new head is published. */
+  private final Object commitLock = new Object();
 
   private volatile StateSummary head;
 
-  @GuardedBy("commit")
-  private StateSummary
-      stored; // what the database holds of the position; behind head after an advance
+  @GuardedBy("commitLock")
+  private StateSummary stored; // last summary written; lags head after advance()
 
-  @GuardedBy("commit")
-  private long writtenBytes; // since it was opened
+  @GuardedBy("commitLock")
+  private long writtenBytes; // total since the engine was opened
 
-  @GuardedBy("commit")
-  private long flushedBytes; // of them
+  @GuardedBy("commitLock")
+  private long flushedBytes; // the flushed part of writtenBytes
 
   private volatile TermIndex durable;
 
-  /** Changes below it were trimmed for good: a crash does not bring them back. */
+  /**
+   * The counter below which changes have been durably trimmed, so that a crash cannot bring them
+   * back.
+   */
   private volatile long trimmedTo;
 
-  /** Only written by the apply thread. */
+  /** The highest log entry version applied so far. Only written by the apply thread. */
   private volatile int entryVersion;
 
-  /** Null = there is none. Only written by the apply thread. */
+  /** The most recent digest mark, or null if there is none. Only written by the apply thread. */
   private volatile @Nullable DigestMark lastMark;
 
-  private volatile @Nullable Consumer<View> markViewer;
+  private volatile @Nullable Consumer<View> markListener;
 
   private Engine(RocksStore store, KvCache cache) {
     this.store = store;
@@ -113,9 +120,10 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Opens the state in the folder, an empty one if there is none.
+   * Opens the state in the given directory, creating an empty state if there is none.
    *
-   * @throws StorageException it is damaged, from a newer program, or cannot be read
+   * @throws StorageException if the state is corrupt, was written by a newer version, or cannot be
+   *     read
    */
   public static Engine open(Path stateDirectory, StoreOptions options) {
     RocksStore store = new StateDirectory(stateDirectory).open(options);
@@ -132,13 +140,14 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * What the store says.
+   * Returns the highest applied log entry version recorded in the store.
    *
-   * @param older where an older program has written it, which did not say
+   * @param fallback the value to return if the store was written by an older release that did not
+   *     record the version
    */
-  static int entryVersion(RocksStore store, int older) {
+  static int entryVersion(RocksStore store, int fallback) {
     Bytes stored = store.get(ColumnFamily.META, Keyspace.ENTRY_VERSION_KEY);
-    return stored == null ? older : ByteBuffer.wrap(stored.array()).getInt();
+    return stored == null ? fallback : ByteBuffer.wrap(stored.array()).getInt();
   }
 
   private StateSummary load(Applier loaded) {
@@ -159,42 +168,59 @@ public final class Engine implements AutoCloseable {
         position.applied().index());
   }
 
-  /** The last entry that the state contains; {@link TermIndex#NONE} before the first. */
+  /**
+   * Returns the position of the last applied entry, or {@link TermIndex#NONE} if no entry has been
+   * applied.
+   */
   public TermIndex applied() {
     return head.applied();
   }
 
-  /** The position that is known to survive a power cut: replay begins after it. */
+  /**
+   * Returns the last position that is known to survive a power failure. Log replay starts after
+   * this position.
+   */
   public TermIndex durable() {
     return durable;
   }
 
-  /** The newest version of the entries that the state is made of; 1 when there is none. */
+  /**
+   * Returns the highest version among the applied log entries, or 1 if no entry has been applied.
+   */
   public int entryVersion() {
     return entryVersion;
   }
 
-  /** Cluster time of the last entry. */
+  /** Returns the cluster time of the last applied entry. */
   public long timeMs() {
     return head.timeMs();
   }
 
-  /** Cluster time at which the first lease is due; {@code Long.MAX_VALUE} = never. */
+  /**
+   * Returns the cluster time of the next lease expiration, or {@code Long.MAX_VALUE} if there is
+   * none.
+   */
   public long nextLeaseExpiryMs() {
     return head.nextLeaseExpiryMs();
   }
 
-  /** Cluster time at which the first session is due; {@code Long.MAX_VALUE} = never. */
+  /**
+   * Returns the cluster time of the next session expiration, or {@code Long.MAX_VALUE} if there is
+   * none.
+   */
   public long nextSessionExpiryMs() {
     return head.nextSessionExpiryMs();
   }
 
-  /** Whether {@link Command.DeleteDropped} has something to do. */
+  /**
+   * Returns whether a dropped collection still has records for {@link Command.DeleteDropped} to
+   * delete.
+   */
   public boolean hasDropped() {
     return head.hasDropped();
   }
 
-  /** Who belongs to the group with which primary; empty = it decides by majority. */
+  /** Returns the primary and the in-sync set, or empty if the group commits by majority. */
   public Optional<ReplicaSet> replicas() {
     return Optional.ofNullable(head.replicas());
   }
@@ -204,49 +230,52 @@ public final class Engine implements AutoCloseable {
     return head.settings();
   }
 
-  /** No later entry has changed which nodes are registered, or how. */
+  /** Returns a log index after which no entry has changed the node registry. */
   public long nodesIndex() {
     return head.nodesIndex();
   }
 
   /**
-   * Applies the entry, wholly or not at all.
+   * Applies a log entry atomically.
    *
-   * @return the outcome of each command, in order
-   * @throws IllegalStateException it has been applied already
-   * @throws StorageFullException there is no space; the same entry can be applied again later
-   * @throws StorageException another one: every later call fails the same way
+   * @return the result of each command, in order
+   * @throws IllegalStateException if the entry has already been applied
+   * @throws StorageFullException if the disk is full; the same entry can be applied again later
+   * @throws StorageException if storage fails for any other reason; every later call then fails too
    */
   public List<AppliedCommand> apply(long term, long index, Entry entry) {
     return apply(term, index, entry, results -> {});
   }
 
   /**
-   * The same, and tells the outcome as soon as it is certain, before the batch is written: the
-   * callers need not wait for that. Every view taken from then on has what was told, since it waits
-   * for the batch; and when that cannot be written the outcome is what the other nodes come to.
+   * Applies a log entry atomically, and reports the results before the batch is written so that
+   * clients do not have to wait for the write. Any view opened after the report waits for the
+   * batch, and therefore reflects the results. If the batch cannot be written, the results are
+   * still valid, because the other nodes compute the same ones.
    *
-   * @param decided must not block; is not called when the entry cannot be evaluated
+   * @param onResults a callback that receives the results and must not block; not called if the
+   *     entry cannot be evaluated
    */
   public List<AppliedCommand> apply(
-      long term, long index, Entry entry, Consumer<List<AppliedCommand>> decided) {
+      long term, long index, Entry entry, Consumer<List<AppliedCommand>> onResults) {
     checkUsable();
     StateSummary before = head;
     if (index <= before.applied().index()) {
       throw new IllegalStateException(
           "entry "
               + index
-              + " comes again: entries up to "
-              + before.applied().index()
-              + " are applied");
+              + " was already applied: the applied index is "
+              + before.applied().index());
     }
     if (index < 1) {
       throw new IllegalArgumentException(
-          "entry " + index + ": index 0 is the log's first configuration, ids begin at 1");
+          "entry "
+              + index
+              + ": index must be at least 1, because index 0 is the log's initial configuration");
     }
     boolean written = false;
     try {
-      List<AppliedCommand> results = apply(before, term, index, entry, decided);
+      List<AppliedCommand> results = apply(before, term, index, entry, onResults);
       written = true;
       if (entry.version() > entryVersion) {
         entryVersion = entry.version();
@@ -259,7 +288,7 @@ public final class Engine implements AutoCloseable {
       throw e;
     } finally {
       if (!written) {
-        // What the features remember is ahead of the database now.
+        // The in-memory state of the features is now ahead of the database.
         applier = null;
       }
     }
@@ -270,7 +299,7 @@ public final class Engine implements AutoCloseable {
       long term,
       long index,
       Entry entry,
-      Consumer<List<AppliedCommand>> decided) {
+      Consumer<List<AppliedCommand>> onResults) {
     if (applier == null) {
       applier = new Applier(store);
     }
@@ -298,27 +327,29 @@ public final class Engine implements AutoCloseable {
             loaded.changes().bytes(),
             nextLeaseExpiryMs(before, batch),
             nextSessionExpiryMs(before, batch),
-            batch.wrote(ColumnFamily.DOCUMENT, Keyspace.DROPPED)
+            batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.DROPPED)
                 ? DocumentQuery.hasDropped(batch)
                 : before.hasDropped(),
-            batch.wrote(ColumnFamily.CLUSTER, Keyspace.NODES) ? index : before.nodesIndex());
-    synchronized (commit) {
-      decided.accept(results);
-      cache.written(batch); // before: when either fails, the cache knows less and nothing wrong
+            batch.hasWrittenPrefix(ColumnFamily.CLUSTER, Keyspace.NODES)
+                ? index
+                : before.nodesIndex());
+    synchronized (commitLock) {
+      onResults.accept(results);
+      cache.invalidate(batch); // first, so that a failure leaves nothing stale
       write(after, batch);
       head = after;
     }
-    if (batch.wrote(ColumnFamily.META, Keyspace.DIGEST_MARKS)) {
+    if (batch.hasWrittenPrefix(ColumnFamily.META, Keyspace.DIGEST_MARKS)) {
       lastMark = new DigestMark(index, after.digestRoot());
-      Consumer<View> viewer = markViewer;
-      if (viewer != null) {
-        viewer.accept(view());
+      Consumer<View> listener = markListener;
+      if (listener != null) {
+        listener.accept(view());
       }
     }
     return results;
   }
 
-  @GuardedBy("commit")
+  @GuardedBy("commitLock")
   private void write(StateSummary after, Batch batch) {
     after.history().store(stored.history(), batch);
     batch.put(
@@ -329,15 +360,15 @@ public final class Engine implements AutoCloseable {
     stored = after;
   }
 
-  // Nothing is due before what was due first, but what this entry added.
+  // Only a lease added by this entry can expire before the previous earliest expiration.
   private static long nextLeaseExpiryMs(StateSummary before, Batch batch) {
-    return batch.wrote(ColumnFamily.LEASE, Keyspace.LEASE_EXPIRIES)
+    return batch.hasWrittenPrefix(ColumnFamily.LEASE, Keyspace.LEASE_EXPIRIES)
         ? LeaseQuery.nextExpiryMs(batch, Math.min(before.nextLeaseExpiryMs(), batch.timeMs()))
         : before.nextLeaseExpiryMs();
   }
 
   private static long nextSessionExpiryMs(StateSummary before, Batch batch) {
-    return batch.wrote(ColumnFamily.SESSION, Keyspace.SESSION_EXPIRIES)
+    return batch.hasWrittenPrefix(ColumnFamily.SESSION, Keyspace.SESSION_EXPIRIES)
         ? SessionQuery.nextExpiryMs(batch, Math.min(before.nextSessionExpiryMs(), batch.timeMs()))
         : before.nextSessionExpiryMs();
   }
@@ -345,16 +376,17 @@ public final class Engine implements AutoCloseable {
   private void checkUsable() {
     if (failure != null) {
       throw new IllegalStateException(
-          "the engine has failed before: " + failure.getMessage(), failure);
+          "the engine is unusable after an earlier failure: " + failure.getMessage(), failure);
     }
   }
 
   /**
-   * Moves past an entry that is not for the state: a configuration or metadata entry. It is stored
-   * with the next batch or flush. Does nothing when the state is there already.
+   * Advances the applied position past an entry that has no commands, such as a Raft configuration
+   * or metadata entry. The position is stored with the next batch or flush. Does nothing if the
+   * index has already been reached.
    */
   public void advance(long term, long index) {
-    synchronized (commit) {
+    synchronized (commitLock) {
       if (index > head.applied().index()) {
         head = head.advancedTo(new TermIndex(term, index), head.history().with(term, index));
       }
@@ -362,15 +394,16 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Makes everything that was applied before the call durable. Slow; not on the apply thread.
+   * Makes all entries applied before this call durable. This is slow, and must not be called on the
+   * apply thread.
    *
-   * @return the durable position, which {@link #durable} says from then on
-   * @throws StorageFullException there is no space; try again later
+   * @return the new durable position, which {@link #durable} also returns from now on
+   * @throws StorageFullException if the disk is full; the caller may retry later
    */
   public TermIndex flush() {
     StateSummary target;
-    long flushing;
-    synchronized (commit) {
+    long bytesToFlush;
+    synchronized (commitLock) {
       if (!stored.applied().equals(head.applied())) {
         StateSummary advanced = head;
         var batch =
@@ -384,15 +417,15 @@ public final class Engine implements AutoCloseable {
         write(advanced, batch);
       }
       target = stored;
-      flushing = writtenBytes;
+      bytesToFlush = writtenBytes;
     }
-    do { // hardly ever twice
+    do { // rarely needs a second iteration
       store.flush();
     } while (flushedIndex() < target.applied().index());
     TermIndex reached;
-    synchronized (commit) {
-      // Another flush may have come further.
-      flushedBytes = Math.max(flushedBytes, flushing);
+    synchronized (commitLock) {
+      // A concurrent flush may have advanced further.
+      flushedBytes = Math.max(flushedBytes, bytesToFlush);
       if (target.applied().index() > durable.index()) {
         durable = target.applied();
       }
@@ -404,13 +437,13 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Gives back the space of what was deleted and flushed, which would otherwise come with later
-   * writes. Slow; not on the apply thread.
+   * Reclaims the disk space of records whose deletion has been flushed, instead of waiting for
+   * later writes to trigger compaction. This is slow, and must not be called on the apply thread.
    *
-   * @param spareBytes of the disk: no more is taken meanwhile
+   * @param spareBytes the amount of disk space that compaction may use temporarily
    */
   public void compact(LongSupplier spareBytes) {
-    store.moveDown(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
+    store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.compact(ColumnFamily.KV, spareBytes);
     store.compact(ColumnFamily.DOCUMENT, spareBytes);
@@ -424,79 +457,89 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * A consistent state that can be read while the engine goes on. Close it soon: it holds back the
-   * removal of old versions.
+   * Returns a consistent snapshot that can be read while the engine keeps applying entries. Close
+   * it promptly, because it prevents old record versions from being removed.
    */
   public View view() {
-    synchronized (commit) {
+    synchronized (commitLock) {
       return new View(store.snapshot(), head, cache, StateDirectory.generation(store));
     }
   }
 
   /**
-   * What the session would take in an entry of this cluster time, after all entries whose outcome
-   * has been told. Reads no disk; waits while an entry is evaluated.
+   * Returns the remaining capacity of a session for an entry at the given cluster time, taking into
+   * account all entries whose results have been reported. Does not read from disk, but blocks while
+   * an entry is being evaluated.
    */
-  public SessionCapacity sessionRoom(long sessionId, long timeMs) {
+  public SessionCapacity sessionCapacity(long sessionId, long timeMs) {
     Applier loaded = applier;
     return loaded == null
         ? SessionCapacity.NONE
-        : loaded.room(sessionId, Math.max(timeMs, head.timeMs()));
+        : loaded.sessionCapacity(sessionId, Math.max(timeMs, head.timeMs()));
   }
 
-  /** How many views have been taken and not closed. */
+  /** Returns the number of open views. */
   public int openViews() {
     return store.openSnapshots();
   }
 
-  /** The digest root with the position that it is of. */
+  /** Returns the current digest root and the log position that it belongs to. */
   public DigestRoot digest() {
-    StateSummary now = head;
-    return new DigestRoot(now.applied(), now.digestRoot().toString());
+    StateSummary summary = head;
+    return new DigestRoot(summary.applied(), summary.digestRoot().toString());
   }
 
-  /** Roots recorded by DigestMark entries, oldest first; the last 16. */
+  /** Returns the last 16 digest roots recorded by {@code DigestMark} commands, oldest first. */
   public List<DigestMark> digestMarks() {
     return Digest.marks(store);
   }
 
-  /** The last of them; never waits for the store. */
+  /** Returns the most recent digest mark. Never blocks on the store. */
   public Optional<DigestMark> lastMark() {
     return Optional.ofNullable(lastMark);
   }
 
   /**
-   * From now on gives the state as of each {@link Command.DigestMark}, which other nodes have, too.
+   * Sets the listener that receives a view of the state at each later {@link Command.DigestMark}.
+   * All nodes have the same state at a mark.
    *
-   * @param viewer closes it, and must not block; null = nobody wants any more
+   * @param listener the listener, which must close the view and must not block, or null to remove
+   *     the listener
    */
-  public void viewMarks(@Nullable Consumer<View> viewer) {
-    markViewer = viewer;
+  public void setMarkListener(@Nullable Consumer<View> listener) {
+    markListener = listener;
   }
 
-  /** What a crash would lose and the log would have to give again. */
+  /**
+   * Returns the number of bytes written since the last flush, which would have to be replayed from
+   * the log after a crash.
+   */
   public long unflushedBytes() {
-    synchronized (commit) {
+    synchronized (commitLock) {
       return writtenBytes - flushedBytes;
     }
   }
 
   /**
-   * A copy of the state in a folder that must not exist: hard links and a manifest. Flushes. Long:
-   * it reads every file for its checksum.
+   * Flushes the state and creates a checkpoint, consisting of hard links and a manifest, in a
+   * directory that must not exist. This is slow, because every file is read to compute its
+   * checksum.
    */
   public Checkpoint checkpoint(Path directory) {
     flush();
-    return Checkpoint.take(store, directory);
+    return Checkpoint.create(store, directory);
   }
 
-  /** The same for a member that keeps no data: as small, whatever the state holds. */
+  /**
+   * Creates a checkpoint that contains only cluster metadata, for a witness. Its size does not
+   * depend on the amount of data.
+   */
   public Checkpoint checkpointWithoutData(Path directory) {
     flush();
     Path scratch = directory.resolveSibling(directory.getFileName() + ".whole");
     try (RocksStore copy = new StateDirectory(scratch).open(StoreOptions.SMALL);
-        Snapshot now = store.snapshot()) {
-      Position last = Position.read(now.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
+        Snapshot snapshot = store.snapshot()) {
+      Position last = Position.read(snapshot.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       var batch =
           new Batch(
               copy,
@@ -505,7 +548,7 @@ public final class Engine implements AutoCloseable {
               last.timeMs(),
               0,
               new RecordHasher());
-      now.scan(
+      snapshot.scan(
           ColumnFamily.CLUSTER,
           Bytes.EMPTY,
           Bytes.EMPTY,
@@ -514,72 +557,77 @@ public final class Engine implements AutoCloseable {
             return true;
           });
       for (Bytes key : List.of(Keyspace.APPLIED_KEY, Keyspace.ENTRY_VERSION_KEY)) {
-        Bytes value = now.get(ColumnFamily.META, key);
+        Bytes value = snapshot.get(ColumnFamily.META, key);
         if (value != null) {
           batch.put(ColumnFamily.META, key, value);
         }
       }
       copy.write(batch);
       copy.flush();
-      return Checkpoint.take(copy, directory);
+      return Checkpoint.create(copy, directory);
     } finally {
       StateDirectory.delete(scratch);
     }
   }
 
   /**
-   * The same with files that mostly stay as they are, which the next such checkpoint has, too.
-   * After an import it takes as long as writing the whole state once more.
+   * Creates a checkpoint after running pending compactions, so that most of its files remain
+   * unchanged and are shared with the next such checkpoint. After a bulk import, this takes as long
+   * as rewriting the entire state.
    */
-  public Checkpoint settledCheckpoint(Path directory) {
+  public Checkpoint compactedCheckpoint(Path directory) {
     flush();
-    store.settle();
+    store.compactIfBacklogged();
     return checkpoint(directory);
   }
 
   /**
-   * Reads every file and compares its checksums; damage inside a file that no reader has met yet
-   * shows here.
+   * Reads every data file and verifies its checksums. This detects corruption in blocks that no
+   * read has touched yet.
    *
-   * @throws io.quorate.store.CorruptStateException naming the file
+   * @throws io.quorate.store.CorruptStateException if a file is corrupt; the exception names the
+   *     file
    */
   public void verifyChecksums() {
     store.verifyChecksums();
   }
 
-  /** The same for one of the {@link #files}, if it is still one. */
+  /**
+   * Verifies the checksums of one of the {@link #files}. Does nothing if compaction has removed the
+   * file.
+   */
   public void verifyChecksums(Path file) {
     store.verifyChecksums(file);
   }
 
-  /** What the state is in; others come and these go with every flush. */
+  /** Returns the current data files. The set of files changes with every flush. */
   public List<Path> files() {
     return store.liveFiles();
   }
 
-  /** As {@link View#operations} of the newest view; never waits for the store. */
+  /** Returns the current value of {@link View#operations}. Never blocks on the store. */
   public long operations() {
     return head.nextChange() - 1;
   }
 
-  /** May wait for the store, where that is busy. */
+  /** Returns storage statistics. May block if the store is busy. */
   public EngineStats stats() {
-    StateSummary now = head;
+    StateSummary summary = head;
     return new EngineStats(
-        now.applied(),
+        summary.applied(),
         durable,
         unflushedBytes(),
         store.estimateRecords(ColumnFamily.KV),
         store.property("rocksdb.cur-size-all-mem-tables"),
         store.diskBytes(),
-        now.firstChange(),
-        now.nextChange(),
-        now.changeBytes());
+        summary.firstChange(),
+        summary.nextChange(),
+        summary.changeBytes());
   }
 
   /**
-   * Without a flush: what was not flushed comes again from the log. Views become unusable, safely.
-   * Idempotent.
+   * Closes the engine without flushing; unflushed entries are replayed from the log on restart.
+   * Reads on open views then fail with an exception. Idempotent.
    */
   @Override
   public void close() {

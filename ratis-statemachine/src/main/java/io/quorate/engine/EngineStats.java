@@ -3,15 +3,16 @@ package io.quorate.engine;
 import io.quorate.command.TermIndex;
 
 /**
- * Measures of the state.
+ * Storage statistics of the state machine.
  *
- * @param unflushedBytes written since the last flush; they come again from the log after a crash
- * @param keys roughly
- * @param memoryBytes of write buffers
- * @param diskBytes of files
- * @param firstChange counter of the oldest change kept
- * @param nextChange counter that the next change will have
- * @param changeBytes of all changes kept
+ * @param unflushedBytes the bytes written since the last flush, which are replayed from the log
+ *     after a crash
+ * @param keys the estimated number of keys
+ * @param memoryBytes the size of the write buffers
+ * @param diskBytes the size of the database files
+ * @param firstChange the counter of the oldest retained change
+ * @param nextChange the counter that the next change will get
+ * @param changeBytes the total size of the retained changes
  */
 public record EngineStats(
     TermIndex applied,

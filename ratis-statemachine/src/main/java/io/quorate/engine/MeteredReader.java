@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Reports the heap that one read request needs to a memory limit. Not thread-safe. */
+/**
+ * A reader that charges the heap used by one read request against a memory limit. Not thread-safe.
+ */
 final class MeteredReader implements StateReader {
   private final StateReader state;
   private final LongConsumer reserve;
@@ -19,20 +21,20 @@ final class MeteredReader implements StateReader {
   }
 
   @Override
-  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
-    return state.get(space, key);
+  public @Nullable Bytes get(ColumnFamily columnFamily, Bytes key) {
+    return state.get(columnFamily, key);
   }
 
   @Override
-  public List<@Nullable Bytes> getAll(ColumnFamily space, List<Bytes> keys) {
-    List<@Nullable Bytes> values = state.getAll(space, keys);
-    useBriefly(values.stream().mapToLong(value -> value == null ? 0 : value.size()).sum());
+  public List<@Nullable Bytes> getAll(ColumnFamily columnFamily, List<Bytes> keys) {
+    List<@Nullable Bytes> values = state.getAll(columnFamily, keys);
+    reserveTransient(values.stream().mapToLong(value -> value == null ? 0 : value.size()).sum());
     return values;
   }
 
   @Override
-  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
-    state.scan(space, start, end, visitor);
+  public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    state.scan(columnFamily, start, end, visitor);
   }
 
   @Override
@@ -41,7 +43,7 @@ final class MeteredReader implements StateReader {
   }
 
   @Override
-  public void useBriefly(long heapBytes) {
+  public void reserveTransient(long heapBytes) {
     if (heapBytes > peak) {
       reserve.accept(heapBytes - peak);
       peak = heapBytes;

@@ -8,15 +8,16 @@ import io.quorate.store.Longs;
 import io.quorate.store.StateReader;
 
 /**
- * What users know a record by.
+ * The user-facing identity of a stored record.
  *
- * @param kind key, document, index (what finds the document), collection, lease or session
- * @param collection of a document
- * @param key the key, or the id of the document, lease or session
+ * @param kind one of key, document, index (an index record that refers to a document), collection,
+ *     lease or session
+ * @param collection the collection name for a document's records, otherwise empty
+ * @param key the key, or the ID of the document, lease or session
  */
 public record RecordName(String kind, String collection, Bytes key) {
-  static RecordName of(StateReader state, ColumnFamily space, Bytes key) {
-    return switch (space) {
+  static RecordName of(StateReader state, ColumnFamily columnFamily, Bytes key) {
+    return switch (columnFamily) {
       case KV -> new RecordName("key", "", key);
       case LEASE -> new RecordName("lease", "", id(key));
       case SESSION -> new RecordName("session", "", id(key));
@@ -24,12 +25,12 @@ public record RecordName(String kind, String collection, Bytes key) {
       case DOCUMENT ->
           switch (key.array()[0]) {
             case 'c' -> new RecordName("collection", "", key.from(1));
-            case 'd' -> ofDocument(state, "document", Keyspace.first(key), key.from(9));
-            case 'i' -> ofDocument(state, "index", Keyspace.first(key), afterLastZero(key));
-            case 'v' -> ofDocument(state, "index", Keyspace.first(key), key.from(25));
-            default -> ofDocument(state, "collection", Keyspace.first(key), Bytes.EMPTY);
+            case 'd' -> ofDocument(state, "document", Keyspace.firstNumber(key), key.from(9));
+            case 'i' -> ofDocument(state, "index", Keyspace.firstNumber(key), afterLastZero(key));
+            case 'v' -> ofDocument(state, "index", Keyspace.firstNumber(key), key.from(25));
+            default -> ofDocument(state, "collection", Keyspace.firstNumber(key), Bytes.EMPTY);
           };
-      case CHANGE, DIGEST, CLUSTER, META -> new RecordName(space.name(), "", key);
+      case CHANGE, DIGEST, CLUSTER, META -> new RecordName(columnFamily.name(), "", key);
     };
   }
 
@@ -37,17 +38,20 @@ public record RecordName(String kind, String collection, Bytes key) {
     return new RecordName(kind, DocumentQuery.nameOf(state, collection), id);
   }
 
-  /** Those that are sorted by time have it at the second place. */
+  /**
+   * Extracts the lease or session ID from a key. In an expiry key, the ID follows the expiration
+   * time.
+   */
   private static Bytes id(Bytes key) {
-    long id = key.array()[0] == 'e' ? Keyspace.second(key) : Keyspace.first(key);
+    long id = key.array()[0] == 'e' ? Keyspace.secondNumber(key) : Keyspace.firstNumber(key);
     return Bytes.utf8(Long.toUnsignedString(id));
   }
 
   private static Bytes afterLastZero(Bytes key) {
-    int at = key.size();
-    while (at > 0 && key.array()[at - 1] != 0) {
-      at--;
+    int offset = key.size();
+    while (offset > 0 && key.array()[offset - 1] != 0) {
+      offset--;
     }
-    return key.from(at);
+    return key.from(offset);
   }
 }

@@ -8,15 +8,16 @@ import io.quorate.store.Hash128;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of the latest state without reading it. Immutable: a new one is published with
- * every entry.
+ * An immutable in-memory summary of the latest state, which is available without reading the store.
+ * A new summary is published for every entry.
  *
- * @param replicas null = the group decides by majority
- * @param firstChange counter of the oldest change kept
- * @param nextChange counter that the next change will have
- * @param nextLeaseExpiryMs when the first lease is due; {@code Long.MAX_VALUE} = never
- * @param hasDropped collections were dropped, and some of their documents are still there
- * @param nodesIndex entry since which the registered nodes are as they are, or a later one
+ * @param replicas the primary and the in-sync set, or null if the group commits by majority
+ * @param firstChange the counter of the oldest retained change
+ * @param nextChange the counter that the next change will get
+ * @param nextLeaseExpiryMs the cluster time of the next lease expiration, or {@code Long.MAX_VALUE}
+ *     if there is none
+ * @param hasDropped whether a dropped collection still has records to delete
+ * @param nodesIndex a log index after which no entry has changed the node registry
  */
 record StateSummary(
     TermIndex applied,

@@ -18,13 +18,14 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a copied state is, known by reading each of its records.
+ * The result of verifying a copy of the state by reading all of its records.
  *
- * @param timeMs cluster time of its last entry
- * @param entryVersion the newest version of the entries that it is made of
- * @param digest the root that the nodes had at this position, in hexadecimal digits
- * @param history the log entries that produced it
- * @param origin as passed to {@link ClusterStateReset#begin}; empty if the cluster was not restored
+ * @param timeMs the cluster time of the last applied entry
+ * @param entryVersion the highest version among the applied log entries
+ * @param digest the digest root that the nodes had at this position, in hexadecimal
+ * @param history the ranges of log entries that produced the state
+ * @param origin the value passed to {@link ClusterStateReset#begin}, or empty if the cluster was
+ *     not restored from a backup
  */
 public record StateVerification(
     TermIndex applied,
@@ -36,22 +37,24 @@ public record StateVerification(
     List<TermHistory.Span> history,
     Bytes origin) {
   private static final int METERED_BYTES = 256 << 10;
-  private static final int TOLD_EVERY = 100_000;
+  private static final int PROGRESS_INTERVAL_RECORDS = 100_000;
 
   /**
-   * Reads the whole state in the folder, and changes nothing.
+   * Verifies the state in the given directory without modifying it.
    *
-   * @param progress told how many records have been read, now and then
-   * @param meter receives the number of bytes read since its last call; may block to limit the rate
-   * @throws CorruptStateException it cannot be read, or its records do not add up to its digest
+   * @param progress a callback that periodically receives the number of records read so far
+   * @param meter a callback that receives the number of bytes read since its last call, and may
+   *     block to limit the rate
+   * @throws CorruptStateException if the state cannot be read, or its records do not match its
+   *     digest
    */
   public static StateVerification of(Path directory, LongConsumer progress, LongConsumer meter) {
     try (RocksStore store = RocksStore.openReadOnly(directory)) {
-      var counted = new Counted(store, progress, meter);
-      DigestVerification scrub = DigestVerification.of(counted);
-      if (!scrub.clean()) {
+      var reader = new CountingReader(store, progress, meter);
+      DigestVerification scrub = DigestVerification.of(reader);
+      if (!scrub.isClean()) {
         throw new CorruptStateException(
-            "the records in %s do not add up to its digest: %d of its buckets differ, %d records are damaged"
+            "the records in %s do not match the stored digest: %d buckets differ, %d records are damaged"
                 .formatted(directory, scrub.differingBuckets().size(), scrub.damagedKeys().size()));
       }
       Position position = Position.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
@@ -60,16 +63,16 @@ public record StateVerification(
           position.timeMs(),
           Engine.entryVersion(store, 1),
           Digest.load(store).root().toString(),
-          counted.keys,
-          counted.documents,
+          reader.keys,
+          reader.documents,
           TermHistory.load(store).spans(position.applied()),
           Objects.requireNonNullElse(
               store.get(ColumnFamily.META, Keyspace.ORIGIN_KEY), Bytes.EMPTY));
     }
   }
 
-  /** Counts what passes by. */
-  private static final class Counted implements StateReader {
+  /** A reader that counts the records and bytes that are scanned. */
+  private static final class CountingReader implements StateReader {
     private final RocksStore state;
     private final LongConsumer progress;
     private final LongConsumer meter;
@@ -78,30 +81,30 @@ public record StateVerification(
     private long keys;
     private long documents;
 
-    Counted(RocksStore state, LongConsumer progress, LongConsumer meter) {
+    CountingReader(RocksStore state, LongConsumer progress, LongConsumer meter) {
       this.meter = meter;
       this.state = state;
       this.progress = progress;
     }
 
     @Override
-    public @Nullable Bytes get(ColumnFamily space, Bytes key) {
-      return state.get(space, key);
+    public @Nullable Bytes get(ColumnFamily columnFamily, Bytes key) {
+      return state.get(columnFamily, key);
     }
 
     @Override
-    public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
+    public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
       state.scanOnce(
-          space,
+          columnFamily,
           start,
           end,
           (key, value) -> {
-            if (++records % TOLD_EVERY == 0) {
+            if (++records % PROGRESS_INTERVAL_RECORDS == 0) {
               progress.accept(records);
             }
-            if (space == ColumnFamily.KV) {
+            if (columnFamily == ColumnFamily.KV) {
               keys++;
-            } else if (space == ColumnFamily.DOCUMENT && Keyspace.isDocument(key)) {
+            } else if (columnFamily == ColumnFamily.DOCUMENT && Keyspace.isDocument(key)) {
               documents++;
             }
             return visitor.visit(metered(key), metered(value));

@@ -4,79 +4,84 @@ import io.quorate.change.ChangeRecord;
 import io.quorate.document.IndexWithChanges;
 import io.quorate.document.Indexes;
 import io.quorate.document.SearchIndex;
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.store.Hash128;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Indexes that are older than a view, with what the change log says has happened since. */
+/**
+ * Makes lagging search indexes usable with a view, by reading the changes that they are missing
+ * from the change log.
+ */
 record UsableIndexes(View view, SearchIndex index) implements Indexes {
-  /** Changes of any kind that one search reads. */
-  private static final int MOST_UNREAD = 50_000;
+  /** The maximum number of change log records, of any kind, that one search reads. */
+  private static final int MAX_UNREAD_CHANGES = 50_000;
 
-  /** Changed documents with which an index is still of use. */
-  private static final int MOST_TOUCHED = 10_000;
+  /** The maximum number of document updates that an index may be missing and still be used. */
+  private static final int MAX_PENDING_UPDATES = 10_000;
 
   @Override
-  public @Nullable IndexWithChanges<SearchIndex.Vectors> vectors(String collection, long number) {
-    return updated(collection, index.vectors(number, view.operations()));
+  public @Nullable IndexWithChanges<SearchIndex.VectorSnapshot> vectorIndex(
+      String collection, long number) {
+    return catchUpOrClose(collection, index.vectorIndex(number, view.operations()));
   }
 
   @Override
-  public @Nullable IndexWithChanges<SearchIndex.Words> words(String collection, long number) {
-    return updated(collection, index.words(number, view.operations()));
+  public @Nullable IndexWithChanges<SearchIndex.TextSnapshot> textIndex(
+      String collection, long number) {
+    return catchUpOrClose(collection, index.textIndex(number, view.operations()));
   }
 
   @Override
-  public SearchIndex.Words noWords() {
-    return index.noWords();
+  public SearchIndex.TextSnapshot emptyTextIndex() {
+    return index.emptyTextIndex();
   }
 
-  private <P extends SearchIndex.Part> @Nullable IndexWithChanges<P> updated(
-      String collection, @Nullable P part) {
-    IndexWithChanges<P> updated = null;
+  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithChanges<P> catchUpOrClose(
+      String collection, @Nullable P snapshot) {
+    IndexWithChanges<P> result = null;
     try {
-      updated = part == null ? null : since(part, collection);
-      return updated;
+      result = snapshot == null ? null : catchUp(snapshot, collection);
+      return result;
     } finally {
-      if (updated == null && part != null) {
-        part.close();
+      if (result == null && snapshot != null) {
+        snapshot.close();
       }
     }
   }
 
-  private <P extends SearchIndex.Part> @Nullable IndexWithChanges<P> since(
-      P part, String collection) {
-    var touched = new ArrayList<>(part.touched());
-    touched.removeIf(each -> each.change() > view.operations());
-    long read = part.changes();
-    if (view.operations() - read > MOST_UNREAD) {
+  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithChanges<P> catchUp(
+      P snapshot, String collection) {
+    var updates = new ArrayList<>(snapshot.pendingUpdates());
+    updates.removeIf(update -> update.change() > view.operations());
+    long read = snapshot.changes();
+    if (view.operations() - read > MAX_UNREAD_CHANGES) {
       return null;
     }
     while (read < view.operations()) {
-      List<ChangeRecord> changes = view.changeSummaries(read + 1, MOST_TOUCHED);
+      List<ChangeRecord> changes = view.changeSummaries(read + 1, MAX_PENDING_UPDATES);
       if (changes.isEmpty() || changes.getFirst().counter() != read + 1) {
-        return null; // some are trimmed
+        return null; // some changes were trimmed
       }
-      touched.addAll(DocumentChanges.of(collection, changes));
+      updates.addAll(DocumentChanges.of(collection, changes));
       read = changes.getLast().counter();
-      if (touched.size() > MOST_TOUCHED) {
+      if (updates.size() > MAX_PENDING_UPDATES) {
         return null;
       }
     }
-    if (touched.size() > MOST_TOUCHED) {
+    if (updates.size() > MAX_PENDING_UPDATES) {
       return null;
     }
     var ids = new TreeSet<String>();
-    var left = new TreeSet<>(Hash128.ORDER);
-    for (Touched each : touched) {
-      ids.add(each.id());
-      if (!each.before().equals(Hash128.ZERO)) {
-        left.add(each.before());
+    var removedVectors = new TreeSet<>(Hash128.ORDER);
+    for (DocumentUpdate update : updates) {
+      ids.add(update.id());
+      if (!update.oldVector().equals(Hash128.ZERO)) {
+        removedVectors.add(update.oldVector());
       }
     }
-    return new IndexWithChanges<>(part, ids, left);
+    return new IndexWithChanges<>(snapshot, ids, removedVectors);
   }
 }

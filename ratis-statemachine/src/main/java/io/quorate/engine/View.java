@@ -43,16 +43,17 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
- * The state at one position, whatever is applied later. For one thread at a time, but any thread
- * may close it. After that, or when the engine has been closed, reads throw {@link
- * io.quorate.store.StateReplacedException}; what is known without reading stays.
+ * A read-only snapshot of the state at one log position, unaffected by later entries. Not
+ * thread-safe, except that any thread may close it. After the view or the engine is closed, reads
+ * throw {@link io.quorate.store.StateReplacedException}, but methods that do not access the store
+ * keep working.
  */
 public final class View implements AutoCloseable {
-  /** Most bytes of changes that one call returns. */
-  private static final long CHANGE_BYTES = 4 << 20;
+  /** The approximate maximum size of the changes returned by one call. */
+  private static final long MAX_CHANGE_BYTES = 4 << 20;
 
   private static final int HEADERS_PER_PAGE = 10_000;
-  private static final long HEADER_BYTES = 1 << 20;
+  private static final long MAX_HEADER_BYTES = 1 << 20;
 
   private final Snapshot state;
 
@@ -86,29 +87,34 @@ public final class View implements AutoCloseable {
     return new View(state, new MeteredReader(state, reserve), head, cache, generation);
   }
 
-  /** The position that it is of. */
+  /** Returns the log position of this view. */
   public TermIndex applied() {
     return head.applied();
   }
 
-  /** Cluster time of the position; leases are judged by it. */
+  /**
+   * Returns the cluster time at this view's position, which determines whether leases have expired.
+   */
   public long timeMs() {
     return head.timeMs();
   }
 
-  /** Raised by every promotion and restore. */
+  /** Returns the epoch, which increases with every promotion and restore. */
   public long epoch() {
     return head.history().epoch();
   }
 
   /**
-   * Which of the databases that this node has had; another one after every installed checkpoint.
+   * Returns the generation number of this node's database, which changes whenever a checkpoint is
+   * installed.
    */
   public long generation() {
     return generation;
   }
 
-  /** How many changes there have ever been. */
+  /**
+   * Returns the total number of changes ever recorded in the change log, including trimmed ones.
+   */
   public long operations() {
     return head.nextChange() - 1;
   }
@@ -126,28 +132,28 @@ public final class View implements AutoCloseable {
   }
 
   /**
-   * Costs less than as many {@link #get}s. All values are in memory at once, so the caller bounds
-   * their number.
+   * Reads several keys, more cheaply than separate calls to {@link #get}. All values are in memory
+   * at the same time, so the caller must limit the number of keys.
    *
-   * @return in the order of the keys
+   * @return the records, in the order of the keys
    */
   public List<Optional<KeyValue>> getAll(List<Bytes> keys) {
     return KvQuery.getAll(state, head.applied().index(), cache, keys);
   }
 
   /**
-   * The first keys of [start, end); an empty end means to the last key.
+   * Returns the first records in the key range [start, end). An empty end means no upper bound.
    *
-   * @param limit most records; 0 = no limit
-   * @param byteBudget of keys and values; stops after the record that reaches it, so that there is
-   *     always progress
-   * @param keysOnly records come with an empty value
+   * @param limit the maximum number of records; 0 means no limit
+   * @param byteBudget the size limit for keys and values; the record that reaches it is included,
+   *     so a scan always makes progress
+   * @param keysOnly whether to return the records with empty values
    */
   public ScanSlice scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
     return KvQuery.scan(reader, start, end, limit, byteBudget, keysOnly);
   }
 
-  /** Roughly. */
+  /** Returns the estimated number of keys. */
   public long keys() {
     return state.estimateRecords();
   }
@@ -156,62 +162,62 @@ public final class View implements AutoCloseable {
     return LeaseQuery.get(state, leaseId, head.timeMs());
   }
 
-  /** The first leases from that id on, in the order of their ids, unsigned. */
+  /** Returns a page of leases in unsigned ID order, starting at the given ID. */
   public List<LeaseInfo> leases(long from, int limit) {
     return LeaseQuery.list(state, from, limit, head.timeMs());
   }
 
-  /** See {@link DocumentQuery#collections}. */
   public CollectionList collections(ListCollections request, SearchIndex indexes) {
     return DocumentQuery.collections(reader, request, indexes);
   }
 
-  /** See {@link DocumentQuery#get}. */
   public DocumentList documents(GetDocuments request) {
     return DocumentQuery.get(reader, request);
   }
 
-  /** See {@link DocumentQuery#query}. */
   public DocumentList documents(QueryDocuments request, Runnable pause) {
     return DocumentQuery.query(reader, request, pause);
   }
 
-  /** See {@link DocumentSearch#search}. */
   public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {
     return DocumentSearch.search(reader, request, new UsableIndexes(this, index), pause);
   }
 
-  /** For indexes, which know best what they need. */
-  public <T> T read(Function<StateReader, T> reading) {
-    return reading.apply(state);
+  /** Runs a function with direct read access to the snapshot. Used for building search indexes. */
+  public <T> T read(Function<StateReader, T> function) {
+    return function.apply(state);
   }
 
-  /** Empty when it is unknown, closed or expired. */
+  /** Returns a session, or empty if it is unknown, closed or expired. */
   public Optional<SessionInfo> session(long sessionId) {
     return SessionQuery.get(state, sessionId, head.timeMs());
   }
 
-  /** What the operation would be answered if it came again; empty when nothing is known of it. */
+  /**
+   * Returns the result that a retry of the operation would receive, or empty if no result is
+   * recorded.
+   */
   public Optional<AppliedCommand> recordedResult(long sessionId, long sequence) {
     return SessionQuery.recorded(state, sessionId, sequence);
   }
 
   /**
-   * False when what (epoch, term) wrote at the index is known not to be on this log: it was lost.
-   * Ask when {@link #applied} has reached the index; beyond it, and before the oldest term that is
-   * remembered, the answer is true unless the term is known to be over.
+   * Returns false if the entry written at the index in the given epoch and term is known to have
+   * been lost from this log. Call this after {@link #applied} has reached the index. For a later
+   * index, or one before the oldest recorded term, the result is true unless the term is known to
+   * have ended.
    */
   public boolean onHistory(long epoch, long term, long index) {
-    return head.history().has(epoch, term, index, head.applied().index());
+    return head.history().mayContain(epoch, term, index, head.applied().index());
   }
 
   /**
-   * Changes from a counter on, in order and without a gap: at most the limit, and about 4 MiB. When
-   * the first is later than asked for, those between have been trimmed, maybe since this view was
-   * taken.
+   * Returns consecutive changes starting at the given counter, up to the limit and about 4 MiB. If
+   * the first change has a higher counter than requested, the earlier ones have been trimmed,
+   * possibly after this view was opened.
    */
   public List<ChangeRecord> changes(long from, int limit) {
-    return ChangeQuery.from(reader, from, limit, CHANGE_BYTES);
+    return ChangeQuery.from(reader, from, limit, MAX_CHANGE_BYTES);
   }
 
   /**
@@ -244,7 +250,7 @@ public final class View implements AutoCloseable {
     long from = request.getFrom() == 0 ? firstChangeAfter(after) : request.getFrom();
     List<ChangeRecord> page = changes(from, HEADERS_PER_PAGE);
     long next = page.isEmpty() ? operations() + 1 : page.getLast().counter() + 1;
-    boolean reachesBack =
+    boolean isComplete =
         request.getFrom() != 0
             || from == 1
             || from > firstChange()
@@ -252,11 +258,11 @@ public final class View implements AutoCloseable {
                 && onHistory(TermHistory.epochOf(after.term()), after.term(), after.index()));
     var list =
         ChangeList.newBuilder()
-            .setTruncated(!reachesBack || next - page.size() != from)
+            .setTruncated(!isComplete || next - page.size() != from)
             .setCommonIndex(head.history().lastIndexUpTo(after.term(), after.index()));
     long bytes = 0;
     for (ChangeRecord record : page) {
-      if (bytes >= HEADER_BYTES) {
+      if (bytes >= MAX_HEADER_BYTES) {
         next = record.counter();
         break;
       }
@@ -267,43 +273,49 @@ public final class View implements AutoCloseable {
     return list.setNext(next).setMore(next <= operations()).build();
   }
 
-  /** Counter of the oldest change kept; one more than {@link #operations} when there is none. */
+  /**
+   * Returns the counter of the oldest retained change, or {@link #operations} plus one if no
+   * changes are retained.
+   */
   public long firstChange() {
     return head.firstChange();
   }
 
-  /** {@link Engine#nodesIndex} at this position. */
+  /** Returns the value of {@link Engine#nodesIndex} at this view's position. */
   public long nodesIndex() {
     return head.nodesIndex();
   }
 
-  /** Every node that has registered, by id. */
+  /** Returns all registered nodes, ordered by ID. */
   public List<Command.RegisterNode> nodes() {
     return ClusterTable.nodes(state);
   }
 
-  /** Whether a node with this id was a member and was removed or replaced. */
+  /** Returns whether the node with the given ID is a former member that was removed or replaced. */
   public boolean isRemoved(String nodeId) {
     return ClusterTable.isRemoved(nodeId, state);
   }
 
-  /** The last elections, newest first; 1000 are kept. */
+  /** Returns the most recent elections, newest first. The last 1,000 are retained. */
   public List<Command.RecordElection> elections(int limit) {
     return ClusterTable.elections(state, limit);
   }
 
-  /** See {@link RangeDigest#of}. */
+  /** Computes the digest of a key range, as described in {@link RangeDigest#of}. */
   public RangeDigest digest(
-      ColumnFamily space, Bytes start, Bytes end, long mostBytes, boolean list) {
-    return RangeDigest.of(state, space, start, end, mostBytes, list);
+      ColumnFamily columnFamily, Bytes start, Bytes end, long maxBytes, boolean list) {
+    return RangeDigest.of(state, columnFamily, start, end, maxBytes, list);
   }
 
-  /** What users know the record by. */
-  public RecordName name(ColumnFamily space, Bytes key) {
-    return RecordName.of(state, space, key);
+  /** Returns the user-facing identity of a stored record. */
+  public RecordName name(ColumnFamily columnFamily, Bytes key) {
+    return RecordName.of(state, columnFamily, key);
   }
 
-  /** Recomputes the digest from all records and compares. Long: it reads the whole state. */
+  /**
+   * Recomputes the digest from all records and compares it with the stored digest. This is slow,
+   * because it reads the entire state.
+   */
   public DigestVerification scrub() {
     return DigestVerification.of(state);
   }

@@ -1,13 +1,14 @@
 /**
- * The one function that Quorate is: {@code apply(state, entry) → (state', result)}.
+ * The deterministic state machine at the core of Quorate: {@code apply(state, entry) → (state',
+ * result)}.
  *
- * <p>{@link io.quorate.engine.Engine} is the state of one node. An entry goes through {@link
- * io.quorate.engine.Applier}, which gives each command to its feature; everything the entry writes,
- * data, results of sessions, changes, digest and the applied position, is one batch. Readers take a
- * {@link io.quorate.engine.View}.
+ * <p>{@link io.quorate.engine.Engine} owns the state of one node. It passes each log entry to
+ * {@link io.quorate.engine.Applier}, which dispatches the commands to their features. All writes of
+ * an entry (data, session results, change log records, the digest and the applied position) form
+ * one atomic batch. Readers use a {@link io.quorate.engine.View}.
  *
- * <p>Nothing here or below reads a clock, a random number or the environment: time and ids come
- * with the entry.
+ * <p>Neither this package nor its dependencies may read a clock, a random number generator or the
+ * environment. Timestamps and IDs come from the log entry.
  */
 @NullMarked
 package io.quorate.engine;

@@ -10,72 +10,86 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Records that were read lately, as they are stored: finding one here costs a tenth of what RocksDB's memtables, filters, index and data
- * blocks do. It holds latest records only, and serves views of any position:
+ * Caches recently read records in their stored form. A hit costs about a tenth of a lookup through
+ * RocksDB's memtables, filters, index blocks and data blocks.
  *
- *   - a record leaves it before the entry that changes it can be seen, so what is found here and was written at or before a view's
- *     position is what the view would read;
- *   - a record that was read from a view comes in only when no entry after that view has written its key, or one that shares its place in
- *     `written`: who reads while others write may come with an old one.
+ * The cache contains only the latest version of each record, yet it serves views at any log index.
+ * Two invariants make that safe:
  *
- * The key chooses one of 64 stripes, each with a lock. A stripe is a ring of bytes outside the heap, where the newest record overwrites the
- * oldest ones, and an index of positions in it. Memory is taken when the first record comes.
+ * 1. A record is invalidated before the entry that changes it becomes visible. A cached record
+ * that was written at or before a view's index is therefore the record that the view would read.
+ *
+ * 2. A record read from a view is admitted only if no later entry has written its key, or another
+ * key that maps to the same slot of the stripe's last-write table. Otherwise a reader that races
+ * with a write could insert a stale record.
+ *
+ * Keys are hashed to 64 stripes, each with its own lock. A stripe consists of an off-heap ring
+ * buffer, in which new records overwrite the oldest, and an index of positions in that buffer. The
+ * buffer is allocated when the first record is admitted.
  */
 
 /**
- * Latest records by key. Thread-safe; {@link #written} is for the thread that applies, before the
- * entry is published.
+ * An off-heap read cache of the latest record for each key. Thread-safe. The apply thread must call
+ * {@link #invalidate} before it makes an entry visible to readers.
  */
 public final class KvCache {
   private static final int STRIPES = 64;
   private static final int WAYS = 4;
 
-  /** Of {@code written}, in each stripe. */
-  private static final int MARKS = 64;
+  /** The number of slots in each stripe's table of last-write indexes. */
+  private static final int LAST_WRITE_SLOTS = 64;
 
-  /** Bytes of an average record in the ring, which sizes the index. */
-  private static final int EXPECTED = 128;
-
-  /** Before each record in the ring: {@code keyLength:4 recordLength:4}. */
-  private static final int HEADER = 8;
-
-  private final int ringBytes;
-  private final IntFunction<ByteBuffer> memory;
-  private final Stripe[] stripes = new Stripe[STRIPES];
-
-  /** The JVM has no more memory outside the heap: what there is must do. */
-  private volatile boolean full;
+  /** The assumed average size of a cached record, which determines the size of a ring's index. */
+  private static final int AVERAGE_RECORD_BYTES = 128;
 
   /**
-   * @param bytes of records and keys, at most, and as far as -XX:MaxDirectMemorySize allows; 0 =
-   *     keep nothing
+   * The size of the header that precedes each record in the ring: {@code keyLength:4
+   * recordLength:4}.
+   */
+  private static final int HEADER_BYTES = 8;
+
+  private final int ringBytes;
+  private final IntFunction<ByteBuffer> allocator;
+  private final Stripe[] stripes = new Stripe[STRIPES];
+
+  /**
+   * Whether an off-heap allocation has failed. After that, the cache uses only the buffers that it
+   * already has.
+   */
+  private volatile boolean outOfMemory;
+
+  /**
+   * Creates a cache.
+   *
+   * @param bytes the maximum total size of the cached keys and records, further limited by {@code
+   *     -XX:MaxDirectMemorySize}; 0 disables the cache
    */
   public KvCache(long bytes) {
     this(bytes, ByteBuffer::allocateDirect);
   }
 
-  KvCache(long bytes, IntFunction<ByteBuffer> memory) {
-    this.memory = memory;
+  KvCache(long bytes, IntFunction<ByteBuffer> allocator) {
+    this.allocator = allocator;
     this.ringBytes = Math.toIntExact(Math.min(bytes / STRIPES, 1 << 30));
     for (int i = 0; i < STRIPES; i++) {
       stripes[i] = new Stripe();
     }
   }
 
-  /** Forgets what the entry writes. */
-  public void written(Batch batch) {
-    batch.written(
+  /** Invalidates the keys that the batch writes or deletes. */
+  public void invalidate(Batch batch) {
+    batch.forEachWrite(
         ColumnFamily.KV,
         (key, record) -> {
           long hash = RecordHasher.hash64(key);
-          stripe(hash).written(key, hash, batch.index());
+          stripe(hash).invalidate(key, hash, batch.index());
         });
   }
 
   /**
-   * The record that a view of this position would read; null = not known here.
+   * Returns the record that a view at the given log index would read, or null on a cache miss.
    *
-   * @param index of the last entry in the view
+   * @param index the index of the last entry included in the view
    */
   @Nullable Bytes find(Bytes key, long index) {
     long hash = RecordHasher.hash64(key);
@@ -83,12 +97,15 @@ public final class KvCache {
     return record != null && KvRecord.modifyIndex(record) <= index ? record : null;
   }
 
-  /** Takes in a record that was read from a view of this position, if it is still the latest. */
-  void learn(Bytes key, Bytes record, long index) {
+  /**
+   * Caches a record that was read from a view at the given log index, unless it may have been
+   * overwritten since.
+   */
+  void admit(Bytes key, Bytes record, long index) {
     long hash = RecordHasher.hash64(key);
-    // Many small ones are worth more than a large one.
-    if (key.size() + record.size() + HEADER <= ringBytes / 16) {
-      stripe(hash).learn(key, hash, record, index);
+    // Skip large records, which would evict many small ones.
+    if (key.size() + record.size() + HEADER_BYTES <= ringBytes / 16) {
+      stripe(hash).admit(key, hash, record, index);
     }
   }
 
@@ -97,15 +114,15 @@ public final class KvCache {
   }
 
   private final class Stripe {
-    /** The last entry that wrote a key with this part of the hash. */
+    /** For each hash slot, the index of the last log entry that wrote a key in that slot. */
     @GuardedBy("this")
-    private final long[] written = new long[MARKS];
+    private final long[] lastWriteIndexes = new long[LAST_WRITE_SLOTS];
 
     @GuardedBy("this")
     private @Nullable Ring ring;
 
-    synchronized void written(Bytes key, long hash, long index) {
-      written[(int) (hash >>> 52) & (MARKS - 1)] = index;
+    synchronized void invalidate(Bytes key, long hash, long index) {
+      lastWriteIndexes[(int) (hash >>> 52) & (LAST_WRITE_SLOTS - 1)] = index;
       if (ring != null) {
         ring.remove(key, (int) hash);
       }
@@ -115,137 +132,145 @@ public final class KvCache {
       return ring == null ? null : ring.find(key, (int) hash);
     }
 
-    void learn(Bytes key, long hash, Bytes record, long index) {
-      if (hasRing()) {
+    void admit(Bytes key, long hash, Bytes record, long index) {
+      if (ensureRing()) {
         add(key, hash, record, index);
       }
     }
 
     private synchronized void add(Bytes key, long hash, Bytes record, long index) {
-      if (ring != null && written[(int) (hash >>> 52) & (MARKS - 1)] <= index) {
+      if (ring != null && lastWriteIndexes[(int) (hash >>> 52) & (LAST_WRITE_SLOTS - 1)] <= index) {
         ring.add(key, (int) hash, record);
       }
     }
 
-    /** Not under the lock, for which the apply thread waits: it may take a collection. */
-    private boolean hasRing() {
+    /**
+     * Allocates the ring buffer if necessary, and returns whether it exists. Allocation may trigger
+     * a garbage collection, so it happens outside the lock that the apply thread needs.
+     */
+    private boolean ensureRing() {
       synchronized (this) {
         if (ring != null) {
           return true;
         }
       }
-      if (full) {
+      if (outOfMemory) {
         return false;
       }
-      Ring made;
+      Ring allocated;
       try {
-        made = new Ring(memory.apply(ringBytes));
+        allocated = new Ring(allocator.apply(ringBytes));
       } catch (OutOfMemoryError e) {
-        full = true;
+        outOfMemory = true;
         return false;
       }
       synchronized (this) {
-        if (ring == null) { // else another reader was faster
-          ring = made;
+        if (ring == null) { // another reader may have won the race
+          ring = allocated;
         }
       }
       return true;
     }
   }
 
-  /** The records of a stripe. Positions count all bytes ever written; a free place has 0. */
+  /**
+   * The ring buffer and index of one stripe. A position is an offset that keeps increasing when the
+   * buffer wraps around; 0 marks a free index slot.
+   */
   private static final class Ring {
     private final ByteBuffer bytes;
     private final long[] positions;
     private final int[] hashes;
     private final int sets;
 
-    /** Where the next record begins. Not 0, so that no record does. */
+    /** The position of the next record. It starts above 0, because 0 marks a free slot. */
     private long end;
 
     Ring(ByteBuffer bytes) {
       int size = bytes.capacity();
       this.bytes = bytes;
-      this.sets = Math.max(1, Integer.highestOneBit(size / EXPECTED / WAYS));
+      this.sets = Math.max(1, Integer.highestOneBit(size / AVERAGE_RECORD_BYTES / WAYS));
       this.positions = new long[sets * WAYS];
       this.hashes = new int[sets * WAYS];
       this.end = size;
     }
 
     @Nullable Bytes find(Bytes key, int hash) {
-      int place = placeOf(key, hash);
-      if (place < 0) {
+      int slot = slotOf(key, hash);
+      if (slot < 0) {
         return null;
       }
-      int at = offset(positions[place]);
-      byte[] record = new byte[bytes.getInt(at + 4)];
-      bytes.get(at + HEADER + key.size(), record);
+      int start = offset(positions[slot]);
+      byte[] record = new byte[bytes.getInt(start + 4)];
+      bytes.get(start + HEADER_BYTES + key.size(), record);
       return Bytes.wrap(record);
     }
 
     void remove(Bytes key, int hash) {
-      int place = placeOf(key, hash);
-      if (place >= 0) {
-        positions[place] = 0;
+      int slot = slotOf(key, hash);
+      if (slot >= 0) {
+        positions[slot] = 0;
       }
     }
 
     void add(Bytes key, int hash, Bytes record) {
-      if (placeOf(key, hash) >= 0) {
-        return; // another reader was faster
+      if (slotOf(key, hash) >= 0) {
+        return; // already added by another reader
       }
-      int size = HEADER + key.size() + record.size();
-      int left = bytes.capacity() - offset(end);
-      if (left < size) {
-        end += left; // in one piece
+      int size = HEADER_BYTES + key.size() + record.size();
+      int remaining = bytes.capacity() - offset(end);
+      if (remaining < size) {
+        end += remaining; // records never wrap around
       }
-      int at = offset(end);
-      bytes.putInt(at, key.size()).putInt(at + 4, record.size());
-      bytes.put(at + HEADER, key.array()).put(at + HEADER + key.size(), record.array());
-      int place = oldest(hash);
-      positions[place] = end;
-      hashes[place] = hash;
+      int start = offset(end);
+      bytes.putInt(start, key.size()).putInt(start + 4, record.size());
+      bytes
+          .put(start + HEADER_BYTES, key.array())
+          .put(start + HEADER_BYTES + key.size(), record.array());
+      int slot = oldestSlot(hash);
+      positions[slot] = end;
+      hashes[slot] = hash;
       end += size;
     }
 
-    private int placeOf(Bytes key, int hash) {
-      int first = firstPlace(hash);
-      for (int place = first; place < first + WAYS; place++) {
-        if (hashes[place] == hash && isThere(positions[place]) && holds(positions[place], key)) {
-          return place;
+    private int slotOf(Bytes key, int hash) {
+      int first = firstSlot(hash);
+      for (int slot = first; slot < first + WAYS; slot++) {
+        if (hashes[slot] == hash && isLive(positions[slot]) && hasKey(positions[slot], key)) {
+          return slot;
         }
       }
       return -1;
     }
 
-    private int oldest(int hash) {
-      int first = firstPlace(hash);
+    private int oldestSlot(int hash) {
+      int first = firstSlot(hash);
       int oldest = first;
-      for (int place = first + 1; place < first + WAYS; place++) {
-        if (positions[place] < positions[oldest]) {
-          oldest = place;
+      for (int slot = first + 1; slot < first + WAYS; slot++) {
+        if (positions[slot] < positions[oldest]) {
+          oldest = slot;
         }
       }
       return oldest;
     }
 
-    private int firstPlace(int hash) {
+    private int firstSlot(int hash) {
       return (hash & (sets - 1)) * WAYS;
     }
 
-    /** Not overwritten since. */
-    private boolean isThere(long position) {
+    /** Returns whether the position refers to a record that has not been overwritten. */
+    private boolean isLive(long position) {
       return position > 0 && position >= end - bytes.capacity();
     }
 
-    private boolean holds(long position, Bytes key) {
-      int at = offset(position);
-      return bytes.getInt(at) == key.size() && sameBytes(at + HEADER, key.array());
+    private boolean hasKey(long position, Bytes key) {
+      int start = offset(position);
+      return bytes.getInt(start) == key.size() && sameBytes(start + HEADER_BYTES, key.array());
     }
 
-    private boolean sameBytes(int at, byte[] key) {
+    private boolean sameBytes(int start, byte[] key) {
       for (int i = 0; i < key.length; i++) {
-        if (bytes.get(at + i) != key[i]) {
+        if (bytes.get(start + i) != key[i]) {
           return false;
         }
       }

@@ -2,18 +2,19 @@ package io.quorate.kv;
 
 import io.quorate.command.KeyValue;
 
-/** What changing a key means elsewhere: its lease, the change log. */
+/** Callbacks through which key writes affect leases and the change log. */
 public interface KvEffects {
-  /** A key can be attached to it. */
+  /** Returns whether the lease is alive, so that keys can be attached to it. */
   boolean leaseAlive(long leaseId);
 
   /**
-   * A key was written.
+   * Called after a key is written.
    *
-   * @param previousLeaseId what the key was attached to before; 0 = nothing
+   * @param previousLeaseId the lease that the key was attached to before the write, or 0 if there
+   *     was none
    */
   void put(KeyValue record, long previousLeaseId);
 
-  /** The record as it was, without its value. */
+  /** Called after a key is deleted, with the deleted record but without its value. */
   void deleted(KeyValue record);
 }

@@ -9,177 +9,192 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers of keys that were written lately. A put must know the version and the hash of the
- * record that it replaces: for a key that is written again and again this spares reading it, which
- * costs more than all else that a put does.
+ * Caches the record headers of recently written keys. A put needs the version and hash of the
+ * record that it replaces. For frequently written keys, this cache avoids that read, which costs
+ * more than the rest of the put.
  *
- * <p>A table in two arrays: a hundred thousand objects that live long and change often would cost
- * the garbage collector what this saves. A key may lie in either of two sets of {@value #WAYS}
- * places and comes into the emptier one, so that three quarters full it still has room for nearly
- * every key (Azar et al., Balanced Allocations, 1994). The marks of a set lie together, so that
- * hardly any other place than the right one is looked into. It grows to {@value #MOST_SETS} sets,
- * 14.5 MiB. Long keys are not kept.
+ * <p>The table consists of two primitive arrays, because a hundred thousand long-lived, frequently
+ * replaced objects would cost as much in garbage collection as the cache saves. Each key maps to
+ * two sets of {@value #WAYS} slots and is inserted into the emptier one, so nearly every key finds
+ * a free slot even when the table is three-quarters full (Azar et al., Balanced Allocations, 1994).
+ * The hash tags of a set are contiguous, so a lookup rarely touches a slot other than the matching
+ * one. The table grows to at most 32,768 sets (14.5 MiB). Long keys are not cached.
  *
- * <p>A copy of what is stored, never more: it may be forgotten between entries without making a
- * difference. After a batch that was not written, make a new one. Only touched by the thread that
- * applies.
+ * <p>The cache only mirrors stored data, so it can be discarded between entries without affecting
+ * results. If a batch fails to be written, replace the cache with a new one. Not thread-safe; used
+ * only by the apply thread.
  */
 public final class KvHeaders {
   private static final int WAYS = 4;
-  private static final int FEWEST_SETS = 1 << 8;
-  private static final int MOST_SETS = 1 << 15;
+  private static final int MIN_SETS = 1 << 8;
+  private static final int MAX_SETS = 1 << 15;
 
-  /** Of a place: {@code keyLength:1 key:59 recordSize:4 header:48}. */
-  private static final int KEY_BYTES = 59;
+  /**
+   * The length of the longest key that fits in a slot. The slot layout is {@code keyLength:1 key:59
+   * recordSize:4 header:48}.
+   */
+  private static final int MAX_KEY_BYTES = 59;
 
   private static final int KEY_OFFSET = 1;
-  private static final int SIZE_OFFSET = KEY_OFFSET + KEY_BYTES;
+  private static final int SIZE_OFFSET = KEY_OFFSET + MAX_KEY_BYTES;
   private static final int HEADER_OFFSET = SIZE_OFFSET + Integer.BYTES;
-  private static final int BYTES = HEADER_OFFSET + KvRecord.HEADER;
+  private static final int SLOT_BYTES = HEADER_OFFSET + KvRecord.HEADER;
 
-  /** Of each place: most of its key's hash, and never 0; 0 = free. */
-  private int[] marks = new int[FEWEST_SETS * WAYS];
+  /**
+   * The tag of each slot: a nonzero value derived from the key's hash, or 0 if the slot is free.
+   */
+  private int[] tags = new int[MIN_SETS * WAYS];
 
-  private byte[] places = new byte[marks.length * BYTES];
+  private byte[] slots = new byte[tags.length * SLOT_BYTES];
   private int used;
   private int victim;
 
-  /** Not private, so that nobody can prove it useless and leave out what {@link #fetch} reads. */
-  int fetched;
+  /**
+   * Accumulates the bytes read by {@link #prefetch}. The field is not private, so that the reads
+   * cannot be eliminated as dead code.
+   */
+  int prefetchSink;
 
-  /** The first bytes of a record, and the size of the whole record. */
+  /** The header of a record and the size of the entire record. */
   record Cached(Bytes header, int recordSize) {}
 
   /** Returns null if the key is not cached. */
   @Nullable Cached find(Bytes key) {
-    int place = placeOf(key, RecordHasher.hash32(key));
-    if (place < 0) {
+    int slot = slotOf(key, RecordHasher.hash32(key));
+    if (slot < 0) {
       return null;
     }
-    int header = place * BYTES + HEADER_OFFSET;
+    int header = slot * SLOT_BYTES + HEADER_OFFSET;
     return new Cached(
-        Bytes.wrap(Arrays.copyOfRange(places, header, header + KvRecord.HEADER)),
-        ByteBuffer.wrap(places).getInt(place * BYTES + SIZE_OFFSET));
+        Bytes.wrap(Arrays.copyOfRange(slots, header, header + KvRecord.HEADER)),
+        ByteBuffer.wrap(slots).getInt(slot * SLOT_BYTES + SIZE_OFFSET));
   }
 
   /**
-   * Looks for keys whose turn comes soon. Memory is slow and can bring several places at a time, if
-   * it is asked for all of them before the first is needed.
+   * Prefetches the slots of a key into the CPU cache. Calling this for all keys of an entry before
+   * the first is needed lets the memory accesses overlap.
    */
-  public void fetch(Bytes key) {
+  public void prefetch(Bytes key) {
     int hash = RecordHasher.hash32(key);
-    fetched += fetch(hash, oneSet(hash)) + fetch(hash, otherSet(hash));
+    prefetchSink += prefetch(hash, firstSet(hash)) + prefetch(hash, secondSet(hash));
   }
 
-  private int fetch(int hash, int set) {
+  private int prefetch(int hash, int set) {
     int sum = 0;
-    for (int place = set; place < set + WAYS; place++) {
-      if (marks[place] == mark(hash)) {
-        sum += places[place * BYTES] + places[place * BYTES + HEADER_OFFSET];
+    for (int slot = set; slot < set + WAYS; slot++) {
+      if (tags[slot] == tag(hash)) {
+        sum += slots[slot * SLOT_BYTES] + slots[slot * SLOT_BYTES + HEADER_OFFSET];
       }
     }
     return sum;
   }
 
-  /** Takes in what the entry does to keys. Call it at its end. */
-  public void learn(Batch batch) {
-    batch.written(ColumnFamily.KV, this::learn);
+  /**
+   * Updates the cache with the keys that the batch writes or deletes. Must be called after the
+   * entry's last command.
+   */
+  public void update(Batch batch) {
+    batch.forEachWrite(ColumnFamily.KV, this::update);
   }
 
-  private void learn(Bytes key, @Nullable Bytes record) {
+  private void update(Bytes key, @Nullable Bytes record) {
     int hash = RecordHasher.hash32(key);
-    int place = placeOf(key, hash);
-    if (record != null && key.size() <= KEY_BYTES) {
-      keep(place < 0 ? newPlace(hash) : place, key, hash, record.size(), record.array(), 0);
-    } else if (place >= 0) {
-      marks[place] = 0;
+    int slot = slotOf(key, hash);
+    if (record != null && key.size() <= MAX_KEY_BYTES) {
+      store(slot < 0 ? allocateSlot(hash) : slot, key, hash, record.size(), record.array(), 0);
+    } else if (slot >= 0) {
+      tags[slot] = 0;
       used--;
     }
   }
 
-  private void keep(int place, Bytes key, int hash, int recordSize, byte[] from, int offset) {
-    int start = place * BYTES;
-    marks[place] = mark(hash);
-    places[start] = (byte) key.size();
-    ByteBuffer.wrap(places).putInt(start + SIZE_OFFSET, recordSize);
-    System.arraycopy(key.array(), 0, places, start + KEY_OFFSET, key.size());
-    System.arraycopy(from, offset, places, start + HEADER_OFFSET, KvRecord.HEADER);
+  private void store(int slot, Bytes key, int hash, int recordSize, byte[] from, int offset) {
+    int start = slot * SLOT_BYTES;
+    tags[slot] = tag(hash);
+    slots[start] = (byte) key.size();
+    ByteBuffer.wrap(slots).putInt(start + SIZE_OFFSET, recordSize);
+    System.arraycopy(key.array(), 0, slots, start + KEY_OFFSET, key.size());
+    System.arraycopy(from, offset, slots, start + HEADER_OFFSET, KvRecord.HEADER);
   }
 
-  private int placeOf(Bytes key, int hash) {
-    int place = placeOf(key, hash, oneSet(hash));
-    return place >= 0 ? place : placeOf(key, hash, otherSet(hash));
+  private int slotOf(Bytes key, int hash) {
+    int slot = slotOf(key, hash, firstSet(hash));
+    return slot >= 0 ? slot : slotOf(key, hash, secondSet(hash));
   }
 
-  private int placeOf(Bytes key, int hash, int set) {
-    for (int place = set; place < set + WAYS; place++) {
-      if (marks[place] == mark(hash) && holds(place * BYTES, key.array())) {
-        return place;
+  private int slotOf(Bytes key, int hash, int set) {
+    for (int slot = set; slot < set + WAYS; slot++) {
+      if (tags[slot] == tag(hash) && hasKey(slot * SLOT_BYTES, key.array())) {
+        return slot;
       }
     }
     return -1;
   }
 
-  private boolean holds(int start, byte[] key) {
+  private boolean hasKey(int start, byte[] key) {
     int from = start + KEY_OFFSET;
-    return places[start] == key.length
-        && Arrays.equals(places, from, from + key.length, key, 0, key.length);
+    return slots[start] == key.length
+        && Arrays.equals(slots, from, from + key.length, key, 0, key.length);
   }
 
-  private int newPlace(int hash) {
-    if (used >= marks.length / 4 * 3 && marks.length < MOST_SETS * WAYS) {
+  private int allocateSlot(int hash) {
+    if (used >= tags.length / 4 * 3 && tags.length < MAX_SETS * WAYS) {
       grow();
     }
-    int one = oneSet(hash);
-    int other = otherSet(hash);
-    int set = free(one) >= free(other) ? one : other;
-    for (int place = set; place < set + WAYS; place++) {
-      if (marks[place] == 0) {
+    int first = firstSet(hash);
+    int second = secondSet(hash);
+    int set = freeSlots(first) >= freeSlots(second) ? first : second;
+    for (int slot = set; slot < set + WAYS; slot++) {
+      if (tags[slot] == 0) {
         used++;
-        return place;
+        return slot;
       }
     }
     victim = (victim + 1) % (2 * WAYS);
-    return victim < WAYS ? one + victim : other + victim - WAYS;
+    return victim < WAYS ? first + victim : second + victim - WAYS;
   }
 
-  private int free(int set) {
+  private int freeSlots(int set) {
     int free = 0;
-    for (int place = set; place < set + WAYS; place++) {
-      free += marks[place] == 0 ? 1 : 0;
+    for (int slot = set; slot < set + WAYS; slot++) {
+      free += tags[slot] == 0 ? 1 : 0;
     }
     return free;
   }
 
   private void grow() {
-    int[] marksBefore = marks;
-    byte[] before = places;
-    marks = new int[2 * marksBefore.length];
-    places = new byte[2 * before.length];
+    int[] oldTags = tags;
+    byte[] oldSlots = slots;
+    tags = new int[2 * oldTags.length];
+    slots = new byte[2 * oldSlots.length];
     used = 0;
-    for (int old = 0; old < marksBefore.length; old++) {
-      if (marksBefore[old] != 0) {
-        int start = old * BYTES;
+    for (int old = 0; old < oldTags.length; old++) {
+      if (oldTags[old] != 0) {
+        int start = old * SLOT_BYTES;
         int from = start + KEY_OFFSET;
-        Bytes key = Bytes.wrap(Arrays.copyOfRange(before, from, from + before[start]));
+        Bytes key = Bytes.wrap(Arrays.copyOfRange(oldSlots, from, from + oldSlots[start]));
         int hash = RecordHasher.hash32(key);
-        int recordSize = ByteBuffer.wrap(before).getInt(start + SIZE_OFFSET);
-        keep(newPlace(hash), key, hash, recordSize, before, start + HEADER_OFFSET);
+        int recordSize = ByteBuffer.wrap(oldSlots).getInt(start + SIZE_OFFSET);
+        store(allocateSlot(hash), key, hash, recordSize, oldSlots, start + HEADER_OFFSET);
       }
     }
   }
 
-  /** Lies beside those of keys with the same lower bits, hence the lowest one is free to be set. */
-  private static int mark(int hash) {
+  /**
+   * Returns a nonzero tag for the hash. Keys in the same set tend to share their low hash bits, so
+   * setting the lowest bit loses little information.
+   */
+  private static int tag(int hash) {
     return hash | 1;
   }
 
-  // The first place of each; from the lower bits of either half of the hash.
-  private int oneSet(int hash) {
-    return (hash & (marks.length / WAYS - 1)) * WAYS;
+  // These return the first slot of a key's two candidate sets, chosen by the low bits of each half
+  // of the hash.
+  private int firstSet(int hash) {
+    return (hash & (tags.length / WAYS - 1)) * WAYS;
   }
 
-  private int otherSet(int hash) {
-    return (hash >>> 16 & (marks.length / WAYS - 1)) * WAYS;
+  private int secondSet(int hash) {
+    return (hash >>> 16 & (tags.length / WAYS - 1)) * WAYS;
   }
 }

@@ -10,81 +10,86 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of keys. */
+/** Reads single keys and key ranges. */
 public final class KvQuery {
-  /** As many as RocksDB looks up together; more would only be more copies of values in memory. */
-  private static final int AT_ONCE = 32;
+  /**
+   * The number of keys per multi-get, equal to RocksDB's internal batch size. Larger batches would
+   * only keep more copies of values in memory.
+   */
+  private static final int MULTI_GET_KEYS = 32;
 
   private KvQuery() {}
 
   public static Optional<KeyValue> get(StateReader state, Bytes key) {
-    return found(key, state.get(ColumnFamily.KV, key));
+    return decodeIfPresent(key, state.get(ColumnFamily.KV, key));
   }
 
   /**
-   * Of keys in the state after an entry, in their order.
+   * Reads several keys from a snapshot and returns the results in the order of the keys.
    *
-   * @param index of the entry
-   * @param cache has or gets what is there
+   * @param index the index of the last log entry included in the snapshot
+   * @param cache the read cache, which is consulted first and populated on a miss
    */
   public static List<Optional<KeyValue>> getAll(
       Snapshot state, long index, KvCache cache, List<Bytes> keys) {
     state.checkOpen();
     var results = new ArrayList<Optional<KeyValue>>(keys.size());
-    var unknown = new ArrayList<Integer>();
+    var misses = new ArrayList<Integer>();
     for (Bytes key : keys) {
-      Bytes known = cache.find(key, index);
-      if (known == null) {
-        unknown.add(results.size());
+      Bytes cached = cache.find(key, index);
+      if (cached == null) {
+        misses.add(results.size());
       }
-      results.add(found(key, known));
+      results.add(decodeIfPresent(key, cached));
     }
-    for (int from = 0; from < unknown.size(); from += AT_ONCE) {
-      List<Integer> places = unknown.subList(from, Math.min(unknown.size(), from + AT_ONCE));
+    for (int from = 0; from < misses.size(); from += MULTI_GET_KEYS) {
+      List<Integer> positions =
+          misses.subList(from, Math.min(misses.size(), from + MULTI_GET_KEYS));
       List<@Nullable Bytes> stored =
-          state.getAll(ColumnFamily.KV, places.stream().map(keys::get).toList());
-      for (int i = 0; i < places.size(); i++) {
-        Bytes key = keys.get(places.get(i));
-        // Each stored value is let go of once it is copied: there may be a mebibyte in each.
+          state.getAll(ColumnFamily.KV, positions.stream().map(keys::get).toList());
+      for (int i = 0; i < positions.size(); i++) {
+        Bytes key = keys.get(positions.get(i));
+        // Release each stored value as soon as it is copied, since each can be as large as 1 MiB.
         Bytes record = stored.set(i, null);
         if (record != null) {
-          cache.learn(key, record, index);
+          cache.admit(key, record, index);
         }
-        results.set(places.get(i), found(key, record));
+        results.set(positions.get(i), decodeIfPresent(key, record));
       }
     }
     return results;
   }
 
-  /** The same of one key. */
+  /** Reads one key from a snapshot at the given log index, using the read cache. */
   public static Optional<KeyValue> get(Snapshot state, long index, KvCache cache, Bytes key) {
     state.checkOpen();
     Bytes record = cache.find(key, index);
     if (record == null) {
       record = state.get(ColumnFamily.KV, key);
       if (record != null) {
-        cache.learn(key, record, index);
+        cache.admit(key, record, index);
       }
     }
-    return found(key, record);
+    return decodeIfPresent(key, record);
   }
 
-  private static Optional<KeyValue> found(Bytes key, @Nullable Bytes stored) {
+  private static Optional<KeyValue> decodeIfPresent(Bytes key, @Nullable Bytes stored) {
     return stored == null ? Optional.empty() : Optional.of(KvRecord.decode(key, stored));
   }
 
-  /** The record without its value, which comes empty. */
+  /** Returns the record of a key with its value left empty. */
   static Optional<KeyValue> header(StateReader state, Bytes key) {
     Bytes stored = state.get(ColumnFamily.KV, key);
     return stored == null ? Optional.empty() : Optional.of(KvRecord.withoutValue(key, stored));
   }
 
   /**
-   * The first keys of [start, end); an empty end means to the last key.
+   * Returns the first records in [start, end). An empty {@code end} means no upper bound.
    *
-   * @param limit most records; 0 = no limit
-   * @param byteBudget stops after the record that reaches it, so that there is always progress
-   * @param keysOnly records come with an empty value
+   * @param limit the maximum number of records; 0 means no limit
+   * @param byteBudget a soft size limit; the scan stops after the record that reaches it, so it
+   *     always makes progress
+   * @param keysOnly whether to return the records with empty values
    */
   public static ScanSlice scan(
       StateReader state, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
@@ -94,7 +99,7 @@ public final class KvQuery {
   }
 
   private static final class Slice implements StateReader.Visitor {
-    /** Heap for the objects of a record and of its wire form. */
+    /** The estimated heap overhead of a record and its protobuf message, in bytes. */
     private static final int RECORD_OVERHEAD = 256;
 
     private final StateReader state;

@@ -9,11 +9,11 @@ import io.quorate.store.RecordHasher;
 import java.util.Arrays;
 
 /**
- * The stored form of a {@link KeyValue}: {@code hash:16 version:8 createIndex:8 modifyIndex:8
- * leaseId:8 value}.
+ * Encodes and decodes the stored form of a {@link KeyValue}: {@code hash:16 version:8 createIndex:8
+ * modifyIndex:8 leaseId:8 value}.
  */
 final class KvRecord {
-  /** Bytes before the value. */
+  /** The size in bytes of the header that precedes the value. */
   static final int HEADER = Hash128.BYTES + 4 * 8;
 
   private static final int VERSION = Hash128.BYTES;
@@ -43,7 +43,7 @@ final class KvRecord {
         key, stored, Bytes.wrap(Arrays.copyOfRange(stored.array(), HEADER, stored.size())));
   }
 
-  /** With an empty value, whatever the stored one is; its header is enough. */
+  /** Decodes only the header and leaves the value empty. {@code stored} may be just the header. */
   static KeyValue withoutValue(Bytes key, Bytes stored) {
     return decode(key, stored, Bytes.EMPTY);
   }

@@ -15,10 +15,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes of keys in one entry.
+ * Applies the key writes of one log entry. Used only by the apply thread.
  *
- * <p>A version is 1 when the key is created and one more with every put, but see {@link
- * DeletedVersions}.
+ * <p>A key's version is 1 when it is created and increases by one with every put. The exception is
+ * a key that is deleted and recreated within one entry; see {@link DeletedVersions}.
  */
 public final class KvTable {
   private final Batch batch;
@@ -28,9 +28,9 @@ public final class KvTable {
   private final DeletedVersions deletedVersions;
 
   /**
-   * For one entry.
+   * Creates a table for applying one log entry.
    *
-   * @param headers learns of it at its end
+   * @param headers the header cache, which the caller must update at the end of the entry
    */
   public KvTable(Batch batch, KvHeaders headers, KvEffects effects) {
     this.batch = batch;
@@ -41,7 +41,7 @@ public final class KvTable {
 
   public Result put(KvOperation.Put put) {
     KeyValue old = put.returnPrevious() ? get(put.key()) : withoutValue(put.key());
-    if (!holds(put.precondition(), old)) {
+    if (!satisfies(put.precondition(), old)) {
       return preconditionFailed(put.key(), put.precondition(), old);
     }
     if (put.leaseId() != 0 && !effects.leaseAlive(put.leaseId())) {
@@ -66,7 +66,7 @@ public final class KvTable {
 
   public Result delete(KvOperation.Delete delete) {
     KeyValue old = delete.returnPrevious() ? get(delete.key()) : withoutValue(delete.key());
-    if (!holds(delete.precondition(), old)) {
+    if (!satisfies(delete.precondition(), old)) {
       return preconditionFailed(delete.key(), delete.precondition(), old);
     }
     if (old == null) {
@@ -76,7 +76,9 @@ public final class KvTable {
     return new Result.Deleted(true, delete.returnPrevious() ? old : null);
   }
 
-  /** Deletes a key that must go with its lease; does nothing when it is gone already. */
+  /**
+   * Deletes a key whose lease was revoked or has expired. Does nothing if the key does not exist.
+   */
   public void delete(Bytes key) {
     KeyValue old = withoutValue(key);
     if (old != null) {
@@ -87,10 +89,11 @@ public final class KvTable {
   /**
    * Deletes the first keys of the range, stopping early at the operation's work limit.
    *
-   * @param most keys that may be deleted, if that is less than the command's own limit
+   * @param maxKeys an additional limit on the number of keys deleted, which applies if it is lower
+   *     than the command's limit
    */
-  public Result.RangeDeleted deleteRange(KvOperation.DeleteRange range, int most) {
-    int limit = Math.min(range.limit(), most);
+  public Result.RangeDeleted deleteRange(KvOperation.DeleteRange range, int maxKeys) {
+    int limit = Math.min(range.limit(), maxKeys);
     var chunk = new Chunk(limit);
     batch.scan(ColumnFamily.KV, range.start(), range.end(), chunk);
     chunk.headers.forEach(
@@ -103,10 +106,13 @@ public final class KvTable {
 
   /** Collects as many keys as one operation may delete. */
   private final class Chunk implements StateReader.Visitor {
-    /** The most records that deleting a key touches: its own, its lease's and the change log's. */
+    /**
+     * The maximum number of records touched by deleting a key, counting the key itself, its lease
+     * and the change log.
+     */
     private static final int RECORDS_PER_KEY = 5;
 
-    /** How many of those records contain the key. */
+    /** The number of records touched by deleting a key that contain a copy of the key. */
     private static final int COPIES_PER_KEY = 3;
 
     private final int limit;
@@ -143,15 +149,15 @@ public final class KvTable {
     return KvQuery.get(batch, key).orElse(null);
   }
 
-  /** All of the record but its value, which comes empty. */
+  /** Returns the record of a key with its value left empty, or null if the key does not exist. */
   private @Nullable KeyValue withoutValue(Bytes key) {
-    KvHeaders.Cached known = batch.hasWritten(ColumnFamily.KV, key) ? null : headers.find(key);
-    if (known == null) {
+    KvHeaders.Cached cached = batch.hasWritten(ColumnFamily.KV, key) ? null : headers.find(key);
+    if (cached == null) {
       return KvQuery.header(batch, key).orElse(null);
     }
-    batch.budget().read(key.size() + known.recordSize()); // the same as after a cache miss
-    batch.setBase(ColumnFamily.KV, key, Hash128.read(known.header().array(), 0));
-    return KvRecord.withoutValue(key, known.header());
+    batch.budget().read(key.size() + cached.recordSize()); // same cost as a cache miss
+    batch.setBase(ColumnFamily.KV, key, Hash128.read(cached.header().array(), 0));
+    return KvRecord.withoutValue(key, cached.header());
   }
 
   private void remove(KeyValue old) {
@@ -167,13 +173,13 @@ public final class KvTable {
             old.leaseId()));
   }
 
-  private static boolean holds(Precondition precondition, @Nullable KeyValue old) {
-    return precondition.holds(version(old), old == null ? 0 : old.createIndex());
+  private static boolean satisfies(Precondition precondition, @Nullable KeyValue old) {
+    return precondition.isSatisfiedBy(version(old), old == null ? 0 : old.createIndex());
   }
 
   private static Result preconditionFailed(
       Bytes key, Precondition precondition, @Nullable KeyValue old) {
-    return precondition.refusal("key " + key, version(old), old == null ? 0 : old.createIndex());
+    return precondition.rejection("key " + key, version(old), old == null ? 0 : old.createIndex());
   }
 
   private static long version(@Nullable KeyValue record) {

@@ -5,9 +5,9 @@ import io.quorate.command.KeyValue;
 import java.util.List;
 
 /**
- * A part of a range, in key order.
+ * A page of records from a range scan, in key order.
  *
- * @param resume the key to start the next part at; empty = nothing more is there
+ * @param resume the first key of the next page, or empty if the range is exhausted
  */
 public record ScanSlice(List<KeyValue> records, Bytes resume) {
   public ScanSlice {

@@ -1,8 +1,9 @@
 /**
- * Keys: bytes to bytes, with a version, the indexes that created and last wrote them, and perhaps a
- * lease. Reads are {@link io.quorate.kv.KvQuery}, writes {@link io.quorate.kv.KvTable}; what a
- * write means for leases and the change log is told to {@link io.quorate.kv.KvEffects}. What a put
- * must know of the record that it replaces, {@link io.quorate.kv.KvHeaders} often has in memory.
+ * The key-value store. Keys and values are byte strings, and each key has a version, a create
+ * index, a modify index and an optional lease. {@link io.quorate.kv.KvQuery} implements reads.
+ * {@link io.quorate.kv.KvTable} implements writes and reports them to {@link
+ * io.quorate.kv.KvEffects}, which updates leases and the change log. {@link
+ * io.quorate.kv.KvHeaders} caches the metadata that a put needs about the record it replaces.
  */
 @NullMarked
 package io.quorate.kv;

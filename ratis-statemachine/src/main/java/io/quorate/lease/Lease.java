@@ -8,10 +8,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease's header.
+ * The stored metadata of a lease.
  *
- * @param expiresMs cluster time from which it is dead; its place among the expiries
- * @param ending its keys are being deleted; it cannot be kept alive
+ * @param expiresMs the cluster time at which the lease expires, which is also its key in the expiry
+ *     index
+ * @param ending whether the lease was revoked or has expired and its keys are being deleted; such a
+ *     lease cannot be renewed
  */
 record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys) {
   static @Nullable Lease read(StateReader state, long id) {
@@ -46,7 +48,7 @@ record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys) {
     return new Lease(id, ttlMs, expiresMs, ending, newKeys);
   }
 
-  Lease nowEnding() {
+  Lease markEnding() {
     return new Lease(id, ttlMs, expiresMs, true, keys);
   }
 

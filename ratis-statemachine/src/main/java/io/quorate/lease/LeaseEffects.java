@@ -2,15 +2,18 @@ package io.quorate.lease;
 
 import io.quorate.command.Bytes;
 
-/** What the end of a lease means elsewhere. */
+/** Callbacks through which lease changes affect keys and the change log. */
 public interface LeaseEffects {
-  /** The key must go; this calls back {@link LeaseTable#detach}. */
+  /**
+   * Deletes a key whose lease was revoked or has expired. The implementation must call {@link
+   * LeaseTable#detach} for the key.
+   */
   void deleteKey(Bytes key);
 
   /**
-   * A lease began or ended.
+   * Called when a lease is granted, is revoked or expires.
    *
-   * @param kind granted, revoked or expired
+   * @param kind the event: "granted", "revoked" or "expired"
    */
   void changed(long leaseId, long ttlMs, String kind);
 }

@@ -1,10 +1,11 @@
 package io.quorate.lease;
 
 /**
- * A lease as a reader sees it.
+ * The status of a lease, as returned by a read.
  *
- * @param remainingMs at the state's cluster time; 0 = it is due, or ending
- * @param keys attached to it
- * @param ending revoked or expired, and its keys are being deleted
+ * @param remainingMs the time until the lease expires, measured from the state machine's cluster
+ *     time; 0 if it has expired or was revoked
+ * @param keys the number of keys attached to the lease
+ * @param ending whether the lease was revoked or has expired and its keys are being deleted
  */
 public record LeaseInfo(long leaseId, long ttlMs, long remainingMs, long keys, boolean ending) {}

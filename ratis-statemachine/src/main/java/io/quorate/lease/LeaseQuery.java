@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads of leases. */
+/** Reads leases and their expiry times. */
 public final class LeaseQuery {
-  /** What {@link #nextExpiryMs} answers when there is no lease. */
+  /** The value that {@link #nextExpiryMs} returns if there are no leases. */
   public static final long NEVER = Long.MAX_VALUE;
 
   private LeaseQuery() {}
@@ -19,7 +19,9 @@ public final class LeaseQuery {
     return Optional.ofNullable(Lease.read(state, leaseId)).map(lease -> lease.infoAt(timeMs));
   }
 
-  /** The first leases from that id on, in the order of their ids, unsigned. */
+  /**
+   * Returns up to {@code limit} leases in unsigned order of their IDs, starting at ID {@code from}.
+   */
   public static List<LeaseInfo> list(StateReader state, long from, int limit, long timeMs) {
     var leases = new ArrayList<LeaseInfo>();
     if (limit > 0) {
@@ -28,7 +30,7 @@ public final class LeaseQuery {
           Keyspace.leaseHeader(from),
           Keyspace.LEASE_HEADERS.prefixEnd(),
           (key, value) -> {
-            leases.add(Lease.decode(Keyspace.first(key), value.bytes()).infoAt(timeMs));
+            leases.add(Lease.decode(Keyspace.firstNumber(key), value.bytes()).infoAt(timeMs));
             return leases.size() < limit;
           });
     }
@@ -36,9 +38,10 @@ public final class LeaseQuery {
   }
 
   /**
-   * The time at which the first lease is due, or {@link #NEVER}.
+   * Returns the earliest expiry time of any lease, or {@link #NEVER} if there are no leases.
    *
-   * @param from no lease is due before: spares stepping over what was deleted
+   * @param from a known lower bound on the result, which lets the scan skip the tombstones of
+   *     deleted leases
    */
   public static long nextExpiryMs(StateReader state, long from) {
     long[] next = {NEVER};
@@ -48,7 +51,7 @@ public final class LeaseQuery {
         start,
         Keyspace.LEASE_EXPIRIES.prefixEnd(),
         (key, value) -> {
-          next[0] = Keyspace.first(key);
+          next[0] = Keyspace.firstNumber(key);
           return false;
         });
     return next[0];

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Writes of leases in one entry. */
+/** Applies the lease operations of one log entry. Used only by the apply thread. */
 public final class LeaseTable {
   private final Batch batch;
   private final LeaseEffects effects;
@@ -24,9 +24,9 @@ public final class LeaseTable {
   }
 
   /**
-   * Starts a lease; its time runs from the entry's.
+   * Grants a lease whose TTL starts at the entry's cluster time.
    *
-   * @param derivedId the id to use when the command has none
+   * @param derivedId the lease ID to use if the command does not specify one
    */
   public Result grant(LeaseOperation.Grant grant, long derivedId) {
     long id = grant.leaseId() == 0 ? derivedId : grant.leaseId();
@@ -38,7 +38,7 @@ public final class LeaseTable {
     batch.putNew(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), id), Bytes.EMPTY);
     write(lease);
     effects.changed(id, grant.ttlMs(), "granted");
-    return done(lease, 0, false);
+    return toResult(lease, 0, false);
   }
 
   public Result keepAlive(LeaseOperation.KeepAlive keepAlive) {
@@ -46,7 +46,7 @@ public final class LeaseTable {
     if (lease == null || !lease.aliveAt(batch.timeMs())) {
       return notFound(keepAlive.leaseId());
     }
-    return done(moveExpiry(lease, batch.timeMs() + lease.ttlMs()), 0, false);
+    return toResult(moveExpiry(lease, batch.timeMs() + lease.ttlMs()), 0, false);
   }
 
   public Result revoke(LeaseOperation.Revoke revoke) {
@@ -55,46 +55,47 @@ public final class LeaseTable {
       return notFound(revoke.leaseId());
     }
     effects.changed(lease.id(), lease.ttlMs(), "revoked");
-    // Due from now on, so that ExpireLeases finds what this entry cannot delete.
-    lease = moveExpiry(lease, Math.min(lease.expiresMs(), batch.timeMs())).nowEnding();
+    // Mark the lease as expired now, so that ExpireLeases deletes the keys that this entry cannot.
+    lease = moveExpiry(lease, Math.min(lease.expiresMs(), batch.timeMs())).markEnding();
     write(lease);
-    return end(lease, Limits.KEYS_PER_CHUNK);
+    return deleteKeys(lease, Limits.KEYS_PER_CHUNK);
   }
 
   /**
-   * Ends what is due, earliest first. A lease counts as one key besides those it has, so that many
-   * empty ones are bounded too.
+   * Removes expired leases and their keys, earliest expiry first. Each lease counts as one extra
+   * key toward the command's limit, which bounds the work for leases without keys as well.
    *
-   * @return how many keys were deleted, and whether more is due
+   * @return the number of keys deleted, and whether expired leases remain
    */
   public Result expire(Command.ExpireLeases command) {
-    long left = command.limit();
+    long remaining = command.limit();
     long deleted = 0;
-    for (long id : due(command.limit())) {
-      if (left <= 0 || batch.budget().isExhausted()) {
+    for (long id : expiredIds(command.limit())) {
+      if (remaining <= 0 || batch.budget().isExhausted()) {
         break;
       }
-      Lease lease = Objects.requireNonNull(Lease.read(batch, id), "an expiry without a lease");
+      Lease lease =
+          Objects.requireNonNull(Lease.read(batch, id), "expiry index refers to a missing lease");
       if (!lease.ending()) {
         effects.changed(id, lease.ttlMs(), "expired");
-        lease = lease.nowEnding();
+        lease = lease.markEnding();
         write(lease);
       }
-      long keys = end(lease, (int) left).keysDeleted();
+      long keys = deleteKeys(lease, (int) remaining).keysDeleted();
       deleted += keys;
-      left -= keys + 1;
+      remaining -= keys + 1;
     }
-    return new Result.LeaseDone(0, 0, 0, deleted, !due(1).isEmpty());
+    return new Result.LeaseDone(0, 0, 0, deleted, !expiredIds(1).isEmpty());
   }
 
-  private List<Long> due(int limit) {
+  private List<Long> expiredIds(int limit) {
     var ids = new ArrayList<Long>();
     batch.scanPrefix(
         ColumnFamily.LEASE,
         Keyspace.LEASE_EXPIRIES,
         (key, value) -> {
-          if (Keyspace.first(key) <= batch.timeMs() && ids.size() < limit) {
-            ids.add(Keyspace.second(key));
+          if (Keyspace.firstNumber(key) <= batch.timeMs() && ids.size() < limit) {
+            ids.add(Keyspace.secondNumber(key));
             return true;
           }
           return false;
@@ -102,10 +103,13 @@ public final class LeaseTable {
     return ids;
   }
 
-  /** Deletes keys of an ending lease, and the lease with the last one. */
-  private Result.LeaseDone end(Lease ending, int most) {
+  /**
+   * Deletes a limited number of the keys of a revoked or expired lease, and deletes the lease
+   * itself once no keys remain.
+   */
+  private Result.LeaseDone deleteKeys(Lease ending, int maxKeys) {
     int deleted = 0;
-    for (Bytes key : keys(ending.id(), most)) {
+    for (Bytes key : keys(ending.id(), maxKeys)) {
       if (deleted > 0 && batch.budget().isExhausted()) {
         break;
       }
@@ -114,41 +118,43 @@ public final class LeaseTable {
     }
     Lease lease = Objects.requireNonNull(Lease.read(batch, ending.id()));
     if (lease.keys() > 0) {
-      return done(lease, deleted, true);
+      return toResult(lease, deleted, true);
     }
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseHeader(lease.id()));
-    return done(lease, deleted, false);
+    return toResult(lease, deleted, false);
   }
 
-  private List<Bytes> keys(long leaseId, int most) {
+  private List<Bytes> keys(long leaseId, int maxKeys) {
     var keys = new ArrayList<Bytes>();
-    StateReader.Visitor collect =
+    StateReader.Visitor collector =
         (key, value) -> {
           keys.add(Keyspace.userKey(key));
-          return keys.size() < most;
+          return keys.size() < maxKeys;
         };
-    batch.scanPrefix(ColumnFamily.LEASE, Keyspace.leaseKeys(leaseId), collect);
+    batch.scanPrefix(ColumnFamily.LEASE, Keyspace.leaseKeys(leaseId), collector);
     return keys;
   }
 
-  /** A key can be attached to it. */
-  public boolean alive(long leaseId) {
+  /** Returns whether the lease is alive, so that keys can be attached to it. */
+  public boolean isAlive(long leaseId) {
     Lease lease = Lease.read(batch, leaseId);
     return lease != null && lease.aliveAt(batch.timeMs());
   }
 
-  /** The lease is alive and the key is not attached to it. */
+  /**
+   * Attaches a key to a lease. The lease must be alive, and the key must not be attached to it yet.
+   */
   public void attach(long leaseId, Bytes key) {
     Lease lease = Objects.requireNonNull(Lease.read(batch, leaseId));
     batch.put(ColumnFamily.LEASE, Keyspace.leaseKey(leaseId, key), Bytes.EMPTY);
     write(lease.withKeys(lease.keys() + 1));
   }
 
-  /** The key is attached to it. */
+  /** Detaches a key from a lease. The key must be attached to that lease. */
   public void detach(long leaseId, Bytes key) {
     Lease lease =
-        Objects.requireNonNull(Lease.read(batch, leaseId), "a key of a lease that is gone");
+        Objects.requireNonNull(Lease.read(batch, leaseId), "key is attached to a missing lease");
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseKey(leaseId, key));
     write(lease.withKeys(lease.keys() - 1));
   }
@@ -167,7 +173,7 @@ public final class LeaseTable {
     batch.put(ColumnFamily.LEASE, Keyspace.leaseHeader(lease.id()), lease.encode());
   }
 
-  private Result.LeaseDone done(Lease lease, long keysDeleted, boolean more) {
+  private Result.LeaseDone toResult(Lease lease, long keysDeleted, boolean more) {
     return new Result.LeaseDone(
         lease.id(), lease.ttlMs(), lease.infoAt(batch.timeMs()).remainingMs(), keysDeleted, more);
   }

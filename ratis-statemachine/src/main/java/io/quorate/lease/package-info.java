@@ -1,7 +1,8 @@
 /**
- * Leases: a time to live for keys. Time is the entry's; a lease that is due is dead for every
- * operation from then on, and a logged command removes it with its keys, a bounded number per
- * entry.
+ * Leases, which give keys a time to live. Expiry is evaluated against the cluster time of the log
+ * entry being applied. Once a lease's deadline has passed, every operation treats the lease as
+ * expired. A separate log command then removes the lease and its keys, deleting a bounded number of
+ * keys per entry.
  */
 @NullMarked
 package io.quorate.lease;

@@ -32,20 +32,21 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis → engine. One instance per start of a division.
+ * Adapts the {@link Engine} to the Ratis state machine interface. A new instance is created each
+ * time a division starts.
  *
- * <p>The engine's durable position is reported as a snapshot without files, so Ratis replays from
- * the entry after it and purges nothing beyond it. Ratis never takes a snapshot by itself;
- * checkpoints travel beside Raft.
+ * <p>The engine's durable position is reported to Ratis as a snapshot without files, so Ratis
+ * replays the log from the next entry and never purges beyond that position. Ratis does not take
+ * snapshots automatically, and checkpoints are transferred outside of Raft.
  */
 public final class QuorateStateMachine extends BaseStateMachine {
   private final StateMachineHost host;
 
   // Replaced only while Ratis has paused this state machine.
   private volatile @Nullable Engine engine;
-  private volatile @Nullable Durable durable;
+  private volatile @Nullable DurableSnapshot durable;
 
-  /** An entry could not be applied, so none that follows it may be. */
+  /** Whether an entry failed to apply, in which case no later entry may be applied. */
   private volatile boolean failed;
 
   public QuorateStateMachine(StateMachineHost host) {
@@ -79,7 +80,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
   private Engine engine() {
     Engine current = engine;
     if (current == null) {
-      throw new IllegalStateException("the state of " + getId() + " is not open");
+      throw new IllegalStateException("the state machine of " + getId() + " is not open");
     }
     return current;
   }
@@ -110,8 +111,9 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Never throws: Ratis' updater closes the division then, and when somebody else is closing it
-   * already they wait for one another for ever. The host does it.
+   * Applies a committed entry. Never throws: an exception would make the Ratis updater thread close
+   * the division, which deadlocks if another thread is already closing it. The host closes the
+   * division instead.
    */
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
@@ -125,7 +127,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     LogEntryProto logEntry = transaction.getLogEntry();
     TermIndex position = new TermIndex(logEntry.getTerm(), logEntry.getIndex());
     Submission submission =
-        transaction.getStateMachineContext() instanceof Submission ours ? ours : null;
+        transaction.getStateMachineContext() instanceof Submission local ? local : null;
     if (submission == null) {
       host.awaitTurn(position.index());
     }
@@ -136,7 +138,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
       fail(position, e);
       return;
     }
-    host.whenHeld(
+    host.whenReplicated(
         position,
         submission != null && isVisibleToClients(entry),
         replicas(entry).orElse(null),
@@ -153,7 +155,10 @@ public final class QuorateStateMachine extends BaseStateMachine {
     return false;
   }
 
-  /** If the entry says it: who must hold it and what follows. */
+  /**
+   * Returns the in-sync set that the entry defines, if any. That set applies to the entry itself
+   * and to all later entries.
+   */
   public static Optional<ReplicaSet> replicas(Entry entry) {
     return entry.commands().size() == 1
             && entry.commands().getFirst().command() instanceof Command.SetReplicas(var replicas)
@@ -185,18 +190,18 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   private void fail(TermIndex position, Throwable cause) {
-    failed = true; // going on would let the replicas diverge silently
+    failed = true; // continuing would let replicas diverge silently
     host.applyFailed(position, cause);
   }
 
-  /** Of a log entry that holds commands. */
+  /** Decodes a Ratis log entry that contains state machine commands. */
   public static Entry decode(LogEntryProto entry) {
     return RatisBytes.read(entry.getStateMachineLogEntry().getLogData(), EntryCodec::decode);
   }
 
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
-    host.whenHeld(new TermIndex(term, index), false, null, () -> advance(term, index));
+    host.whenReplicated(new TermIndex(term, index), false, null, () -> advance(term, index));
   }
 
   private void advance(long term, long index) {
@@ -208,7 +213,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     host.applied(new TermIndex(term, index));
   }
 
-  // ---- durable position, checkpoints ----
+  // ---- Durable position and checkpoints ----
 
   @Override
   public @Nullable SnapshotInfo getLatestSnapshot() {
@@ -220,16 +225,19 @@ public final class QuorateStateMachine extends BaseStateMachine {
     if (position.index() < 0) {
       return null;
     }
-    // Called in hot loops of Ratis: one object per position.
-    Durable known = durable;
-    if (known == null || !known.position.equals(position)) {
-      known = new Durable(position);
-      durable = known;
+    // Ratis calls this in hot loops, so allocate only when the position changes.
+    DurableSnapshot cached = durable;
+    if (cached == null || !cached.position.equals(position)) {
+      cached = new DurableSnapshot(position);
+      durable = cached;
     }
-    return known;
+    return cached;
   }
 
-  /** Never flushes here, on the updater thread: flushing has its own thread. */
+  /**
+   * Returns the durable index without flushing. Flushes run on a dedicated thread so that they do
+   * not block the updater thread.
+   */
   @Override
   public long takeSnapshot() {
     return engine().durable().index();
@@ -259,7 +267,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     super.close();
   }
 
-  /** What waits to be applied is given up first. */
+  /** Closes the engine. The host first discards the entries that are waiting to be applied. */
   private void closeEngine() {
     Engine last = engine;
     if (last != null) {
@@ -273,14 +281,15 @@ public final class QuorateStateMachine extends BaseStateMachine {
       notifyInstallSnapshotFromLeader(
           RoleInfoProto role, org.apache.ratis.server.protocol.TermIndex first) {
     if (getLifeCycleState() != LifeCycle.State.RUNNING) {
-      // The last checkpoint is still being opened: the leader asks again. After an exception, Ratis
-      // would believe that one is being fetched until the division restarts.
+      // The previous checkpoint is still being opened, and the leader will retry. Do not throw:
+      // Ratis would assume that a snapshot installation is in progress until the division
+      // restarts.
       return CompletableFuture.completedFuture(null);
     }
     TermIndex applied = engine().applied();
     if (first.getIndex() <= applied.index() + 1) {
-      // The leader's log reaches back to what we have: no checkpoint is needed (new peers are
-      // always asked once).
+      // The leader's log continues from the applied index, so no checkpoint is needed. Ratis
+      // always sends this notification once to a new peer.
       return CompletableFuture.completedFuture(null);
     }
     String leader = role.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();
@@ -295,7 +304,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
                     .orElse(null));
   }
 
-  private record Durable(TermIndex position) implements SnapshotInfo {
+  private record DurableSnapshot(TermIndex position) implements SnapshotInfo {
     @Override
     public org.apache.ratis.server.protocol.TermIndex getTermIndex() {
       return org.apache.ratis.server.protocol.TermIndex.valueOf(position.term(), position.index());
@@ -307,7 +316,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     }
   }
 
-  // ---- notifications ----
+  // ---- Notifications ----
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {

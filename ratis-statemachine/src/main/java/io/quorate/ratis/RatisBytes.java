@@ -8,40 +8,49 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
-/** The only place that knows Ratis' relocated ByteString. */
+/**
+ * Converts between byte arrays and the shaded protobuf {@code ByteString} of Ratis, avoiding copies
+ * where possible.
+ */
 final class RatisBytes {
   private RatisBytes() {}
 
-  /** Without a copy: the array must not change afterwards. */
+  /** Wraps the array without copying it. The caller must not modify the array afterward. */
   static ByteString wrap(byte[] bytes) {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
-  /** Takes a part of an array, which it must not write to. */
+  /** Reads a value from a range of an array, which it must not modify. */
   @FunctionalInterface
   interface Reader<T> {
     T read(byte[] array, int offset, int length);
   }
 
-  /** Without a copy, unless the bytes lie in several places. */
+  /**
+   * Passes the bytes to the reader. They are copied only if they are not in one contiguous array.
+   */
   static <T> T read(ByteString bytes, Reader<T> reader) {
-    var inside = new Inside<>(bytes.size(), reader);
+    var output = new BackingArrayOutput<>(bytes.size(), reader);
     try {
-      UnsafeByteOperations.unsafeWriteTo(bytes, inside);
+      UnsafeByteOperations.unsafeWriteTo(bytes, output);
     } catch (IOException e) {
-      throw new UncheckedIOException("from memory", e);
+      throw new UncheckedIOException(
+          "unexpected I/O error while reading an in-memory ByteString", e);
     }
-    T read = inside.read;
-    return read != null ? read : reader.read(bytes.toByteArray(), 0, bytes.size());
+    T result = output.result;
+    return result != null ? result : reader.read(bytes.toByteArray(), 0, bytes.size());
   }
 
-  /** Is shown the arrays that hold the bytes. */
-  private static final class Inside<T> extends ByteOutput {
+  /**
+   * A {@code ByteOutput} that gains access to the backing array of a {@code ByteString} and passes
+   * it to the reader.
+   */
+  private static final class BackingArrayOutput<T> extends ByteOutput {
     private final int size;
     private final Reader<T> reader;
-    private @Nullable T read;
+    private @Nullable T result;
 
-    Inside(int size, Reader<T> reader) {
+    BackingArrayOutput(int size, Reader<T> reader) {
       this.size = size;
       this.reader = reader;
     }
@@ -49,7 +58,7 @@ final class RatisBytes {
     @Override
     public void writeLazy(byte[] value, int offset, int length) {
       if (length == size) {
-        read = reader.read(value, offset, length);
+        result = reader.read(value, offset, length);
       }
     }
 

@@ -10,86 +10,97 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the state machine needs from the node it lives in. Notifications come on Ratis' threads:
- * hand off, never block.
+ * The services and callbacks that the state machine needs from its node. Notifications arrive on
+ * Ratis threads, so implementations must hand off any slow work and never block.
  */
 public interface StateMachineHost {
   /**
-   * The division begins to start. When that fails Ratis closes neither the division nor its state
-   * machine: the host must.
+   * Called when the division begins to start. If the start fails, Ratis closes neither the division
+   * nor its state machine, so the host must close them.
    */
   default void starting(RaftServer.Division division) throws IOException {}
 
   /**
-   * Opens the current generation of the state; called when the division starts and after a
-   * checkpoint was installed.
+   * Opens the engine on the current generation of the state directory. Called when the division
+   * starts and after a checkpoint is installed.
    */
   Engine open() throws IOException;
 
-  /** Whether the state holds data; else only who belongs to the cluster, and its settings. */
+  /**
+   * Returns whether this node stores user data. A witness stores only cluster membership and
+   * settings.
+   */
   default boolean keepsData() {
     return true;
   }
 
-  /** The division stopped or is about to replace its state: close the engine. */
+  /**
+   * Closes the engine. Called when the division has stopped or is about to replace its state with a
+   * checkpoint.
+   */
   void close(Engine engine);
 
   /**
-   * An entry that another node proposed is about to be applied. May wait a moment, for others to be
-   * applied with it.
+   * Called before an entry proposed by another node is applied. May block briefly so that several
+   * entries can be applied together.
    *
-   * @param index of the entry
+   * @param index the index of the entry
    */
   default void awaitTurn(long index) {}
 
   /**
-   * An entry is committed, to Ratis. Runs what applies it, in the order of the entries, once enough
-   * members hold it: at once where that is what committed means.
+   * Called when Ratis considers an entry committed. Runs {@code apply}, in log order, once the
+   * write quorum has stored the entry. If the Raft commit already guarantees that, {@code apply}
+   * runs immediately.
    *
    * @param ownWrite whether this node proposed the entry and clients can observe its effect
-   * @param replicas who must hold it and what follows; null = as before
+   * @param replicas the in-sync set that applies from this entry on, or null if it is unchanged
    */
-  default void whenHeld(
+  default void whenReplicated(
       TermIndex position, boolean ownWrite, @Nullable ReplicaSet replicas, Runnable apply) {
     apply.run();
   }
 
   /**
-   * Up to where other members may apply entries, when Ratis calls all up to {@code committed}
-   * committed. Any thread, often.
+   * Returns the index up to which other members may apply entries, given the commit index of Ratis.
+   * Called frequently and from any thread.
    */
-  default long held(long committed) {
-    return committed;
+  default long cappedCommitIndex(long commitIndex) {
+    return commitIndex;
   }
 
-  /** The state has applied everything up to here. */
+  /** Called after all entries up to the given position have been applied. */
   void applied(TermIndex position);
 
   /**
-   * An entry of the log could not be applied, nor will any that follows it until the state is
-   * opened again. The host must stop the division: Ratis does not know.
+   * Called when a log entry fails to apply. No later entry is applied until the engine is reopened.
+   * Ratis is unaware of the failure, so the host must stop the division.
    */
   void applyFailed(TermIndex position, Throwable cause);
 
   /**
-   * The leader has no log for us any more. Completes when a checkpoint is staged, ready for {@link
-   * #open}; empty = none can be fetched yet, and the leader asks again.
+   * Fetches a checkpoint because the leader has purged log entries that this node needs. The future
+   * completes when the checkpoint is staged for {@link #open}. It completes with empty if no
+   * checkpoint can be fetched yet, in which case the leader retries.
    */
   CompletableFuture<Optional<TermIndex>> fetchCheckpoint(String leader, TermIndex firstAvailable);
 
-  /** This term's leader, as Ratis sees it. */
+  /** Called when Ratis learns the leader of the current term. */
   void leaderChanged(String leader);
 
-  /** We lead and have applied our term's first entry. */
+  /** Called when this node is the leader and has applied the first entry of its term. */
   void leaderReady();
 
   void notLeader();
 
   void configurationChanged(long term, long index);
 
-  /** The local log cannot be written any more: pending requests will never be answered by Ratis. */
+  /**
+   * Called when the local Raft log can no longer be written. Ratis will never complete the pending
+   * requests.
+   */
   void logFailed(Throwable cause);
 
-  /** Ratis closed the division by itself. */
+  /** Called when Ratis closes the division on its own initiative. */
   void divisionClosed();
 }

@@ -13,9 +13,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry on its way into the log of this node. It travels through Ratis as the request's message,
- * so that apply finds the decoded entry and the caller who waits for its results; on other nodes,
- * and after a restart, only the bytes exist.
+ * A log entry that this node has submitted to Ratis. It is passed through Ratis as the request
+ * message, so the apply thread can reuse the decoded entry and notify the waiting caller. On other
+ * nodes, and after a restart, only the encoded bytes are available.
  */
 public final class Submission implements Message {
   private final Entry entry;
@@ -24,8 +24,9 @@ public final class Submission implements Message {
   private volatile @Nullable TransactionContextImpl context;
 
   /**
-   * {@code whenApplied} runs on the apply thread, as soon as the results are certain, and must not
-   * block, nor read the state, which does not have them yet.
+   * Creates a submission. {@code whenApplied} runs on the apply thread as soon as the results are
+   * final. It must not block, and must not read the state machine's data, which does not reflect
+   * the entry yet.
    */
   public Submission(Entry entry, BiConsumer<TermIndex, List<AppliedCommand>> whenApplied) {
     this.entry = entry;
@@ -39,18 +40,18 @@ public final class Submission implements Message {
   }
 
   /**
-   * False = it surely is in no log. True = it got an index: it may have been, or may still be,
-   * replicated.
+   * Returns whether the entry was assigned a log index, in which case it may have been replicated
+   * or may still be. If false, the entry is definitely not in any log.
    */
   public boolean mayBeInLog() {
-    TransactionContextImpl known = context;
-    return known != null && known.getLogIndexFuture().isDone();
+    TransactionContextImpl current = context;
+    return current != null && current.getLogIndexFuture().isDone();
   }
 
-  /** The place that it was given in the log; null = none yet. */
+  /** Returns the log position assigned to the entry, or null if it has none yet. */
   public @Nullable TermIndex position() {
-    TransactionContextImpl known = context;
-    var logged = known == null ? null : known.getLogEntry();
+    TransactionContextImpl current = context;
+    var logged = current == null ? null : current.getLogEntry();
     return logged == null ? null : new TermIndex(logged.getTerm(), logged.getIndex());
   }
 
@@ -58,7 +59,10 @@ public final class Submission implements Message {
     return entry;
   }
 
-  /** Ratis fills the context's index future just before it appends. */
+  /**
+   * Saves the transaction context, whose log index future Ratis completes just before it appends
+   * the entry.
+   */
   void started(TransactionContext context) {
     this.context = (TransactionContextImpl) context;
   }

@@ -1,9 +1,9 @@
 /**
- * The thin adapter between Ratis and the engine: it translates calls and nothing else. The engine
- * never sees Ratis; only this package and {@code server.ratis} do.
+ * A thin adapter that translates calls between Ratis and the engine. The engine does not depend on
+ * Ratis; only this package and the server's {@code raft.ratis} package do.
  *
- * <p>Threads: apply, reinitialize and term updates run on Ratis' updater thread of the division;
- * everything else is a notification that is handed to the {@link
+ * <p>Applying entries, reinitialization and term updates run on the division's Ratis updater
+ * thread. All other callbacks are notifications that are forwarded to the {@link
  * io.quorate.ratis.StateMachineHost}, which must not block.
  */
 @NullMarked

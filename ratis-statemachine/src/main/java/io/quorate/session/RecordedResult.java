@@ -7,14 +7,14 @@ import io.quorate.proto.v1.OperationResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of one operation.
+ * The recorded outcome of a session's operation: either its result or a tombstone.
  *
- * @param index where it took effect; for a tombstone, where it was abandoned
- * @param result null = a tombstone
+ * @param index the log index at which the operation was applied or, for a tombstone, abandoned
+ * @param result the result, or null for a tombstone
  */
 record RecordedResult(long index, @Nullable OperationResult result) {
-  /** What the operation is answered when it comes again. */
-  AppliedCommand answer() {
+  /** Returns the response to a retry of the operation. */
+  AppliedCommand toAppliedCommand() {
     return result == null
         ? new AppliedCommand(
             new Result.Rejected(
@@ -26,7 +26,7 @@ record RecordedResult(long index, @Nullable OperationResult result) {
         : new AppliedCommand(ResultCodec.decode(result), index, true);
   }
 
-  Result.Resolved resolved() {
+  Result.Resolved toResolved() {
     return result == null
         ? new Result.Resolved(false, null, 0)
         : new Result.Resolved(true, ResultCodec.decode(result), index);

@@ -15,54 +15,57 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What must be known of a stored record of results to find one in it, and to drop it unread. It is
- * dropped when the client has acknowledged all that is in it.
+ * Describes a stored record of session results, with enough information to locate a result and to
+ * delete the record without reading it. The record is deleted once the client has acknowledged all
+ * results in it.
  *
- * <p>There are two forms. A record of an entry, of all results that it gave the session: {@code
- * acknowledged:8}, then of each {@code sequence:8 length:4 OperationResult}. And a record of one
- * operation: {@code kind:1 index:8 acknowledged:8 OperationResult}, a kind of 1 being a tombstone.
- * Entries of version 1 write only those. Tombstones always are: whoever resolves may name a
- * sequence that is far ahead, and the record would stay as long.
+ * <p>There are two stored formats. A per-entry record contains all results that one log entry
+ * produced for the session: {@code acknowledged:8}, followed by {@code sequence:8 length:4
+ * OperationResult} for each result. A per-operation record is {@code kind:1 index:8 acknowledged:8
+ * OperationResult}, where kind 1 is a tombstone. Version 1 entries write only per-operation
+ * records. Tombstones always use that format, because a resolve may name a sequence number far
+ * ahead, which would keep a shared record from being deleted.
  *
- * <p>Each carries the session's mark when it was written, which spares writing the header with
- * every operation. The operation that raised the mark has a sequence above it. It is either in that
- * record, which is then not dropped before a higher mark is recorded; or it was answered without
- * being recorded, and the header was written.
+ * <p>Every record includes the session's acknowledged sequence number at the time of writing, which
+ * avoids rewriting the session header for each operation. That number is never lost, because the
+ * operation that raised it has a higher sequence number. Either the operation's result is in the
+ * record, which is then not deleted until a higher acknowledged number is stored, or no result was
+ * recorded and the header was rewritten.
  *
- * @param bytes what it counts for
+ * @param bytes the size that counts toward the session's limit
  */
 record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
-  private static final int MARK = 8;
-  private static final int EACH = 12;
-  private static final int SINGLE = 17;
+  private static final int ACKNOWLEDGED_BYTES = 8;
+  private static final int RESULT_HEADER_BYTES = 12;
+  private static final int SINGLE_HEADER_BYTES = 17;
 
   ResultRecord {
     sequences = List.copyOf(sequences);
   }
 
-  /** The highest sequence in it. */
-  long last() {
+  /** Returns the highest sequence number in this record. */
+  long lastSequence() {
     return sequences.stream().mapToLong(Long::longValue).max().orElseThrow();
   }
 
-  /** What a result in a record of an entry counts for. */
+  /** Returns the size that a result occupies in a per-entry record. */
   static int bytesOf(OperationResult result) {
-    return EACH + result.getSerializedSize();
+    return RESULT_HEADER_BYTES + result.getSerializedSize();
   }
 
-  /** An entry's results, by sequence. */
+  /** Encodes a per-entry record from results keyed by sequence number. */
   static Bytes encode(long acknowledged, Map<Long, OperationResult> results) {
-    int size = MARK;
-    for (OperationResult each : results.values()) {
-      size += bytesOf(each);
+    int size = ACKNOWLEDGED_BYTES;
+    for (OperationResult result : results.values()) {
+      size += bytesOf(result);
     }
     byte[] bytes = new byte[size];
     ByteBuffer buffer = ByteBuffer.wrap(bytes).putLong(acknowledged);
     results.forEach(
-        (sequence, each) -> {
-          int length = each.getSerializedSize();
+        (sequence, result) -> {
+          int length = result.getSerializedSize();
           buffer.putLong(sequence).putInt(length);
-          write(each, bytes, buffer.position(), length);
+          write(result, bytes, buffer.position(), length);
           buffer.position(buffer.position() + length);
         });
     return Bytes.wrap(bytes);
@@ -76,12 +79,12 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     }
   }
 
-  /** The result of one operation. */
+  /** Encodes a per-operation record. */
   static Bytes encodeSingle(long acknowledged, RecordedResult recorded) {
     OperationResult result = recorded.result();
     byte[] tail = result == null ? new byte[0] : result.toByteArray();
     return Bytes.wrap(
-        ByteBuffer.allocate(SINGLE + tail.length)
+        ByteBuffer.allocate(SINGLE_HEADER_BYTES + tail.length)
             .put((byte) (result == null ? 1 : 0))
             .putLong(recorded.index())
             .putLong(acknowledged)
@@ -89,18 +92,18 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
             .array());
   }
 
-  /** Of the record of an entry with these results. */
+  /** Describes a per-entry record whose sequence numbers are already known. */
   static ResultRecord of(Bytes key, Bytes stored, List<Long> sequences, Hash128 hash) {
-    return new ResultRecord(key, sequences, stored.size() - MARK, hash);
+    return new ResultRecord(key, sequences, stored.size() - ACKNOWLEDGED_BYTES, hash);
   }
 
-  /** Of a record in the store. */
+  /** Describes a stored record in either format by parsing its sequence numbers. */
   static ResultRecord of(Bytes key, Bytes stored, Hash128 hash) {
     if (Keyspace.isSessionResult(key)) {
-      return new ResultRecord(key, List.of(Keyspace.second(key)), stored.size(), hash);
+      return new ResultRecord(key, List.of(Keyspace.secondNumber(key)), stored.size(), hash);
     }
     var sequences = new ArrayList<Long>();
-    ByteBuffer buffer = ByteBuffer.wrap(stored.array()).position(MARK);
+    ByteBuffer buffer = ByteBuffer.wrap(stored.array()).position(ACKNOWLEDGED_BYTES);
     while (buffer.hasRemaining()) {
       sequences.add(buffer.getLong());
       int length = buffer.getInt();
@@ -109,36 +112,37 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     return of(key, stored, sequences, hash);
   }
 
-  /** The mark in a record in the store. */
+  /** Returns the acknowledged sequence number in a stored record. */
   static long acknowledged(Bytes key, Bytes stored) {
     return ByteBuffer.wrap(stored.array()).getLong(Keyspace.isSessionResult(key) ? 9 : 0);
   }
 
-  /** The result in this record's stored form. */
+  /** Extracts the result with the given sequence number from this record's stored bytes. */
   RecordedResult find(long sequence, Bytes stored) {
     ByteBuffer buffer = ByteBuffer.wrap(stored.array());
     if (Keyspace.isSessionResult(key)) {
       boolean tombstone = buffer.get() != 0;
       long index = buffer.getLong();
-      return recorded(index, tombstone, buffer.position(SINGLE));
+      return recorded(index, tombstone, buffer.position(SINGLE_HEADER_BYTES));
     }
-    buffer.position(MARK);
+    buffer.position(ACKNOWLEDGED_BYTES);
     while (buffer.hasRemaining()) {
       long found = buffer.getLong();
       int length = buffer.getInt();
       if (found == sequence) {
-        return recorded(Keyspace.second(key), false, buffer.limit(buffer.position() + length));
+        return recorded(
+            Keyspace.secondNumber(key), false, buffer.limit(buffer.position() + length));
       }
       buffer.position(buffer.position() + length);
     }
-    throw new CorruptStateException("a session's results lack one: sequence " + sequence);
+    throw new CorruptStateException("session result record has no result for sequence " + sequence);
   }
 
   private static RecordedResult recorded(long index, boolean tombstone, ByteBuffer result) {
     try {
       return new RecordedResult(index, tombstone ? null : OperationResult.parseFrom(result));
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptStateException("a session's result cannot be read: " + e.getMessage());
+      throw new CorruptStateException("cannot decode a session result: " + e.getMessage());
     }
   }
 }

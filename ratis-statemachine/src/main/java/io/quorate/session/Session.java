@@ -16,26 +16,30 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session in memory: its header and an index of its results. Between entries all of it follows
- * from what is stored, so it may be forgotten and loaded again without making a difference.
+ * The in-memory state of a session: its header and an index of its recorded results. Between log
+ * entries it can be rebuilt entirely from stored data, so evicting and reloading it does not affect
+ * results. Not thread-safe.
  */
 final class Session {
   final long id;
   SessionHeader header;
 
-  /** The client has received every result at or below this. */
+  /** The sequence number up to which the client has received all results. */
   long acknowledged;
 
-  /** The mark that a later load would find. */
+  /** The value of {@link #acknowledged} that reloading the session from the store would yield. */
   long storedAcknowledged;
 
-  /** Of all results that are held. */
+  /** The total size of the retained results. */
   long bytes;
 
-  private final TreeMap<Long, ResultRecord> byLast = new TreeMap<>();
+  private final TreeMap<Long, ResultRecord> byLastSequence = new TreeMap<>();
   private final Map<Long, ResultRecord> bySequence = new LinkedHashMap<>();
 
-  /** Results of the entry that is being applied; they are one record at its end. */
+  /**
+   * The results produced by the current log entry, which are stored as one record when the entry is
+   * complete.
+   */
   private final Map<Long, OperationResult> pending = new LinkedHashMap<>();
 
   private Session(long id, SessionHeader header) {
@@ -69,55 +73,63 @@ final class Session {
     return !header.ended() && header.expiresMs() > timeMs;
   }
 
-  /** How many are held: recorded and not dropped. */
+  /** Returns the number of results that are recorded and not yet deleted. */
   int results() {
     return bySequence.size() + pending.size();
   }
 
-  /** Between entries: the highest sequence that is held or acknowledged. */
+  /**
+   * Returns the highest sequence number that is recorded or acknowledged. Valid only between log
+   * entries.
+   */
   long lastSequence() {
-    return byLast.isEmpty() ? acknowledged : Math.max(acknowledged, byLast.lastKey());
+    return byLastSequence.isEmpty()
+        ? acknowledged
+        : Math.max(acknowledged, byLastSequence.lastKey());
   }
 
-  boolean holds(long sequence) {
+  boolean hasResult(long sequence) {
     return bySequence.containsKey(sequence) || pending.containsKey(sequence);
   }
 
   /**
-   * One that is held.
+   * Returns the recorded result for a sequence number, which must be present.
    *
-   * @param index of the entry that is being applied
-   * @param stored answers what a key of the space holds
+   * @param index the index of the log entry that is being applied
+   * @param reader a function that reads a key from the session column family
    */
-  RecordedResult result(long sequence, long index, UnaryOperator<Bytes> stored) {
-    OperationResult fresh = pending.get(sequence);
-    if (fresh != null) {
-      return new RecordedResult(index, fresh);
+  RecordedResult result(long sequence, long index, UnaryOperator<Bytes> reader) {
+    OperationResult pendingResult = pending.get(sequence);
+    if (pendingResult != null) {
+      return new RecordedResult(index, pendingResult);
     }
     ResultRecord record = Objects.requireNonNull(bySequence.get(sequence));
-    return record.find(sequence, stored.apply(record.key()));
+    return record.find(sequence, reader.apply(record.key()));
   }
 
   void add(ResultRecord record) {
-    byLast.put(record.last(), record);
+    byLastSequence.put(record.lastSequence(), record);
     for (long sequence : record.sequences()) {
       bySequence.put(sequence, record);
     }
     bytes += record.bytes();
   }
 
-  /** To be stored at the end of the entry. */
+  /** Adds a result that will be stored when the current log entry is complete. */
   void addPending(long sequence, OperationResult result) {
     pending.put(sequence, result);
     bytes += ResultRecord.bytesOf(result);
   }
 
-  /** The sequences of what the entry recorded. */
+  /** Returns the sequence numbers of the results produced by the current log entry. */
   List<Long> pending() {
     return List.copyOf(pending.keySet());
   }
 
-  /** The record that holds what the entry recorded, which is told {@link #add} then. */
+  /**
+   * Removes the pending results and returns them encoded as one record. The caller must store the
+   * record and pass its description to {@link #add}.
+   */
   Bytes takePending() {
     Bytes record = ResultRecord.encode(acknowledged, pending);
     bytes -= record.size() - Long.BYTES;
@@ -125,13 +137,16 @@ final class Session {
     return record;
   }
 
-  /** Takes out a record of which everything is at or below the sequence; null = there is none. */
+  /**
+   * Removes and returns a record whose sequence numbers are all at most {@code sequence}, or
+   * returns null if there is none.
+   */
   @Nullable ResultRecord pollUpTo(long sequence) {
-    var first = byLast.firstEntry();
+    var first = byLastSequence.firstEntry();
     if (first == null || first.getKey() > sequence) {
       return null;
     }
-    byLast.remove(first.getKey());
+    byLastSequence.remove(first.getKey());
     ResultRecord record = first.getValue();
     record.sequences().forEach(bySequence::remove);
     bytes -= record.bytes();

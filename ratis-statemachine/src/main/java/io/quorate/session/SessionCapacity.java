@@ -1,10 +1,11 @@
 package io.quorate.session;
 
 /**
- * What a session would take without a refusal.
+ * Describes which further puts a session is guaranteed to accept.
  *
- * @param lastSequence no higher one is recorded, abandoned or acknowledged
- * @param puts how many more results of puts without a previous value it can hold, at least
+ * @param lastSequence the highest sequence number that is recorded, abandoned or acknowledged
+ * @param puts a lower bound on how many more put results, without previous values, the session can
+ *     record
  */
 public record SessionCapacity(long lastSequence, long puts) {
   public static final SessionCapacity NONE = new SessionCapacity(Long.MAX_VALUE, 0);

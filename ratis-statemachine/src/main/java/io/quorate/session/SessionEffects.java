@@ -2,14 +2,15 @@ package io.quorate.session;
 
 import io.quorate.store.Batch;
 
-/** Told of what happens to sessions. */
+/** Receives session events so that they can be recorded in the change log. */
 @FunctionalInterface
 public interface SessionEffects {
   /**
-   * A session began or ended, or one of its operations was abandoned.
+   * Called when a session is opened, is closed or expires, or when one of its operations is
+   * abandoned.
    *
-   * @param kind opened, closed, expired, or abandoned (an operation)
-   * @param sequence of the abandoned operation, else 0
+   * @param kind the event: "opened", "closed", "expired" or "abandoned"
+   * @param sequence the sequence number of the abandoned operation, or 0 for other events
    */
   void changed(long sessionId, String kind, long sequence, Batch batch);
 }

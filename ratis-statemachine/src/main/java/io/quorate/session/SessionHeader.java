@@ -6,12 +6,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * What is stored of a session beside its results.
+ * The stored metadata of a session, excluding its results.
  *
- * @param expiresMs cluster time from which it is dead; its place among the expiries
- * @param acknowledged the mark when this was written; a result that was recorded later may carry a
- *     higher one
- * @param ended closed or expired, and its results are being dropped
+ * @param expiresMs the cluster time at which the session expires, which is also its key in the
+ *     expiry index
+ * @param acknowledged the acknowledged sequence number when the header was written; a result record
+ *     written later may contain a higher one
+ * @param ended whether the session was closed or has expired and its results are being deleted
  */
 record SessionHeader(
     long expiresMs, long openedMs, long acknowledged, boolean ended, String client) {

@@ -1,13 +1,14 @@
 package io.quorate.session;
 
 /**
- * A session as a reader sees it.
+ * The status of a session, as returned by a read.
  *
- * @param client as it named itself
- * @param openedMs cluster time
- * @param remainingMs until it expires at the state's cluster time, if it is not used; 0 = it has
- * @param acknowledged its results up to this sequence have been received
- * @param results kept for it, tombstones included
+ * @param client the name that the client supplied
+ * @param openedMs the cluster time at which the session was opened
+ * @param remainingMs the time until the session expires if it stays idle, measured from the state
+ *     machine's cluster time; 0 if it has expired
+ * @param acknowledged the sequence number up to which the client has received all results
+ * @param results the number of retained results, including tombstones
  */
 public record SessionInfo(
     long sessionId,

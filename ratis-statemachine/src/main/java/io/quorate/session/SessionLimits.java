@@ -1,11 +1,12 @@
 package io.quorate.session;
 
 /**
- * How long sessions live and how much they may hold.
+ * Limits on the idle time of a session and on the results that it retains.
  *
- * @param ttlMs without use, at least; at most a 16th more
- * @param maxResults that the client has not acknowledged, and others that an entry gave it together
- *     with one of these; tombstones may be twice as many
- * @param maxBytes of results, checked before an operation: the last one may go past it
+ * @param ttlMs the minimum time that an idle session stays alive; it may live up to 1/16 longer
+ * @param maxResults the maximum number of retained results, counting unacknowledged results and
+ *     those stored in the same record as one; tombstones may be added up to twice this limit
+ * @param maxBytes the maximum total size of the retained results; it is checked before each
+ *     operation, so the last result may exceed it
  */
 public record SessionLimits(long ttlMs, int maxResults, long maxBytes) {}

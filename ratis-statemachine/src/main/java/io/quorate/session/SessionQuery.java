@@ -8,11 +8,14 @@ import io.quorate.store.StateReader;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Reads of sessions. */
+/** Reads sessions and their recorded results. */
 public final class SessionQuery {
   private SessionQuery() {}
 
-  /** Empty when it is unknown, closed, or expired at the time. */
+  /**
+   * Returns the status of a session, or empty if it is unknown, closed, or expired at the given
+   * time.
+   */
   public static Optional<SessionInfo> get(StateReader state, long sessionId, long timeMs) {
     Session session = Session.load(state, sessionId, new RecordHasher());
     if (session == null || !session.aliveAt(timeMs)) {
@@ -29,11 +32,14 @@ public final class SessionQuery {
             session.bytes));
   }
 
-  /** What the operation would be answered if it came now; empty when it is not known. */
+  /**
+   * Returns the response that a retry of the operation would receive, or empty if no outcome is
+   * recorded.
+   */
   public static Optional<AppliedCommand> recorded(
       StateReader state, long sessionId, long sequence) {
     Session session = Session.load(state, sessionId, new RecordHasher());
-    return session == null || sequence <= session.acknowledged || !session.holds(sequence)
+    return session == null || sequence <= session.acknowledged || !session.hasResult(sequence)
         ? Optional.empty()
         : Optional.of(
             session
@@ -41,10 +47,13 @@ public final class SessionQuery {
                     sequence,
                     0,
                     key -> Objects.requireNonNull(state.get(ColumnFamily.SESSION, key)))
-                .answer());
+                .toAppliedCommand());
   }
 
-  /** The time at which the first session is due, or {@code Long.MAX_VALUE}. */
+  /**
+   * Returns the earliest session expiry time at or after {@code from}, or {@code Long.MAX_VALUE} if
+   * there is none.
+   */
   public static long nextExpiryMs(StateReader state, long from) {
     long[] next = {Long.MAX_VALUE};
     state.scan(
@@ -52,7 +61,7 @@ public final class SessionQuery {
         Keyspace.sessionExpiry(from, 0),
         Keyspace.SESSION_EXPIRIES.prefixEnd(),
         (key, value) -> {
-          next[0] = Keyspace.first(key);
+          next[0] = Keyspace.firstNumber(key);
           return false;
         });
     return next[0];

@@ -23,68 +23,70 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes of sessions. Recently used ones are kept in memory with an index of their results, so that
- * an operation costs no read: whether it came before is known, and what the client has acknowledged
- * is dropped unread.
+ * Applies session operations and deduplicates the operations of each session. Recently used
+ * sessions are cached with an index of their results, so detecting duplicates and deleting
+ * acknowledged results requires no reads.
  *
- * <p>After a batch that was not written, make a new one. For one thread at a time.
+ * <p>If a batch fails to be written, replace this instance with a new one. Not thread-safe.
  */
 public final class SessionTable {
-  /** An operation drops no further record when it has dropped so many results. */
-  private static final int DROPPED_PER_OPERATION = 256;
+  /** The number of acknowledged results after which an operation stops deleting further records. */
+  private static final int MAX_DROPPED_PER_OPERATION = 256;
 
-  /** More than the record of a put's result takes, without a previous value. */
-  private static final int PUT_BYTES = 128;
+  /** An upper bound on the stored size of a put result that has no previous value. */
+  private static final int MAX_PUT_RESULT_BYTES = 128;
 
-  private static final int CACHED_SESSIONS = 10_000;
-  private static final int CACHED_RESULTS = 200_000;
+  private static final int MAX_CACHED_SESSIONS = 10_000;
+  private static final int MAX_CACHED_RESULTS = 200_000;
 
   private final SessionEffects effects;
   private final LinkedHashMap<Long, Session> cache = new LinkedHashMap<>(16, 0.75f, true);
   private int cachedResults;
 
-  /** Whether the results that an entry gives a session are one record; see {@link ResultRecord}. */
-  private boolean together;
+  /** Whether the current entry stores all results for a session in one {@link ResultRecord}. */
+  private boolean recordPerEntry;
 
-  /** A record that this entry has read. */
+  /** The key of the result record that the current log entry read most recently. */
   private @Nullable Bytes lastReadKey;
 
   private @Nullable Bytes lastRead;
 
-  /** Sessions with results of this entry that are not stored yet. */
-  private final Set<Session> unfinished = new LinkedHashSet<>();
+  /** The sessions that have results from the current log entry that are not stored yet. */
+  private final Set<Session> dirtySessions = new LinkedHashSet<>();
 
   public SessionTable(SessionEffects effects) {
     this.effects = effects;
   }
 
-  /** What follows belongs to an entry of this version. */
+  /** Prepares for applying a log entry of the given version. */
   public void beginEntry(int version) {
-    together = version >= Entry.RESULTS_TOGETHER;
+    recordPerEntry = version >= Entry.RESULTS_PER_ENTRY;
   }
 
   /**
-   * What a session's operation is answered without being applied: a duplicate its result, others a
-   * refusal. Empty = apply it, then call {@link #record} or {@link #defer}.
+   * Checks an operation against its session before it is applied. Returns the recorded result for a
+   * duplicate, or a rejection if the session cannot accept the operation. Returns empty if the
+   * caller should apply the operation and then call {@link #record} or {@link #defer}.
    */
-  public Optional<AppliedCommand> answer(
+  public Optional<AppliedCommand> precheck(
       ProposedCommand proposed, Batch batch, SessionLimits limits) {
     Session session = find(proposed.sessionId(), batch);
     if (session == null || !session.aliveAt(batch.timeMs())) {
-      return Optional.of(refused(batch, expired(proposed.sessionId())));
+      return Optional.of(rejected(batch, expired(proposed.sessionId())));
     }
     touch(session, batch, limits);
     acknowledge(session, proposed.acknowledged(), batch);
-    Optional<AppliedCommand> answer = answer(session, proposed.sequence(), batch, limits);
-    if (answer.isPresent()) {
+    Optional<AppliedCommand> outcome = precheck(session, proposed.sequence(), batch, limits);
+    if (outcome.isPresent()) {
       storeAcknowledged(session, batch);
     }
-    return answer;
+    return outcome;
   }
 
   /**
-   * Ends an operation that {@link #answer} let pass without recording a result. The results that it
-   * acknowledged are already deleted, so the mark that rejects their duplicates must be stored.
+   * Completes an operation that passed {@link #precheck} but was deferred, so no result is
+   * recorded. The results that the operation acknowledged are already deleted, so the acknowledged
+   * sequence number must be stored to reject their duplicates.
    */
   public void defer(ProposedCommand proposed, Batch batch) {
     storeAcknowledged(Objects.requireNonNull(find(proposed.sessionId(), batch)), batch);
@@ -96,17 +98,17 @@ public final class SessionTable {
     }
   }
 
-  private Optional<AppliedCommand> answer(
+  private Optional<AppliedCommand> precheck(
       Session session, long sequence, Batch batch, SessionLimits limits) {
     if (sequence <= session.acknowledged) {
-      return Optional.of(refused(batch, stale(session, sequence)));
+      return Optional.of(rejected(batch, stale(session, sequence)));
     }
-    if (session.holds(sequence)) {
-      return Optional.of(result(session, sequence, batch).answer());
+    if (session.hasResult(sequence)) {
+      return Optional.of(result(session, sequence, batch).toAppliedCommand());
     }
     if (session.results() >= limits.maxResults() || session.bytes >= limits.maxBytes()) {
       return Optional.of(
-          refused(
+          rejected(
               batch,
               new Result.Rejected(
                   Result.Reason.OVERLOADED,
@@ -126,8 +128,11 @@ public final class SessionTable {
     return Optional.empty();
   }
 
-  /** Between entries: when {@link #answer} lets a put pass. None for a session not in memory. */
-  public SessionCapacity room(long sessionId, long timeMs, SessionLimits limits) {
+  /**
+   * Returns which further puts would pass {@link #precheck}, or {@link SessionCapacity#NONE} if the
+   * session is not cached or not alive. Valid only between log entries.
+   */
+  public SessionCapacity capacity(long sessionId, long timeMs, SessionLimits limits) {
     Session session = cache.get(sessionId);
     if (session == null || !session.aliveAt(timeMs)) {
       return SessionCapacity.NONE;
@@ -136,28 +141,29 @@ public final class SessionTable {
         session.lastSequence(),
         Math.min(
             limits.maxResults() - session.results(),
-            (limits.maxBytes() - session.bytes) / PUT_BYTES));
+            (limits.maxBytes() - session.bytes) / MAX_PUT_RESULT_BYTES));
   }
 
-  private static AppliedCommand refused(Batch batch, Result.Rejected refusal) {
-    return new AppliedCommand(refusal, batch.index(), false);
+  private static AppliedCommand rejected(Batch batch, Result.Rejected rejection) {
+    return new AppliedCommand(rejection, batch.index(), false);
   }
 
   /**
-   * Remembers the result of an operation that {@link #answer} let pass; not if it closed its own
-   * session.
+   * Records the result of an operation that passed {@link #precheck}, unless the operation closed
+   * its own session.
    */
   public void record(ProposedCommand proposed, OperationResult result, Batch batch) {
     Session session = find(proposed.sessionId(), batch);
     if (session != null && !session.header.ended()) {
-      keep(session, proposed.sequence(), result, batch);
+      addResult(session, proposed.sequence(), result, batch);
     }
   }
 
-  private void keep(Session session, long sequence, @Nullable OperationResult result, Batch batch) {
-    if (together && result != null) {
+  private void addResult(
+      Session session, long sequence, @Nullable OperationResult result, Batch batch) {
+    if (recordPerEntry && result != null) {
       session.addPending(sequence, result);
-      unfinished.add(session);
+      dirtySessions.add(session);
     } else {
       Bytes key = Keyspace.sessionResult(session.id, sequence);
       Bytes record =
@@ -170,11 +176,14 @@ public final class SessionTable {
   }
 
   private RecordedResult result(Session session, long sequence, Batch batch) {
-    return session.result(sequence, batch.index(), key -> stored(key, batch));
+    return session.result(sequence, batch.index(), key -> readRecord(key, batch));
   }
 
-  /** A client that lost its leader repeats all that was in one record. */
-  private Bytes stored(Bytes key, Batch batch) {
+  /**
+   * Reads a result record. The last record read is cached, because after a failover a client
+   * typically retries all operations of one record.
+   */
+  private Bytes readRecord(Bytes key, Batch batch) {
     Bytes value = lastRead;
     if (value == null || !Objects.equals(key, lastReadKey)) {
       value = Objects.requireNonNull(batch.get(ColumnFamily.SESSION, key));
@@ -185,18 +194,21 @@ public final class SessionTable {
     return value;
   }
 
-  /** Returns the hash of the record. */
+  /** Adds a result record to the batch and returns its hash. */
   private static Hash128 store(Bytes key, Bytes record, Batch batch) {
     Hash128 hash = batch.hasher().compute(ColumnFamily.SESSION, key, record.array());
     batch.putNew(ColumnFamily.SESSION, key, record, hash);
     return hash;
   }
 
-  /** Refused if there is a session of this id: two clients must never share one. */
+  /**
+   * Opens a session. The command is rejected if the ID is in use, because two clients must never
+   * share a session.
+   */
   public Result open(
       SessionOperation.Open open, long sessionId, Batch batch, SessionLimits limits) {
     if (find(sessionId, batch) != null) {
-      // Passing: the next attempt gets another id.
+      // The error is transient, because a retry gets a different ID.
       return new Result.Rejected(
           Result.Reason.OVERLOADED, "session " + sessionId + " exists already; open another", 0);
     }
@@ -205,28 +217,34 @@ public final class SessionTable {
     batch.putNew(
         ColumnFamily.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
     effects.changed(sessionId, "opened", 0, batch);
-    var _ = find(sessionId, batch); // into memory: its first operation follows
+    var _ = find(sessionId, batch); // cache it for its first operation
     return new Result.SessionOpened(sessionId, limits.ttlMs());
   }
 
-  /** Closing what is closed already succeeds. */
+  /** Closes a session. Succeeds even if the session is already closed. */
   public Result close(SessionOperation.Close close, Batch batch) {
     Session session = find(close.sessionId(), batch);
     if (session != null && session.aliveAt(batch.timeMs())) {
-      end(session, "closed", batch);
+      endSession(session, "closed", batch);
       drop(session, Limits.KEYS_PER_CHUNK, batch);
     }
     return new Result.Done();
   }
 
   /**
-   * Settles an operation: its result, or a tombstone.
+   * Returns the recorded outcome of an operation. If there is none, records a tombstone so that the
+   * operation can never be applied.
    *
-   * @param by the operation that the command itself is; it cannot settle itself
+   * @param resolveCommand the resolve command itself, which must not be the operation being
+   *     resolved
    */
   public Result resolve(
-      SessionOperation.Resolve resolve, ProposedCommand by, Batch batch, SessionLimits limits) {
-    if (resolve.sessionId() == by.sessionId() && resolve.sequence() == by.sequence()) {
+      SessionOperation.Resolve resolve,
+      ProposedCommand resolveCommand,
+      Batch batch,
+      SessionLimits limits) {
+    if (resolve.sessionId() == resolveCommand.sessionId()
+        && resolve.sequence() == resolveCommand.sequence()) {
       return new Result.Rejected(Result.Reason.INVALID, "an operation cannot resolve itself", 0);
     }
     Session session = find(resolve.sessionId(), batch);
@@ -236,8 +254,8 @@ public final class SessionTable {
     if (resolve.sequence() <= session.acknowledged) {
       return stale(session, resolve.sequence());
     }
-    if (session.holds(resolve.sequence())) {
-      return result(session, resolve.sequence(), batch).resolved();
+    if (session.hasResult(resolve.sequence())) {
+      return result(session, resolve.sequence(), batch).toResolved();
     }
     if (session.results() >= 2L * limits.maxResults()) {
       return new Result.Rejected(
@@ -245,39 +263,40 @@ public final class SessionTable {
           "session " + session.id + " holds " + session.results() + " results and tombstones",
           0);
     }
-    keep(session, resolve.sequence(), null, batch);
+    addResult(session, resolve.sequence(), null, batch);
     effects.changed(session.id, "abandoned", resolve.sequence(), batch);
     return new Result.Resolved(false, null, 0);
   }
 
   /**
-   * Ends sessions that are due, earliest first; drops no more once {@code limit} results are
-   * dropped, a session counting as one more.
+   * Removes expired sessions and their results, earliest expiry first. Stops once the command's
+   * limit of deleted results is reached, counting each session as one extra result.
    */
   public Result expire(Command.ExpireSessions command, Batch batch) {
-    int left = command.limit();
-    for (long id : due(batch, command.limit())) {
-      if (left <= 0 || batch.budget().isExhausted()) {
+    int remaining = command.limit();
+    for (long id : expiredIds(batch, command.limit())) {
+      if (remaining <= 0 || batch.budget().isExhausted()) {
         break;
       }
-      Session session = Objects.requireNonNull(find(id, batch), "an expiry without a session");
-      batch.budget().read(session.bytes); // what loading it costs, whether or not it was cached
+      Session session =
+          Objects.requireNonNull(find(id, batch), "expiry index refers to a missing session");
+      batch.budget().read(session.bytes); // cost of loading it, even if it was cached
       if (!session.header.ended()) {
-        end(session, "expired", batch);
+        endSession(session, "expired", batch);
       }
-      left -= 1 + drop(session, left, batch);
+      remaining -= 1 + drop(session, remaining, batch);
     }
     return new Result.Done();
   }
 
-  private static List<Long> due(Batch batch, int limit) {
+  private static List<Long> expiredIds(Batch batch, int limit) {
     var ids = new ArrayList<Long>();
     batch.scanPrefix(
         ColumnFamily.SESSION,
         Keyspace.SESSION_EXPIRIES,
         (key, value) -> {
-          if (Keyspace.first(key) <= batch.timeMs() && ids.size() < limit) {
-            ids.add(Keyspace.second(key));
+          if (Keyspace.firstNumber(key) <= batch.timeMs() && ids.size() < limit) {
+            ids.add(Keyspace.secondNumber(key));
             return true;
           }
           return false;
@@ -285,7 +304,7 @@ public final class SessionTable {
     return ids;
   }
 
-  private void end(Session session, String kind, Batch batch) {
+  private void endSession(Session session, String kind, Batch batch) {
     batch.delete(
         ColumnFamily.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
     session.header = session.header.endedAt(Math.min(session.header.expiresMs(), batch.timeMs()));
@@ -297,9 +316,12 @@ public final class SessionTable {
     effects.changed(session.id, kind, 0, batch);
   }
 
-  /** Drops results of an ended session, and the session with the last one. */
-  private int drop(Session session, int most, Batch batch) {
-    int dropped = dropResults(session, Long.MAX_VALUE, most, batch);
+  /**
+   * Deletes results of a closed or expired session, and deletes the session itself once no results
+   * remain. Returns the number of results deleted.
+   */
+  private int drop(Session session, int maxResults, Batch batch) {
+    int dropped = dropResults(session, Long.MAX_VALUE, maxResults, batch);
     if (session.results() == 0) {
       batch.delete(
           ColumnFamily.SESSION, Keyspace.sessionExpiry(session.header.expiresMs(), session.id));
@@ -311,12 +333,12 @@ public final class SessionTable {
 
   private void acknowledge(Session session, long upTo, Batch batch) {
     session.acknowledged = Math.max(session.acknowledged, upTo);
-    dropResults(session, session.acknowledged, DROPPED_PER_OPERATION, batch);
+    dropResults(session, session.acknowledged, MAX_DROPPED_PER_OPERATION, batch);
   }
 
-  private int dropResults(Session session, long upTo, int most, Batch batch) {
+  private int dropResults(Session session, long upTo, int maxResults, Batch batch) {
     int dropped = 0;
-    while (dropped < most) {
+    while (dropped < maxResults) {
       ResultRecord record = session.pollUpTo(upTo);
       if (record == null) {
         break;
@@ -328,7 +350,10 @@ public final class SessionTable {
     return dropped;
   }
 
-  /** Rewritten only when a 16th of its time has passed, not with every operation. */
+  /**
+   * Extends the session's expiry time. To avoid a write per operation, the expiry is updated only
+   * after 1/16 of the TTL has passed.
+   */
   private static void touch(Session session, Batch batch, SessionLimits limits) {
     if (session.header.expiresMs() - batch.timeMs() < limits.ttlMs()) {
       batch.delete(
@@ -365,20 +390,22 @@ public final class SessionTable {
   }
 
   /**
-   * Stores what the entry recorded, and forgets the sessions used longest ago when there are many.
+   * Stores the results of the current log entry, and evicts the least recently used sessions if the
+   * cache is over its limits.
    */
   public void endEntry(Batch batch) {
-    for (Session session : unfinished) {
+    for (Session session : dirtySessions) {
       Bytes key = Keyspace.sessionEntry(session.id, batch.index());
       List<Long> sequences = session.pending();
       Bytes record = session.takePending();
       session.add(ResultRecord.of(key, record, sequences, store(key, record, batch)));
     }
-    unfinished.clear();
+    dirtySessions.clear();
     lastReadKey = null;
     lastRead = null;
     var oldest = cache.values().iterator();
-    while ((cache.size() > CACHED_SESSIONS || cachedResults > CACHED_RESULTS) && oldest.hasNext()) {
+    while ((cache.size() > MAX_CACHED_SESSIONS || cachedResults > MAX_CACHED_RESULTS)
+        && oldest.hasNext()) {
       cachedResults -= oldest.next().results();
       oldest.remove();
     }

@@ -1,11 +1,11 @@
 /**
- * Sessions: exactly once for one client's operations. A session is opened by a logged entry; the
- * result of each of its operations is state, found again by (session, sequence) when the operation
- * comes a second time, whatever happened between.
+ * Client sessions, which provide exactly-once semantics. A session is opened by a log entry. The
+ * result of each operation is stored in the replicated state under (session ID, sequence number),
+ * so a retry receives the original result even after a failover or restart.
  *
- * <p>An operation is in one of these states: unknown, recorded (a result), abandoned (a tombstone:
- * it can never be applied), or at or below the mark up to which the client has acknowledged its
- * results: then nothing is known of it any more and it is refused.
+ * <p>An operation is in one of four states: unknown; recorded, with a result; abandoned, with a
+ * tombstone that prevents it from ever being applied; or acknowledged by the client. Once an
+ * operation is acknowledged, its result is discarded and retries are rejected.
  */
 @NullMarked
 package io.quorate.session;

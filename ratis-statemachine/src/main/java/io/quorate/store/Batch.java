@@ -14,16 +14,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one log entry writes, under construction; it reads its own writes over the latest state.
- * Each key is written once, however often the entry changed it.
+ * Collects the writes of one log entry. Reads see the batch's own writes on top of the latest
+ * state. Each key is written to the store once, however often the entry changed it.
  *
- * <p>For records of digested spaces it knows the hash that the record had before the entry, so that
- * the digest follows from the batch alone and no feature can forget it.
+ * <p>For column families covered by the state digest, the batch tracks the hash that each record
+ * had before the entry. The digest can therefore be updated from the batch alone, and no feature
+ * can forget to update it.
  *
- * <p>Only touched by the thread that applies.
+ * <p>Only used by the apply thread.
  */
 public final class Batch implements StateReader {
-  private static final List<ColumnFamily> SPACES = List.of(ColumnFamily.values());
+  private static final List<ColumnFamily> COLUMN_FAMILIES = List.of(ColumnFamily.values());
 
   private final RocksStore store;
   private final long term;
@@ -36,14 +37,14 @@ public final class Batch implements StateReader {
   private final WorkBudget budget = new WorkBudget();
   private @Nullable Deque<Runnable> undo;
 
-  private record Appended(ColumnFamily space, Bytes key, Bytes value) {}
+  private record Appended(ColumnFamily columnFamily, Bytes key, Bytes value) {}
 
   /**
-   * An empty batch for the entry at (term, index).
+   * Creates an empty batch for the log entry at the given term and index.
    *
-   * @param timeMs cluster time of the entry
-   * @param wallMs wall time of the entry's proposer
-   * @param hasher of the applying thread
+   * @param timeMs the cluster time of the entry
+   * @param wallMs the wall-clock time of the node that proposed the entry
+   * @param hasher the apply thread's hasher
    */
   public Batch(
       RocksStore store, long term, long index, long timeMs, long wallMs, RecordHasher hasher) {
@@ -53,7 +54,7 @@ public final class Batch implements StateReader {
     this.timeMs = timeMs;
     this.wallMs = wallMs;
     this.hasher = hasher;
-    SPACES.forEach(space -> slots.put(space, new BatchIndex()));
+    COLUMN_FAMILIES.forEach(columnFamily -> slots.put(columnFamily, new BatchIndex()));
   }
 
   public long term() {
@@ -81,100 +82,109 @@ public final class Batch implements StateReader {
     return budget;
   }
 
-  /** Sessions are read only on a cache miss, which differs between nodes and so must not count. */
-  private void countRead(ColumnFamily space, Bytes key, int valueBytes) {
-    if (space != ColumnFamily.SESSION) {
+  /**
+   * Charges a read to the work budget. Session reads are exempt, because they happen only on cache
+   * misses, which differ between nodes.
+   */
+  private void countRead(ColumnFamily columnFamily, Bytes key, int valueBytes) {
+    if (columnFamily != ColumnFamily.SESSION) {
       budget.read(key.size() + valueBytes);
     }
   }
 
   @Override
-  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
-    Bytes value = find(space, key);
-    countRead(space, key, value == null ? 0 : value.size());
+  public @Nullable Bytes get(ColumnFamily columnFamily, Bytes key) {
+    Bytes value = find(columnFamily, key);
+    countRead(columnFamily, key, value == null ? 0 : value.size());
     return value;
   }
 
-  private @Nullable Bytes find(ColumnFamily space, Bytes key) {
-    Slot slot = slots(space).find(key);
+  private @Nullable Bytes find(ColumnFamily columnFamily, Bytes key) {
+    Slot slot = slots(columnFamily).find(key);
     if (slot != null && slot.written) {
       return slot.value;
     }
-    Bytes value = store.get(space, key);
-    if (space.digested()) {
-      setBase(slots(space).of(key), space, key, value);
+    Bytes value = store.get(columnFamily, key);
+    if (columnFamily.digested()) {
+      setBase(slots(columnFamily).getOrCreate(key), columnFamily, key, value);
     }
     return value;
   }
 
   @Override
-  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
-    var all = slots(space).inOrder();
-    var mine =
-        (end.isEmpty() ? all.tailMap(start, true) : all.subMap(start, true, end, false))
+  public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    var sorted = slots(columnFamily).sorted();
+    var pendingWrites =
+        (end.isEmpty() ? sorted.tailMap(start, true) : sorted.subMap(start, true, end, false))
             .entrySet()
             .iterator();
-    var merge = new Merge(space, mine, visitor);
-    store.scan(space, start, end, merge);
-    merge.rest();
+    var merge = new MergingVisitor(columnFamily, pendingWrites, visitor);
+    store.scan(columnFamily, start, end, merge);
+    merge.visitRemaining();
   }
 
-  /** Sees the records on disk and puts the batch's own before, instead of and between them. */
-  private final class Merge implements Visitor {
-    private final ColumnFamily space;
-    private final Iterator<Map.Entry<Bytes, Slot>> mine;
+  /**
+   * Merges the batch's own writes into a scan of the store, in key order. A write in the batch
+   * overrides the stored record.
+   */
+  private final class MergingVisitor implements Visitor {
+    private final ColumnFamily columnFamily;
+    private final Iterator<Map.Entry<Bytes, Slot>> pendingWrites;
     private final Visitor visitor;
     private Map.@Nullable Entry<Bytes, Slot> next;
     private boolean stopped;
 
-    Merge(ColumnFamily space, Iterator<Map.Entry<Bytes, Slot>> mine, Visitor visitor) {
-      this.space = space;
-      this.mine = mine;
+    MergingVisitor(
+        ColumnFamily columnFamily,
+        Iterator<Map.Entry<Bytes, Slot>> pendingWrites,
+        Visitor visitor) {
+      this.columnFamily = columnFamily;
+      this.pendingWrites = pendingWrites;
       this.visitor = visitor;
       advance();
     }
 
     private void advance() {
       next = null;
-      while (next == null && mine.hasNext()) {
-        var candidate = mine.next();
+      while (next == null && pendingWrites.hasNext()) {
+        var candidate = pendingWrites.next();
         next = candidate.getValue().written ? candidate : null;
       }
     }
 
-    private boolean visitMine(Map.Entry<Bytes, Slot> entry) {
+    private boolean visitPending(Map.Entry<Bytes, Slot> entry) {
       advance();
       Bytes value = entry.getValue().value;
-      countRead(space, entry.getKey(), value == null ? 0 : value.size());
-      stopped = value != null && !visitor.visit(entry.getKey(), new Held(value));
+      countRead(columnFamily, entry.getKey(), value == null ? 0 : value.size());
+      stopped = value != null && !visitor.visit(entry.getKey(), new InMemoryValue(value));
       return !stopped;
     }
 
     @Override
     public boolean visit(Bytes key, Value value) {
-      var own = next;
-      while (own != null && own.getKey().compareTo(key) < 0) {
-        if (!visitMine(own)) {
+      var pending = next;
+      while (pending != null && pending.getKey().compareTo(key) < 0) {
+        if (!visitPending(pending)) {
           return false;
         }
-        own = next;
+        pending = next;
       }
-      countRead(space, key, value.size());
-      if (own != null && own.getKey().equals(key)) {
-        return visitMine(own);
+      countRead(columnFamily, key, value.size());
+      if (pending != null && pending.getKey().equals(key)) {
+        return visitPending(pending);
       }
       stopped = !visitor.visit(key, value);
       return !stopped;
     }
 
-    void rest() {
-      for (var own = next; own != null && !stopped; own = next) {
-        visitMine(own);
+    void visitRemaining() {
+      for (var pending = next; pending != null && !stopped; pending = next) {
+        visitPending(pending);
       }
     }
   }
 
-  private record Held(Bytes bytes) implements Value {
+  private record InMemoryValue(Bytes bytes) implements Value {
     @Override
     public int size() {
       return bytes.size();
@@ -186,61 +196,77 @@ public final class Batch implements StateReader {
     }
   }
 
-  public void put(ColumnFamily space, Bytes key, Bytes value) {
-    write(slot(space, key), value, null);
-  }
-
-  /** Of a key that is known not to exist before this entry. */
-  public void putNew(ColumnFamily space, Bytes key, Bytes value) {
-    write(slotWithBase(space, key, null), value, null);
-  }
-
-  /** The same of a record whose hash is known. */
-  public void putNew(ColumnFamily space, Bytes key, Bytes value, Hash128 hash) {
-    write(slotWithBase(space, key, null), value, hash);
+  public void put(ColumnFamily columnFamily, Bytes key, Bytes value) {
+    write(slot(columnFamily, key), value, null);
   }
 
   /**
-   * Of a key that is new, and that the entry neither reads nor writes again. Not in digested spaces
-   * and never taken back; does not show in this batch's own reads.
+   * Writes a key that is known not to have existed before this entry, which avoids reading its old
+   * value.
    */
-  public void append(ColumnFamily space, Bytes key, Bytes value) {
-    if (space.digested()) {
-      throw new IllegalArgumentException(space + ": the digest needs every record");
+  public void putNew(ColumnFamily columnFamily, Bytes key, Bytes value) {
+    write(slotWithBase(columnFamily, key, null), value, null);
+  }
+
+  /**
+   * Writes a key that is known not to have existed before this entry, using a precomputed record
+   * hash.
+   */
+  public void putNew(ColumnFamily columnFamily, Bytes key, Bytes value, Hash128 hash) {
+    write(slotWithBase(columnFamily, key, null), value, hash);
+  }
+
+  /**
+   * Writes a new key that the entry will not read or write again. The write cannot be rolled back
+   * and is not visible to this batch's reads. Not allowed in column families covered by the digest.
+   */
+  public void append(ColumnFamily columnFamily, Bytes key, Bytes value) {
+    if (columnFamily.digested()) {
+      throw new IllegalArgumentException(
+          columnFamily + ": cannot append to a column family that is covered by the digest");
     }
-    appended.add(new Appended(space, key, value));
+    appended.add(new Appended(columnFamily, key, value));
   }
 
-  /** Tells the hash that the record had before this entry, which need not be read then. */
-  public void setBase(ColumnFamily space, Bytes key, Hash128 hash) {
-    slotWithBase(space, key, hash);
+  /**
+   * Supplies the hash that a record had before this entry, so that the record does not have to be
+   * read.
+   */
+  public void setBase(ColumnFamily columnFamily, Bytes key, Hash128 hash) {
+    slotWithBase(columnFamily, key, hash);
   }
 
-  /** True when {@link #get} answers what the entry itself wrote. */
-  public boolean hasWritten(ColumnFamily space, Bytes key) {
-    Slot slot = slots(space).find(key);
+  /**
+   * Returns whether this entry has written or deleted the key, in which case {@link #get} does not
+   * read the store.
+   */
+  public boolean hasWritten(ColumnFamily columnFamily, Bytes key) {
+    Slot slot = slots(columnFamily).find(key);
     return slot != null && slot.written;
   }
 
-  public void delete(ColumnFamily space, Bytes key) {
-    write(slot(space, key), null, null);
+  public void delete(ColumnFamily columnFamily, Bytes key) {
+    write(slot(columnFamily, key), null, null);
   }
 
-  /** Of a record whose hash is known, unless this entry has changed it already. */
-  public void delete(ColumnFamily space, Bytes key, Hash128 hash) {
-    write(slotWithBase(space, key, hash), null, null);
+  /**
+   * Deletes a record whose hash is known. The hash is ignored if this entry has already changed the
+   * record.
+   */
+  public void delete(ColumnFamily columnFamily, Bytes key, Hash128 hash) {
+    write(slotWithBase(columnFamily, key, hash), null, null);
   }
 
-  private Slot slot(ColumnFamily space, Bytes key) {
-    Slot slot = slots(space).of(key);
-    if (space.digested() && !slot.baseKnown) {
-      setBase(slot, space, key, store.get(space, key));
+  private Slot slot(ColumnFamily columnFamily, Bytes key) {
+    Slot slot = slots(columnFamily).getOrCreate(key);
+    if (columnFamily.digested() && !slot.baseKnown) {
+      setBase(slot, columnFamily, key, store.get(columnFamily, key));
     }
     return slot;
   }
 
-  private Slot slotWithBase(ColumnFamily space, Bytes key, @Nullable Hash128 base) {
-    Slot slot = slots(space).of(key);
+  private Slot slotWithBase(ColumnFamily columnFamily, Bytes key, @Nullable Hash128 base) {
+    Slot slot = slots(columnFamily).getOrCreate(key);
     if (!slot.baseKnown) {
       slot.baseKnown = true;
       slot.base = base;
@@ -248,10 +274,10 @@ public final class Batch implements StateReader {
     return slot;
   }
 
-  private void setBase(Slot slot, ColumnFamily space, Bytes key, @Nullable Bytes value) {
+  private void setBase(Slot slot, ColumnFamily columnFamily, Bytes key, @Nullable Bytes value) {
     if (!slot.baseKnown) {
       slot.baseKnown = true;
-      slot.base = value == null ? null : hasher.of(space, key, value);
+      slot.base = value == null ? null : hasher.of(columnFamily, key, value);
     }
   }
 
@@ -274,29 +300,29 @@ public final class Batch implements StateReader {
   }
 
   /**
-   * From here on everything can be taken back, until {@link #keep} or {@link #rollBack}. Does not
-   * nest.
+   * Starts a savepoint. Later writes can be undone until {@link #releaseSavepoint} or {@link
+   * #rollBack} is called. Savepoints cannot be nested.
    */
-  public void begin() {
+  public void setSavepoint() {
     if (undo != null) {
-      throw new IllegalStateException("a scope is open already");
+      throw new IllegalStateException("a savepoint is already active");
     }
     undo = new ArrayDeque<>();
   }
 
-  public void keep() {
+  public void releaseSavepoint() {
     undo = null;
   }
 
   public void rollBack() {
-    Deque<Runnable> steps = Objects.requireNonNull(undo, "no scope is open");
+    Deque<Runnable> steps = Objects.requireNonNull(undo, "no savepoint is active");
     undo = null;
     steps.forEach(Runnable::run);
   }
 
   /**
-   * Something outside the batch that must be taken back with it; does nothing when no scope is
-   * open.
+   * Registers an action that undoes a change outside the batch if the current savepoint is rolled
+   * back. Does nothing if no savepoint is active.
    */
   public void onRollBack(Runnable step) {
     if (undo != null) {
@@ -304,52 +330,55 @@ public final class Batch implements StateReader {
     }
   }
 
-  /** Sees what became of a record; null = it was deleted. */
+  /** Receives the final value of a written record, or null if the record was deleted. */
   @FunctionalInterface
   public interface WriteVisitor {
     void visit(Bytes key, @Nullable Bytes value);
   }
 
-  /** Visits every record of the space that the entry wrote. */
-  public void written(ColumnFamily space, WriteVisitor visitor) {
-    for (Slot slot : slots(space).all()) {
+  /** Visits every record that the entry wrote in the given column family. */
+  public void forEachWrite(ColumnFamily columnFamily, WriteVisitor visitor) {
+    for (Slot slot : slots(columnFamily).all()) {
       if (slot.written) {
         visitor.visit(slot.key, slot.value);
       }
     }
   }
 
-  /** Sees what became of a digested record; a null hash means that there was or is none. */
+  /**
+   * Receives the hashes of a record before and after the entry. A null hash means that the record
+   * did not exist at that point.
+   */
   @FunctionalInterface
   public interface DigestVisitor {
     void visit(Bytes key, @Nullable Hash128 before, @Nullable Hash128 after);
   }
 
-  /** Visits every digested record that the entry wrote. */
-  public void digested(DigestVisitor visitor) {
-    for (ColumnFamily space : SPACES) {
-      if (!space.digested()) {
+  /** Visits every record that the entry wrote in the column families covered by the digest. */
+  public void forEachDigestChange(DigestVisitor visitor) {
+    for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
+      if (!columnFamily.digested()) {
         continue;
       }
-      for (Slot slot : slots(space).all()) {
-        if (slot.written && !slot.isNothing()) {
-          visitor.visit(slot.key, slot.base, hash(space, slot));
+      for (Slot slot : slots(columnFamily).all()) {
+        if (slot.written && !slot.isNoOp()) {
+          visitor.visit(slot.key, slot.base, hash(columnFamily, slot));
         }
       }
     }
   }
 
-  private @Nullable Hash128 hash(ColumnFamily space, Slot slot) {
+  private @Nullable Hash128 hash(ColumnFamily columnFamily, Slot slot) {
     Bytes value = slot.value;
     if (value == null || slot.hash != null) {
       return slot.hash;
     }
-    return hasher.of(space, slot.key, value);
+    return hasher.of(columnFamily, slot.key, value);
   }
 
-  /** True when the entry wrote a key with this prefix. */
-  public boolean wrote(ColumnFamily space, Bytes prefix) {
-    for (Slot slot : slots(space).all()) {
+  /** Returns whether the entry wrote a key with the given prefix. */
+  public boolean hasWrittenPrefix(ColumnFamily columnFamily, Bytes prefix) {
+    for (Slot slot : slots(columnFamily).all()) {
       if (slot.written && slot.key.startsWith(prefix)) {
         return true;
       }
@@ -357,41 +386,43 @@ public final class Batch implements StateReader {
     return false;
   }
 
-  /** So many records that it is better written alone. */
+  /**
+   * Returns whether the batch has so many records that it should be written to RocksDB on its own.
+   */
   boolean isLarge() {
     int records = appended.size();
-    for (BatchIndex each : slots.values()) {
-      records += each.all().size();
+    for (BatchIndex batchIndex : slots.values()) {
+      records += batchIndex.all().size();
     }
-    return records > WriteBuffer.MOST_RECORDS;
+    return records > WriteBuffer.MAX_RECORDS;
   }
 
   /**
-   * Nothing may be written here afterwards.
+   * Transfers all writes to the write buffer. The batch must not be modified afterward.
    *
-   * @return bytes of keys and values
+   * @return the total size of the keys and values, in bytes
    */
-  long moveTo(WriteBuffer backlog) {
-    long before = backlog.bytes();
-    for (ColumnFamily space : SPACES) {
-      for (Slot slot : slots(space).all()) {
-        if (slot.written && !slot.isNothing()) {
+  long moveTo(WriteBuffer buffer) {
+    long before = buffer.bytes();
+    for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
+      for (Slot slot : slots(columnFamily).all()) {
+        if (slot.written && !slot.isNoOp()) {
           Bytes value = slot.value;
           if (value == null) {
-            backlog.delete(space, slot.key);
+            buffer.delete(columnFamily, slot.key);
           } else {
-            backlog.put(space, slot.key, value);
+            buffer.put(columnFamily, slot.key, value);
           }
         }
       }
     }
-    for (Appended each : appended) {
-      backlog.append(each.space, each.key, each.value);
+    for (Appended record : appended) {
+      buffer.append(record.columnFamily, record.key, record.value);
     }
-    return backlog.bytes() - before;
+    return buffer.bytes() - before;
   }
 
-  private BatchIndex slots(ColumnFamily space) {
-    return Objects.requireNonNull(slots.get(space));
+  private BatchIndex slots(ColumnFamily columnFamily) {
+    return Objects.requireNonNull(slots.get(columnFamily));
   }
 }

@@ -9,33 +9,37 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of one space that an entry has read or written. Found by hash, because an entry finds
- * hundreds and scans almost never; in order only for who scans.
+ * Tracks the keys that a log entry has read or written in one column family. Lookups use a hash
+ * map, because an entry does hundreds of lookups and rarely scans. A sorted view is built only when
+ * a scan needs it.
  */
 final class BatchIndex {
   private final Map<Bytes, Slot> byKey = new LinkedHashMap<>();
 
   /**
-   * Null until somebody wants the order; kept from then on, because an entry may scan once for each
-   * lease that it ends. Who scans does not write meanwhile.
+   * The sorted view, or null until the first scan. Once built, it is kept up to date, because an
+   * entry may scan once for every lease that it removes. The caller must not write during a scan.
    */
-  private @Nullable NavigableMap<Bytes, Slot> inOrder;
+  private @Nullable NavigableMap<Bytes, Slot> sorted;
 
   /** A key that the entry has read or written. */
   static final class Slot {
     final Bytes key;
     boolean baseKnown;
-    @Nullable Hash128 base; // hash of the record before the entry; null = there was none
+    @Nullable Hash128 base; // hash before the entry; null if absent
     boolean written;
-    @Nullable Bytes value; // null = deleted; means nothing unless written
-    @Nullable Hash128 hash; // of the value, where it is known already
+    @Nullable Bytes value; // null if deleted; valid only if written
+    @Nullable Hash128 hash; // hash of the value, if already known
 
     private Slot(Bytes key) {
       this.key = key;
     }
 
-    /** Nobody outside the entry would notice: it was not there before, and is not afterwards. */
-    boolean isNothing() {
+    /**
+     * Returns whether the write has no net effect, because the key did not exist before the entry
+     * and does not exist after it.
+     */
+    boolean isNoOp() {
       return written && value == null && baseKnown && base == null;
     }
   }
@@ -44,28 +48,28 @@ final class BatchIndex {
     return byKey.get(key);
   }
 
-  Slot of(Bytes key) {
+  Slot getOrCreate(Bytes key) {
     Slot slot = byKey.get(key);
     if (slot == null) {
       slot = new Slot(key);
       byKey.put(key, slot);
-      if (inOrder != null) {
-        inOrder.put(key, slot);
+      if (sorted != null) {
+        sorted.put(key, slot);
       }
     }
     return slot;
   }
 
-  /** As the entry came to them. */
+  /** Returns all slots in the order in which the entry first accessed them. */
   Collection<Slot> all() {
     return byKey.values();
   }
 
-  NavigableMap<Bytes, Slot> inOrder() {
-    NavigableMap<Bytes, Slot> order = inOrder;
+  NavigableMap<Bytes, Slot> sorted() {
+    NavigableMap<Bytes, Slot> order = sorted;
     if (order == null) {
       order = new TreeMap<>(byKey);
-      inOrder = order;
+      sorted = order;
     }
     return order;
   }

@@ -11,37 +11,39 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A folder that holds a whole state: hard links to the files of a database, and a manifest that
- * says which they are, how long, and their CRC32C. The manifest is text:
+ * A directory that contains a complete copy of the state: hard links to the database files, and a
+ * manifest that lists their names, sizes and CRC32C checksums. The manifest is a text file:
  *
  * <pre>
  * quorate-checkpoint 1
  * applied 3 812
  * file 000012.sst 48211 9f3c0a11
  * …
- * crc32c 1d00af37                       of all lines before
+ * crc32c 1d00af37                       checksum of all preceding lines
  * </pre>
  *
- * @param directory where the files are
- * @param applied the position of the state
- * @param files sorted by name, without the manifest
+ * @param directory the directory that contains the files
+ * @param applied the log position of the state
+ * @param files the files sorted by name, excluding the manifest
  */
 public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile> files) {
-  /** The manifest's own name in the folder. */
+  /** The file name of the manifest. */
   public static final String MANIFEST = "checkpoint.manifest";
 
   private static final int FORMAT = 1;
 
-  /** A file of a checkpoint, in the folder itself. */
+  /** The manifest entry for one file, which must be directly inside the checkpoint directory. */
   public record CheckpointFile(String name, long sizeBytes, int crc32c) {
     public CheckpointFile {
       if (!name.matches("[A-Za-z0-9][A-Za-z0-9_.-]*")) {
         throw new CorruptStateException(
-            "a checkpoint names a file \"" + name + "\", which is not a plain name");
+            "checkpoint contains invalid file name \""
+                + name
+                + "\"; expected a plain name without a path");
       }
     }
 
-    void requireSame(Path path, int foundCrc32c) {
+    void checkCrc32c(Path path, int foundCrc32c) {
       if (foundCrc32c != crc32c) {
         throw new CorruptStateException(
             "%s has CRC32C %x; expected %x".formatted(path, foundCrc32c, crc32c));
@@ -58,12 +60,12 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
   }
 
   /**
-   * Takes a checkpoint of what the store holds now; what is in memory is flushed for it. The folder
-   * must not exist.
+   * Creates a checkpoint of the store's current contents, flushing in-memory data first. The
+   * directory must not exist.
    */
-  public static Checkpoint take(RocksStore store, Path directory) {
+  public static Checkpoint create(RocksStore store, Path directory) {
     store.linkFiles(directory);
-    // Asked of the copy itself: the store may have gone on meanwhile.
+    // Read the position from the copy, because the store may have advanced since.
     TermIndex applied;
     try (RocksStore copy = RocksStore.openReadOnly(directory)) {
       applied = Position.read(copy.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();
@@ -107,10 +109,10 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
   }
 
   /**
-   * Reads the manifest, not the files.
+   * Reads a checkpoint's manifest without verifying the files.
    *
-   * @throws CorruptStateException it is missing or damaged
-   * @throws UnknownFormatException a newer program wrote it
+   * @throws CorruptStateException if the manifest is missing or corrupt
+   * @throws UnknownFormatException if the manifest was written by a newer version
    */
   public static Checkpoint read(Path directory) {
     Path manifest = directory.resolve(MANIFEST);
@@ -118,7 +120,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
     try {
       if (Files.notExists(manifest)) {
         throw new CorruptStateException(
-            manifest + " is missing: not a checkpoint, or not all of it");
+            manifest + " is missing: the directory is not a complete checkpoint");
       }
       text = Files.readString(manifest);
     } catch (IOException e) {
@@ -140,27 +142,29 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
     TermIndex applied = TermIndex.NONE;
     var files = new ArrayList<CheckpointFile>();
     for (String line : text.substring(0, end).lines().skip(1).toList()) {
-      List<String> words = List.of(line.split(" ", -1));
-      switch (words.getFirst()) {
+      List<String> tokens = List.of(line.split(" ", -1));
+      switch (tokens.getFirst()) {
         case "applied" ->
-            applied = new TermIndex(Long.parseLong(words.get(1)), Long.parseLong(words.get(2)));
+            applied = new TermIndex(Long.parseLong(tokens.get(1)), Long.parseLong(tokens.get(2)));
         case "file" ->
             files.add(
                 new CheckpointFile(
-                    words.get(1),
-                    Long.parseLong(words.get(2)),
-                    Integer.parseUnsignedInt(words.get(3), 16)));
+                    tokens.get(1),
+                    Long.parseLong(tokens.get(2)),
+                    Integer.parseUnsignedInt(tokens.get(3), 16)));
         default ->
-            throw new CorruptStateException(manifest + " has a line that says \"" + line + "\"");
+            throw new CorruptStateException(
+                manifest + " contains an unrecognized line: \"" + line + "\"");
       }
     }
     return new Checkpoint(directory, applied, files);
   }
 
   /**
-   * Reads every file and compares.
+   * Verifies the size and checksum of every file against the manifest.
    *
-   * @throws CorruptStateException naming the first file that is missing or differs
+   * @throws CorruptStateException if a file is missing or differs; the message names the first such
+   *     file
    */
   public void verify() {
     for (CheckpointFile file : files) {
@@ -173,14 +177,14 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
           throw new CorruptStateException(
               path + " has " + Files.size(path) + " bytes; expected " + file.sizeBytes());
         }
-        file.requireSame(path, crc32c(path));
+        file.checkCrc32c(path, crc32c(path));
       } catch (IOException e) {
         throw StorageErrors.of("reading " + path, e);
       }
     }
   }
 
-  /** Of the whole content. */
+  /** Returns the CRC32C checksum of a file's contents. */
   public static int crc32c(Path file) throws IOException {
     var crc = new CRC32C();
     var buffer = new byte[256 * 1024];

@@ -2,7 +2,10 @@ package io.quorate.store;
 
 import java.nio.charset.StandardCharsets;
 
-/** A column family: one kind of record. {@link Keyspace} has the layout of each. */
+/**
+ * The RocksDB column families, one for each kind of record. {@link Keyspace} documents their
+ * layouts. The constant names are sent between nodes during a scrub, and must not change.
+ */
 public enum ColumnFamily {
   KV(1, "kv", true),
   LEASE(2, "lease", true),
@@ -14,7 +17,10 @@ public enum ColumnFamily {
   DOCUMENT(8, "document", true),
   VECTOR(9, "vector", true);
 
-  /** Part of every hash of its records, so it never changes. */
+  /**
+   * A tag that is included in the hash of every record in this column family, and therefore must
+   * never change.
+   */
   private final byte tag;
 
   private final String family;
@@ -26,7 +32,7 @@ public enum ColumnFamily {
     this.digested = digested;
   }
 
-  /** Its records count in the state digest. */
+  /** Returns whether the records of this column family are covered by the state digest. */
   public boolean digested() {
     return digested;
   }

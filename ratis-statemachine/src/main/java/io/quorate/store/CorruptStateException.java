@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes on disk are not what was written. The node must stop serving them and fetch its state
- * anew.
+ * Thrown when the data on disk differs from what was written. The node must stop serving and fetch
+ * a new copy of the state.
  */
 public final class CorruptStateException extends StorageException {
   private static final long serialVersionUID = 1;
@@ -26,7 +26,7 @@ public final class CorruptStateException extends StorageException {
     this.file = fileIn(message);
   }
 
-  /** Name of the damaged file, when the storage said which. */
+  /** Returns the name of the corrupt file, if the storage error identified one. */
   public Optional<String> file() {
     return Optional.ofNullable(file);
   }

@@ -4,20 +4,21 @@ import io.quorate.command.Bytes;
 import java.util.TreeMap;
 
 /**
- * The last versions of the records that an entry deleted. One that is created again <em>within the
- * same entry</em> goes on counting: several operations share the entry's index, and (create index,
- * version) must name one record.
+ * Remembers the last versions of the records that one log entry deleted. A record that is recreated
+ * <em>within the same entry</em> continues from its old version. This is needed because all
+ * operations of an entry share its index, and the pair (create index, version) must be unique for a
+ * key.
  */
 public final class DeletedVersions {
   private final Batch batch;
   private final TreeMap<Bytes, Long> versions = new TreeMap<>();
 
-  /** Of this entry. */
+  /** Creates an empty instance for the log entry that the given batch belongs to. */
   public DeletedVersions(Batch batch) {
     this.batch = batch;
   }
 
-  /** 0 when the entry has not deleted it. */
+  /** Returns the version at which this entry deleted the record, or 0 if it has not deleted it. */
   public long of(Bytes key) {
     return versions.getOrDefault(key, 0L);
   }

@@ -13,13 +13,16 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** File operations that a power cut cannot undo: each has reached the disk when it returns. */
+/**
+ * File operations that survive a power failure. Unless documented otherwise, each one is durable
+ * when it returns.
+ */
 public final class DurableFiles {
   private DurableFiles() {}
 
   /**
-   * Replaces the file as a whole: whoever reads it, after whatever crash, finds the old content or
-   * the new.
+   * Replaces a file atomically. Even after a crash, a reader sees either the old content or the new
+   * content.
    */
   public static void replace(Path file, byte[] content) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".new");
@@ -35,7 +38,7 @@ public final class DurableFiles {
     rename(temporary, file);
   }
 
-  /** Writes the whole buffer at the channel's position; not durable by itself. */
+  /** Writes the entire buffer at the channel's position. Does not fsync. */
   public static void writeFully(FileChannel channel, ByteBuffer buffer) throws IOException {
     while (buffer.hasRemaining()) {
       channel.write(buffer);
@@ -70,8 +73,9 @@ public final class DurableFiles {
   }
 
   /**
-   * Moves within one file system, beside what an earlier attempt left if need be; nothing happens
-   * when there is nothing to move.
+   * Moves a file or directory within one file system, or does nothing if it does not exist. If the
+   * target exists, for example from an earlier attempt, a numeric suffix is added to the target
+   * name.
    */
   public static void moveIfPresent(Path from, Path to) throws IOException {
     if (!Files.exists(from)) {
@@ -95,7 +99,10 @@ public final class DurableFiles {
     sync(parent);
   }
 
-  /** The files of the directory, then its names: those created, renamed and deleted so far. */
+  /**
+   * Fsyncs every file in a directory and then the directory itself, which makes earlier creations,
+   * renames and deletions durable.
+   */
   public static void syncAll(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       for (Path file : files.toList()) {
@@ -105,18 +112,15 @@ public final class DurableFiles {
     sync(directory);
   }
 
-  /** A file's content, or the names in a directory. */
+  /** Fsyncs a file or a directory. */
   public static void sync(Path path) throws IOException {
-    // A directory can be opened for reading only, which is enough.
+    // A directory can only be opened for reading, which is sufficient for fsync.
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       channel.force(true);
     }
   }
 
-  /**
-   * Deletes a directory with all that is in it; nothing happens when it is absent. Not durable by
-   * itself.
-   */
+  /** Deletes a directory recursively, or does nothing if it does not exist. Does not fsync. */
   public static void deleteTree(Path root) throws IOException {
     if (!Files.exists(root)) {
       return;

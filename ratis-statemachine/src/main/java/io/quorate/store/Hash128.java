@@ -9,7 +9,7 @@ public record Hash128(long high, long low) {
 
   public static final Hash128 ZERO = new Hash128(0, 0);
 
-  /** Any, but the same everywhere. */
+  /** An arbitrary order that is the same on every node. */
   public static final Comparator<Hash128> ORDER =
       Comparator.comparingLong(Hash128::high).thenComparingLong(Hash128::low);
 
@@ -28,7 +28,7 @@ public record Hash128(long high, long low) {
     return new Hash128(Longs.get(from, offset), Longs.get(from, offset + 8));
   }
 
-  /** As {@link #read} takes them. */
+  /** Returns the 16-byte big-endian encoding that {@link #read} accepts. */
   public byte[] bytes() {
     byte[] bytes = new byte[BYTES];
     write(bytes, 0);
@@ -40,7 +40,7 @@ public record Hash128(long high, long low) {
     Longs.put(to, offset + 8, low);
   }
 
-  /** 32 hex digits. */
+  /** Returns the value as 32 hex digits. */
   @Override
   public String toString() {
     return HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);

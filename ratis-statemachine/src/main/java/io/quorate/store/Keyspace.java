@@ -5,45 +5,46 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What lies where. Numbers are big endian, so that bytes sort as numbers do; times are cluster time
- * in ms.
+ * Defines the layout of keys and values in each column family. Numbers are big-endian, so that byte
+ * order matches numeric order. Times are cluster time in milliseconds. The number after a colon is
+ * a size in bytes.
  *
  * <pre>
  * kv       user key                       → hash:16 version:8 createIndex:8 modifyIndex:8 leaseId:8 value
  * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8
- *          'k' leaseId:8 user key         → (empty)          the lease's keys
- *          'e' expires:8 leaseId:8        → (empty)          leases by time
+ *          'k' leaseId:8 user key         → (empty)          keys attached to the lease
+ *          'e' expires:8 leaseId:8        → (empty)          leases by expiration time
  * session  'h' sessionId:8                → expires:8 opened:8 acknowledged:8 ended:1 client
- *          'i' sessionId:8 index:8        → what entry index gave the session: see ResultRecord
- *          'r' sessionId:8 sequence:8     → the same of one operation, by an entry of version 1
- *          'e' expires:8 sessionId:8      → (empty)          sessions by time
- * change   counter:8                      → Changes of log.proto, whose last one has this counter; in format 1 one Change
- * digest   row:1                          → 16 buckets of 16 bytes, row 0 to 15
- * cluster  'n' node id                    → RegisterNode of log.proto
- *          'r' node id                    → index:8 at which it was removed
- *          'x' index:8 ordinal:2          → RecordElection of log.proto
+ *          'i' sessionId:8 index:8        → the session's results from one log entry; see ResultRecord
+ *          'r' sessionId:8 sequence:8     → the result of one operation, written by version 1 entries
+ *          'e' expires:8 sessionId:8      → (empty)          sessions by expiration time
+ * change   counter:8                      → Changes (log.proto), keyed by the last change's counter; a single Change in format 1
+ * digest   row:1                          → 16 buckets of 16 bytes, for rows 0 to 15
+ * cluster  'n' node id                    → RegisterNode (log.proto)
+ *          'r' node id                    → index:8 at which the node was removed
+ *          'x' index:8 ordinal:2          → RecordElection (log.proto)
  *          't' epoch:8 term:8             → first index:8
- *          's'                            → Configure of log.proto, without zeros
- * meta     'f'                            → format version of all this:4
+ *          's'                            → Configure (log.proto), with no zero fields
+ * meta     'f'                            → disk format version:4
  *          'a'                            → applied term:8 index:8 time:8
- *          'v'                            → newest version of the entries that were applied:4
+ *          'v'                            → highest applied log entry version:4
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
  *          'm' index:8                    → digest root:16
- * document 'c' name                       → collection:8 Collection of document.proto
- *          'g' collection:8               → where its deletion stopped; it was dropped, and some of it is still there
- *          'n' collection:8               → documents:8      how many it has
+ * document 'c' name                       → collection:8 Collection (document.proto)
+ *          'g' collection:8               → deletion cursor of a dropped collection that still has records
+ *          'n' collection:8               → document count:8
  *          'd' collection:8 id            → version:8 createIndex:8 modifyIndex:8 hashOfVectorRecord:16 hashOfVector:16 metadata
- *          'v' collection:8 hashOfVector:16 id → (empty)     who has this vector
- *          'i' collection:8 field:1 kind:1 value id → id     documents by an indexed field
- * vector   collection:8 id                → numbers of 4 bytes, little endian
+ *          'v' collection:8 hashOfVector:16 id → (empty)     documents by vector hash
+ *          'i' collection:8 field:1 kind:1 value id → id     documents by indexed field
+ * vector   collection:8 id                → 4-byte floats, little-endian
  * </pre>
  */
 public final class Keyspace {
   /**
-   * Of everything in this database. Raise it with every change that an older program cannot read,
-   * and migrate on open.
+   * The version of the on-disk format. Increment it for every change that an older release cannot
+   * read, and migrate the data when the database is opened.
    */
   public static final int FORMAT = 3;
 
@@ -72,16 +73,16 @@ public final class Keyspace {
     return key('h', leaseId);
   }
 
-  /** Prefix of the lease's keys. */
+  /** Returns the prefix of the records that list the keys attached to a lease. */
   public static Bytes leaseKeys(long leaseId) {
     return key('k', leaseId);
   }
 
   public static Bytes leaseKey(long leaseId, Bytes userKey) {
-    return leaseKeys(leaseId).plus(userKey);
+    return leaseKeys(leaseId).concat(userKey);
   }
 
-  /** The user key of a key made by {@link #leaseKey}. */
+  /** Extracts the user key from a key built by {@link #leaseKey}. */
   public static Bytes userKey(Bytes leaseKey) {
     return leaseKey.from(9);
   }
@@ -94,7 +95,7 @@ public final class Keyspace {
     return key('h', sessionId);
   }
 
-  /** Prefix of the session's results. */
+  /** Returns the prefix of a session's per-operation result records. */
   public static Bytes sessionResults(long sessionId) {
     return key('r', sessionId);
   }
@@ -103,12 +104,12 @@ public final class Keyspace {
     return key('r', sessionId, sequence);
   }
 
-  /** Whether {@link #sessionResult} made the key. */
+  /** Returns whether the key was built by {@link #sessionResult}. */
   public static boolean isSessionResult(Bytes key) {
     return key.array()[0] == 'r';
   }
 
-  /** Prefix of what entries gave the session. */
+  /** Returns the prefix of a session's per-entry result records. */
   public static Bytes sessionEntries(long sessionId) {
     return key('i', sessionId);
   }
@@ -121,13 +122,13 @@ public final class Keyspace {
     return key('e', expiresMs, sessionId);
   }
 
-  /** The number at the second place of a key that a method above made of two. */
-  public static long second(Bytes key) {
+  /** Extracts the second number from a key that consists of a type byte and two numbers. */
+  public static long secondNumber(Bytes key) {
     return ByteBuffer.wrap(key.array()).getLong(9);
   }
 
-  /** The number at the first place of a key that a method above made. */
-  public static long first(Bytes key) {
+  /** Extracts the number that follows a key's type byte. */
+  public static long firstNumber(Bytes key) {
     return ByteBuffer.wrap(key.array()).getLong(1);
   }
 
@@ -185,32 +186,35 @@ public final class Keyspace {
     return key('n', collection);
   }
 
-  /** Whether it is the key of a document, which {@link #documents} begins. */
+  /**
+   * Returns whether the key belongs to a document record, and thus starts with a {@link #documents}
+   * prefix.
+   */
   public static boolean isDocument(Bytes key) {
     return key.array()[0] == 'd';
   }
 
-  /** Prefix of the collection's documents. */
+  /** Returns the prefix of a collection's document records. */
   public static Bytes documents(long collection) {
     return key('d', collection);
   }
 
-  /** Prefix of all that its indexes have. */
+  /** Returns the prefix of all field index records of a collection. */
   public static Bytes fieldIndexes(long collection) {
     return key('i', collection);
   }
 
-  /** Prefix of who has which vector. */
-  public static Bytes vectorHolders(long collection) {
+  /** Returns the prefix of a collection's records that map vector hashes to document IDs. */
+  public static Bytes documentsByVector(long collection) {
     return key('v', collection);
   }
 
-  /** Prefix of who has this vector. */
-  public static Bytes vectorHolders(long collection, Hash128 vector) {
-    return vectorHolders(collection).plus(Bytes.wrap(vector.bytes()));
+  /** Returns the prefix of the records that list the documents with the given vector. */
+  public static Bytes documentsByVector(long collection, Hash128 vector) {
+    return documentsByVector(collection).concat(Bytes.wrap(vector.bytes()));
   }
 
-  /** Prefix of the collection's vectors. */
+  /** Returns the prefix of a collection's vector records. */
   public static Bytes vectors(long collection) {
     return Bytes.wrap(ByteBuffer.allocate(8).putLong(collection).array());
   }

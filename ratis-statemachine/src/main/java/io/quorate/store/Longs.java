@@ -1,8 +1,9 @@
 package io.quorate.store;
 
 /**
- * Numbers in arrays, the highest byte first. Without a buffer around the array: several are read
- * for each key that is written, and the JVM's first compiler makes all of those.
+ * Reads and writes big-endian longs in byte arrays. This class avoids {@code ByteBuffer} wrappers:
+ * several longs are read for every key written, and C1-compiled code would allocate a wrapper for
+ * each.
  */
 public final class Longs {
   private Longs() {}

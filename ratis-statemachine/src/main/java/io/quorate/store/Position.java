@@ -6,12 +6,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the log has been applied, as stored with every batch.
+ * The applied log position, which is stored with every batch.
  *
- * @param timeMs cluster time of the last entry with commands; 0 before the first
+ * @param timeMs the cluster time of the last entry that had commands, or 0 if there was none
  */
 public record Position(TermIndex applied, long timeMs) {
-  /** Of an empty state. */
+  /** The position of an empty state. */
   public static final Position START = new Position(TermIndex.NONE, 0);
 
   public static Position read(@Nullable Bytes stored) {

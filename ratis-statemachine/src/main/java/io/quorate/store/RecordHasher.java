@@ -6,22 +6,22 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import io.quorate.command.Bytes;
 
 /**
- * The hash of a record for the state digest: xxh3-128 of (column family, key length, key, record).
- * A kv record carries its own hash in its first 16 bytes, which are not part of what is hashed: so
- * replacing it needs no second look at its value.
+ * Computes record hashes for the state digest, as the XXH3-128 hash of the column family, key
+ * length, key and record. A key-value record stores its own hash in its first 16 bytes, which are
+ * excluded from hashing. The old value therefore does not have to be rehashed when it is replaced.
  *
- * <p>Not for several threads.
+ * <p>Not thread-safe.
  */
 public final class RecordHasher {
   private final HashStream128 stream = Hashing.xxh3_128().hashStream();
 
-  /** Computed from the content alone. */
-  public Hash128 compute(ColumnFamily space, Bytes key, byte[] record) {
-    int from = space == ColumnFamily.KV ? Hash128.BYTES : 0;
+  /** Computes a record's hash from its content, ignoring any hash stored in it. */
+  public Hash128 compute(ColumnFamily columnFamily, Bytes key, byte[] record) {
+    int from = columnFamily == ColumnFamily.KV ? Hash128.BYTES : 0;
     HashValue128 hash =
         stream
             .reset()
-            .putByte(space.tag())
+            .putByte(columnFamily.tag())
             .putInt(key.size())
             .putBytes(key.array())
             .putBytes(record, from, record.length - from)
@@ -29,24 +29,29 @@ public final class RecordHasher {
     return new Hash128(hash.getMostSignificantBits(), hash.getLeastSignificantBits());
   }
 
-  /** The hash that the record carries, or else computed. */
-  Hash128 of(ColumnFamily space, Bytes key, Bytes record) {
-    return space == ColumnFamily.KV
+  /** Returns the hash stored in a key-value record, or computes the hash of any other record. */
+  Hash128 of(ColumnFamily columnFamily, Bytes key, Bytes record) {
+    return columnFamily == ColumnFamily.KV
         ? Hash128.read(record.array(), 0)
-        : compute(space, key, record.array());
+        : compute(columnFamily, key, record.array());
   }
 
-  /** Which of the 256 digest buckets the key belongs to. */
+  /** Returns the digest bucket of a key, from 0 to 255. */
   public static int bucket(Bytes key) {
     return (int) hash64(key) & 0xff;
   }
 
-  /** For tables in memory; says nothing of the bucket. */
+  /**
+   * Returns a 32-bit hash for in-memory hash tables, which is independent of the key's digest
+   * bucket.
+   */
   public static int hash32(Bytes key) {
     return (int) (hash64(key) >>> 32);
   }
 
-  /** For tables in memory as well; its low 8 bits are the bucket. */
+  /**
+   * Returns a 64-bit hash for in-memory hash tables. Its low 8 bits are the key's digest bucket.
+   */
   public static long hash64(Bytes key) {
     return Hashing.xxh3_64().hashBytesToLong(key.array());
   }

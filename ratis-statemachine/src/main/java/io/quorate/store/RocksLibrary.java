@@ -18,54 +18,60 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
- * RocksDB's native library, which lies in its jar and must be a file to be loaded. By itself
- * RocksDB writes that file to the temporary folder at every start, 17 MB, and a process that is
- * killed leaves it there. A server takes the file that the build has left beside the jar, for all
- * nodes of a machine; where there is none it keeps one beside its data.
+ * Loads RocksDB's native library, which must first be extracted from its jar. By default, RocksDB
+ * extracts the 17 MB file to the temporary directory on every start, and a killed process leaves
+ * the file behind. To avoid this, a server uses the copy that the build placed next to the jar,
+ * which all nodes on a machine share. If there is no such copy, the server keeps one in its data
+ * directory.
  */
 public final class RocksLibrary {
   private static boolean loaded; // guarded by the class
 
   private RocksLibrary() {}
 
-  /** From beside the jar or else from the temporary folder, unless it is loaded already. */
+  /**
+   * Loads the library from next to the jar, falling back to the temporary directory. Does nothing
+   * if it is already loaded.
+   */
   static synchronized void load() {
-    if (!loaded && !loadsFromBesideJar()) {
+    if (!loaded && !tryLoadNextToJar()) {
       RocksDB.loadLibrary();
     }
     loaded = true;
   }
 
-  private static boolean loadsFromBesideJar() {
+  private static boolean tryLoadNextToJar() {
     try {
-      return Packed.find().loadsFromBesideJar();
+      return PackagedLibrary.find().tryLoadNextToJar();
     } catch (IOException | RuntimeException e) {
-      return false; // its jar is no plain file, say
+      return false; // for example, the jar is not a regular file
     }
   }
 
-  /** Leaves the library where {@link #loadFrom} looks first: beside RocksDB's jar. */
-  public static void unpackBesideJar() throws IOException {
-    Packed packed = Packed.find();
-    packed.extractTo(packed.besideJar());
+  /** Extracts the library next to RocksDB's jar, where {@link #loadFrom} looks first. */
+  public static void extractNextToJar() throws IOException {
+    PackagedLibrary library = PackagedLibrary.find();
+    library.extractTo(library.directoryNextToJar());
   }
 
   /**
-   * From beside the jar, or from a folder of the caller's own, where it stays for the next start;
-   * from the temporary folder if that is not possible. Does nothing when it is loaded already.
+   * Loads the library from next to the jar, or else extracts it to the given directory, where it is
+   * kept for the next start. Falls back to the temporary directory if both fail. Does nothing if
+   * the library is already loaded.
    *
-   * @return why it is in the temporary folder
+   * @return the reason for falling back to the temporary directory, or empty if there was no
+   *     fallback
    */
-  public static synchronized Optional<String> loadFrom(Path folder) {
+  public static synchronized Optional<String> loadFrom(Path directory) {
     if (loaded) {
       return Optional.empty();
     }
     try {
-      Packed packed = Packed.find();
-      if (packed.loadsFromBesideJar()) {
-        DurableFiles.deleteTree(folder); // of a start without it
+      PackagedLibrary library = PackagedLibrary.find();
+      if (library.tryLoadNextToJar()) {
+        DurableFiles.deleteTree(directory); // remove a copy left by an earlier start
       } else {
-        RocksDB.loadLibrary(List.of(packed.extractTo(folder).toString()));
+        RocksDB.loadLibrary(List.of(library.extractTo(directory).toString()));
       }
       loaded = true;
       return Optional.empty();
@@ -76,59 +82,69 @@ public final class RocksLibrary {
   }
 
   /**
-   * The library in its jar.
+   * The native library as packaged in RocksDB's jar.
    *
-   * @param fileName under which RocksDB looks for it in a folder
+   * @param fileName the file name that RocksDB expects when it loads the library from a directory
    */
-  record Packed(JarURLConnection jar, JarEntry entry, String fileName) {
-    static Packed find() throws IOException {
+  record PackagedLibrary(JarURLConnection jar, JarEntry entry, String fileName) {
+    static PackagedLibrary find() throws IOException {
       String name = Environment.getJniLibraryFileName("rocksdb");
       URL resource = RocksDB.class.getClassLoader().getResource(name);
       if (resource == null || !(resource.openConnection() instanceof JarURLConnection jar)) {
-        throw new IOException("there is no " + name + " in a jar");
+        throw new IOException("native library " + name + " was not found in a jar");
       }
-      return new Packed(jar, jar.getJarEntry(), Environment.getJniLibraryFileName("rocksdbjni"));
+      return new PackagedLibrary(
+          jar, jar.getJarEntry(), Environment.getJniLibraryFileName("rocksdbjni"));
     }
 
     String version() {
       return "%08x".formatted(entry.getCrc());
     }
 
-    Path besideJar() {
+    Path directoryNextToJar() {
       return Path.of(URI.create(jar.getJarFileURL().toString())).resolveSibling("native");
     }
 
-    /** Its size alone is compared: it is as trustworthy as the jar, which nobody reads through. */
-    boolean loadsFromBesideJar() throws IOException {
-      Path home = besideJar().resolve(version());
-      if (!hasSize(home.resolve(fileName))) {
+    /**
+     * Tries to load the copy next to the jar, and returns whether that succeeded. Only the file
+     * size is checked, because the copy is as trustworthy as the jar, which is not verified either.
+     */
+    boolean tryLoadNextToJar() throws IOException {
+      Path versionDirectory = directoryNextToJar().resolve(version());
+      if (!hasSize(versionDirectory.resolve(fileName))) {
         return false;
       }
       try {
-        RocksDB.loadLibrary(List.of(home.toString()));
+        RocksDB.loadLibrary(List.of(versionDirectory.toString()));
         return true;
       } catch (UnsatisfiedLinkError e) {
-        return false; // a file system that nothing may be run from, say
+        return false; // for example, a noexec mount
       }
     }
 
-    /** Makes sure that a folder within {@code folder} has it, and nothing is beside that. */
-    Path extractTo(Path folder) throws IOException {
-      Path home = folder.resolve(version());
-      Path file = home.resolve(fileName);
+    /**
+     * Ensures that a subdirectory of {@code directory} contains an intact copy of the library,
+     * deletes everything else in {@code directory}, and returns the subdirectory.
+     */
+    Path extractTo(Path directory) throws IOException {
+      Path versionDirectory = directory.resolve(version());
+      Path file = versionDirectory.resolve(fileName);
       if (!hasSize(file) || crc(file) != entry.getCrc()) {
-        Files.createDirectories(home);
-        Path part = home.resolve(fileName + ".part");
+        Files.createDirectories(versionDirectory);
+        Path partialFile = versionDirectory.resolve(fileName + ".part");
         try (InputStream from = jar.getInputStream()) {
-          Files.copy(from, part, StandardCopyOption.REPLACE_EXISTING);
+          Files.copy(from, partialFile, StandardCopyOption.REPLACE_EXISTING);
           Files.move(
-              part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+              partialFile,
+              file,
+              StandardCopyOption.ATOMIC_MOVE,
+              StandardCopyOption.REPLACE_EXISTING);
         } finally {
-          Files.deleteIfExists(part); // of a full disk, which needs the space
+          Files.deleteIfExists(partialFile); // frees the space if the disk is full
         }
       }
-      deleteOthers(folder, home);
-      return home;
+      deleteOtherVersions(directory, versionDirectory);
+      return versionDirectory;
     }
 
     boolean hasSize(Path file) throws IOException {
@@ -144,14 +160,15 @@ public final class RocksLibrary {
     return crc.getValue();
   }
 
-  /** Of versions before. */
-  private static void deleteOthers(Path folder, Path home) throws IOException {
+  /** Deletes the copies left by earlier library versions. */
+  private static void deleteOtherVersions(Path directory, Path versionDirectory)
+      throws IOException {
     List<Path> entries;
-    try (var listed = Files.list(folder)) {
+    try (var listed = Files.list(directory)) {
       entries = listed.toList();
     }
     for (Path entry : entries) {
-      if (!entry.equals(home)) {
+      if (!entry.equals(versionDirectory)) {
         DurableFiles.deleteTree(entry);
       }
     }

@@ -19,33 +19,34 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.WriteBufferManager;
 
-/** The native options of one database, and their memory. */
+/** Creates the RocksDB options of one database, and owns their native memory. */
 final class RocksOptions implements AutoCloseable {
   static {
     RocksLibrary.load();
   }
 
   /**
-   * Seconds from its making on that a file of the last level stays as it is. RocksDB would rewrite
-   * each as soon as no snapshot needs its old versions, to forget its sequence numbers; and views
-   * come and go all the time. It has no setter for it in Java.
+   * Delays the compaction of a bottommost file until one day after its creation. By default,
+   * RocksDB rewrites such a file to reset its sequence numbers as soon as no snapshot needs its old
+   * versions, and views are opened and closed constantly. The Java API has no setter for this
+   * option.
    */
-  private static final Properties SELDOM_REWRITTEN = new Properties();
+  private static final Properties DELAYED_BOTTOMMOST_COMPACTION = new Properties();
 
   static {
-    SELDOM_REWRITTEN.setProperty("bottommost_file_compaction_delay", "86400");
+    DELAYED_BOTTOMMOST_COMPACTION.setProperty("bottommost_file_compaction_delay", "86400");
   }
 
   private static final int FILE_OPENING_THREADS = 4;
 
   private final List<AutoCloseable> owned = new ArrayList<>();
   private final DBOptions db;
-  private final ColumnFamilyOptions other;
+  private final ColumnFamilyOptions defaultFamilyOptions;
   private final BlockBasedTableConfig table;
   private final Map<ColumnFamily, ColumnFamilyOptions> families = new EnumMap<>(ColumnFamily.class);
 
   RocksOptions(StoreOptions options) {
-    // Without a lock, unlike the LRU cache: reads spent a seventh of their time there.
+    // Lock-free, unlike the LRU cache, in which reads spent one seventh of their time.
     var cache = own(new HyperClockCache(options.blockCacheBytes(), 0, -1, false));
     var bloom = own(new BloomFilter(10));
     table =
@@ -56,12 +57,12 @@ final class RocksOptions implements AutoCloseable {
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setFilterPolicy(bloom)
             .setFormatVersion(5)
-            // A get finds its key in a block by hash instead of by halving.
+            // Point lookups find a key within a block by hash instead of binary search.
             .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
             .setDataBlockHashTableUtilRatio(0.75)
             .setChecksumType(ChecksumType.kXXH3);
-    // A buffer of its own, not charged to the cache: a burst of writes must not evict what readers
-    // use.
+    // Memtables are not charged to the block cache, so that a burst of writes cannot evict
+    // blocks that readers use.
     var buffers =
         own(new WriteBufferManager(options.totalWriteBufferBytes(), own(new LRUCache(0)), false));
     db =
@@ -71,11 +72,11 @@ final class RocksOptions implements AutoCloseable {
                 .setParanoidChecks(true)
                 .setWriteBufferManager(buffers)
                 .setMaxOpenFiles(options.maxOpenFiles())
-                // 16 unless told otherwise, and all are started to open a single table.
+                // The default is 16, and all of them start even to open a single table.
                 .setMaxFileOpeningThreads(FILE_OPENING_THREADS)
                 .setMaxBackgroundJobs(options.backgroundJobs())
-                // A file is written out piece by piece: the log's next sync must not wait for all
-                // of it.
+                // Sync files incrementally, so that the next fsync of the Raft log does not
+                // have to wait for an entire file.
                 .setBytesPerSync(1 << 20)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(4)
@@ -83,42 +84,42 @@ final class RocksOptions implements AutoCloseable {
                 .setMaxManifestFileSize(16 << 20)
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0)
-                // Space that is only set aside counts as used: on a small disk others miss it.
+                // Preallocated space counts as used, which matters on a small disk.
                 .setAllowFAllocate(false)
-                // What is not flushed comes again from the Raft log: a quick stop is worth more.
+                // Unflushed writes are replayed from the Raft log, so prefer a fast shutdown.
                 .setAvoidFlushDuringShutdown(true));
-    for (ColumnFamily space : ColumnFamily.values()) {
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
       boolean busy =
-          switch (space) {
+          switch (columnFamily) {
             case KV, SESSION, CHANGE, DOCUMENT, VECTOR -> true;
             case LEASE, DIGEST, CLUSTER, META -> false;
           };
       ColumnFamilyOptions family =
           family(busy ? options.writeBufferBytes() : options.writeBufferBytes() / 4);
-      if (space == ColumnFamily.CHANGE) {
-        // Its files are dropped as they were flushed: it takes as much room as it is allowed.
+      if (columnFamily == ColumnFamily.CHANGE) {
+        // Change log files are dropped as flushed, and fill their size limit either way.
         family.setCompressionType(CompressionType.NO_COMPRESSION);
       } else {
-        // What was just flushed is soon merged with the rest: to compress it twice is in vain.
+        // Newly flushed files are compacted soon, so compressing them would be wasted work.
         family.setCompressionPerLevel(
             List.of(CompressionType.NO_COMPRESSION, CompressionType.LZ4_COMPRESSION));
       }
-      families.put(space, family);
+      families.put(columnFamily, family);
     }
-    other = family(64 * 1024);
+    defaultFamilyOptions = family(64 * 1024);
   }
 
   private ColumnFamilyOptions family(long writeBufferBytes) {
     return own(
-        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(SELDOM_REWRITTEN)
+        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(DELAYED_BOTTOMMOST_COMPACTION)
             .setWriteBufferSize(writeBufferBytes)
             .setMaxWriteBufferNumber(3)
-            // Twice the usual number of new files, merged half as often: a quarter less work behind
-            // writes. Filters keep reads from most of them.
+            // Twice the default, which halves the number of level 0 compactions and reduces
+            // background work by a quarter. Bloom filters let reads skip most of these files.
             .setLevel0FileNumCompactionTrigger(8)
             .setTableFormatConfig(table)
             .setLevelCompactionDynamicLevelBytes(true)
-            // The native library in the jar has it.
+            // The bundled native library supports LZ4.
             .setCompressionType(CompressionType.LZ4_COMPRESSION));
   }
 
@@ -126,18 +127,21 @@ final class RocksOptions implements AutoCloseable {
     return db;
   }
 
-  /** Of the column family that RocksDB wants and nobody uses. */
-  ColumnFamilyOptions unused() {
-    return other;
+  /**
+   * Returns the options for the default column family, which RocksDB requires but Quorate does not
+   * use.
+   */
+  ColumnFamilyOptions defaultFamily() {
+    return defaultFamilyOptions;
   }
 
-  ColumnFamilyOptions family(ColumnFamily space) {
-    return Objects.requireNonNull(families.get(space));
+  ColumnFamilyOptions family(ColumnFamily columnFamily) {
+    return Objects.requireNonNull(families.get(columnFamily));
   }
 
-  /** To read single files with. The caller closes it. */
-  Options forFiles() {
-    return new Options(db, other);
+  /** Returns options for reading individual SST files. The caller must close them. */
+  Options forSstFiles() {
+    return new Options(db, defaultFamilyOptions);
   }
 
   private <T extends AutoCloseable> T own(T resource) {
@@ -151,7 +155,7 @@ final class RocksOptions implements AutoCloseable {
       try {
         resource.close();
       } catch (Exception e) {
-        throw new IllegalStateException("closing native options", e);
+        throw new IllegalStateException("failed to close native RocksDB options", e);
       }
     }
   }

@@ -40,79 +40,90 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * One RocksDB database with a column family for each {@link ColumnFamily}, no write-ahead log, and
- * flushes that are atomic over all of them: after a crash it is as some batch left it.
+ * A RocksDB database with one column family per {@link ColumnFamily}. The write-ahead log is
+ * disabled, and flushes are atomic across column families, so after a crash the database reflects a
+ * prefix of the written batches.
  *
- * <p>Every use of native memory happens inside {@link #use}, which {@link #close} waits for and
- * then refuses. So closing while others still read is safe; they get {@link
- * StateReplacedException}.
+ * <p>All access to native memory goes through {@link #use}. {@link #close} waits for calls in
+ * progress and rejects new ones, so it is safe to close the store while other threads are reading.
+ * Those threads get a {@link StateReplacedException}.
  */
 public final class RocksStore implements StateReader, AutoCloseable {
-  /** Of a long scan, which would otherwise ask the kernel for each block of 4 KiB. */
+  /**
+   * The readahead size for long scans, which would otherwise issue a system call for every 4 KiB
+   * block.
+   */
   private static final long READ_AHEAD_BYTES = 256 << 10;
 
   private final Path directory;
   private final RocksOptions options;
   private final RocksDB db;
-  private final ColumnFamilyHandle unused;
+  private final ColumnFamilyHandle defaultFamily;
   private final Map<ColumnFamily, ColumnFamilyHandle> families;
 
   /**
-   * Guarded by itself, taken inside {@link #use}. Everything that reads more than single records
-   * has it written first.
+   * The writes that have not been passed to RocksDB yet. Guarded by its own monitor, which is
+   * acquired inside {@link #use}. Any read other than a point lookup drains it first.
    */
-  private final WriteBuffer backlog;
+  private final WriteBuffer writeBuffer;
 
   /**
-   * The next batch is written as it comes: somebody looks at the state, or writing has failed.
-   * Guarded by backlog.
+   * Whether the next batch must be written to RocksDB immediately, because a snapshot was taken or
+   * a write failed. Guarded by the write buffer's monitor.
    */
-  private boolean atOnce;
+  private boolean writeThrough;
 
   /**
-   * An entry is in the backlog in part, for want of memory: nothing of it may be seen or stored.
-   * Guarded by backlog.
+   * Whether the write buffer contains only part of an entry because memory ran out. If so, its
+   * contents must not be read or stored. Guarded by the write buffer's monitor.
    */
-  private boolean torn;
+  private boolean hasPartialEntry;
 
   private final ReadOptions readLatest = new ReadOptions();
   private final ReadOptions readFlushed = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
-  private final WriteOptions withoutLog = new WriteOptions().setDisableWAL(true);
-  private final FlushOptions waiting =
+  private final WriteOptions withoutWal = new WriteOptions().setDisableWAL(true);
+  private final FlushOptions blockingFlush =
       new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
 
   /**
-   * Shared by uses, exclusive for close. Re-entrant, because a visitor of a scan may read again.
+   * Held in shared mode for every database access, and exclusively by {@link #close}. It is
+   * reentrant, because a scan's visitor may issue further reads.
    */
   private final ReentrantReadWriteLock lifecycle = new ReentrantReadWriteLock();
 
   private boolean closed; // guarded by lifecycle
 
-  /** Who closes waits for uses, and others wait for who closes: long scans end now. */
+  /**
+   * Set when closing starts, to abort long scans. Otherwise they would delay the close, which in
+   * turn blocks all other callers.
+   */
   private volatile boolean closing;
 
-  private final Set<Snapshot> snapshots = new HashSet<>(); // guarded by itself
+  private final Set<Snapshot> snapshots = new HashSet<>(); // guarded by its own monitor
 
-  /** Of long merges under way. Guarded by itself. */
-  private final Set<CompactRangeOptions> merges = new HashSet<>();
+  /**
+   * The options of the manual compactions in progress, kept so that closing can cancel them.
+   * Guarded by its own monitor.
+   */
+  private final Set<CompactRangeOptions> manualCompactions = new HashSet<>();
 
   private RocksStore(
       Path directory,
       RocksOptions options,
       RocksDB db,
-      ColumnFamilyHandle unused,
+      ColumnFamilyHandle defaultFamily,
       Map<ColumnFamily, ColumnFamilyHandle> families) {
     this.directory = directory;
     this.options = options;
     this.db = db;
-    this.unused = unused;
+    this.defaultFamily = defaultFamily;
     this.families = families;
     var familyIds = new EnumMap<ColumnFamily, Integer>(ColumnFamily.class);
-    families.forEach((space, family) -> familyIds.put(space, family.getID()));
-    this.backlog = new WriteBuffer(familyIds);
+    families.forEach((columnFamily, family) -> familyIds.put(columnFamily, family.getID()));
+    this.writeBuffer = new WriteBuffer(familyIds);
   }
 
-  /** Makes an empty database in a directory that does not exist. */
+  /** Creates an empty database in a directory that must not exist. */
   static RocksStore create(Path directory, StoreOptions options) {
     RocksStore store = open(directory, options, Mode.CREATE);
     try {
@@ -125,15 +136,15 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   /**
-   * Opens a database that exists.
+   * Opens an existing database.
    *
-   * @throws CorruptStateException files are missing or damaged
-   * @throws UnknownFormatException a newer program wrote it
+   * @throws CorruptStateException if files are missing or corrupt
+   * @throws UnknownFormatException if the database was written by a newer version
    */
   public static RocksStore open(Path directory, StoreOptions options) {
-    RocksStore store = checked(open(directory, options, Mode.WRITE));
+    RocksStore store = checkFormat(open(directory, options, Mode.WRITE));
     try {
-      store.raiseFormat();
+      store.upgradeFormat();
       return store;
     } catch (RuntimeException e) {
       store.close();
@@ -141,9 +152,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  /** Leaves the files alone. */
+  /** Opens an existing database without modifying its files. */
   public static RocksStore openReadOnly(Path directory) {
-    return checked(open(directory, StoreOptions.SMALL, Mode.READ));
+    return checkFormat(open(directory, StoreOptions.SMALL, Mode.READ));
   }
 
   private enum Mode {
@@ -159,14 +170,16 @@ public final class RocksStore implements StateReader, AutoCloseable {
       options
           .db()
           .setCreateIfMissing(create)
-          .setCreateMissingColumnFamilies(mode != Mode.READ) // an older program knew fewer
+          .setCreateMissingColumnFamilies(mode != Mode.READ) // older formats had fewer
           .setErrorIfExists(create);
       var descriptors = new ArrayList<ColumnFamilyDescriptor>();
-      descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, options.unused()));
-      Set<ColumnFamily> there =
-          mode == Mode.READ ? spacesOf(directory) : EnumSet.allOf(ColumnFamily.class);
-      for (ColumnFamily space : there) {
-        descriptors.add(new ColumnFamilyDescriptor(space.familyName(), options.family(space)));
+      descriptors.add(
+          new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, options.defaultFamily()));
+      Set<ColumnFamily> existing =
+          mode == Mode.READ ? listColumnFamilies(directory) : EnumSet.allOf(ColumnFamily.class);
+      for (ColumnFamily columnFamily : existing) {
+        descriptors.add(
+            new ColumnFamilyDescriptor(columnFamily.familyName(), options.family(columnFamily)));
       }
       var handles = new ArrayList<ColumnFamilyHandle>();
       RocksDB db =
@@ -175,19 +188,19 @@ public final class RocksStore implements StateReader, AutoCloseable {
               : RocksDB.open(options.db(), directory.toString(), descriptors, handles);
       var families = new EnumMap<ColumnFamily, ColumnFamilyHandle>(ColumnFamily.class);
       var opened = handles.iterator();
-      ColumnFamilyHandle unused = opened.next();
-      for (ColumnFamily space :
-          ColumnFamily.values()) { // the unused one is empty, as is what is not there
-        families.put(space, there.contains(space) ? opened.next() : unused);
+      ColumnFamilyHandle defaultFamily = opened.next();
+      for (ColumnFamily columnFamily :
+          ColumnFamily.values()) { // missing ones map to the empty default family
+        families.put(columnFamily, existing.contains(columnFamily) ? opened.next() : defaultFamily);
       }
-      return new RocksStore(directory, options, db, unused, families);
+      return new RocksStore(directory, options, db, defaultFamily, families);
     } catch (RocksDBException e) {
       options.close();
       throw StorageErrors.of("opening " + directory, e);
     }
   }
 
-  private static Set<ColumnFamily> spacesOf(Path directory) throws RocksDBException {
+  private static Set<ColumnFamily> listColumnFamilies(Path directory) throws RocksDBException {
     try (var options = new Options()) {
       var names =
           RocksDB.listColumnFamilies(options, directory.toString()).stream()
@@ -195,12 +208,13 @@ public final class RocksStore implements StateReader, AutoCloseable {
               .toList();
       return Arrays.stream(ColumnFamily.values())
           .filter(
-              space -> names.contains(new String(space.familyName(), StandardCharsets.US_ASCII)))
+              columnFamily ->
+                  names.contains(new String(columnFamily.familyName(), StandardCharsets.US_ASCII)))
           .collect(Collectors.toCollection(() -> EnumSet.noneOf(ColumnFamily.class)));
     }
   }
 
-  private static RocksStore checked(RocksStore store) {
+  private static RocksStore checkFormat(RocksStore store) {
     try {
       int found = store.format();
       if (found > Keyspace.FORMAT) {
@@ -214,10 +228,11 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   /**
-   * Before anything of today's format is written: an older program must not take it for its own.
-   * What an older one wrote needs no rewriting, it is read as it is.
+   * Records the current format version before any data is written in that format, so that an older
+   * release refuses to open the database. Data in older formats is read as is and needs no
+   * migration.
    */
-  private void raiseFormat() {
+  private void upgradeFormat() {
     if (format() < Keyspace.FORMAT) {
       writeFormat();
     }
@@ -234,129 +249,136 @@ public final class RocksStore implements StateReader, AutoCloseable {
   private void writeFormat() {
     use(
         "writing the format version to " + directory,
-        open -> {
+        database -> {
           byte[] format = ByteBuffer.allocate(4).putInt(Keyspace.FORMAT).array();
-          open.put(family(ColumnFamily.META), withoutLog, Keyspace.FORMAT_KEY.array(), format);
+          database.put(family(ColumnFamily.META), withoutWal, Keyspace.FORMAT_KEY.array(), format);
           return null;
         });
     flush();
   }
 
-  /** The folder of its files. */
+  /** Returns the directory that contains the database files. */
   public Path directory() {
     return directory;
   }
 
-  /** Something that happens while the database cannot be closed. */
-  interface Use<T> {
-    T in(RocksDB db) throws RocksDBException;
+  /** An operation on the database, during which the database cannot be closed. */
+  interface DatabaseOperation<T> {
+    T run(RocksDB db) throws RocksDBException;
   }
 
-  <T extends @Nullable Object> T use(String doing, Use<T> use) {
+  <T extends @Nullable Object> T use(String description, DatabaseOperation<T> operation) {
     var lock = lifecycle.readLock();
     lock.lock();
     try {
       if (closed) {
-        throw closed();
+        throw closedException();
       }
-      return use.in(db);
+      return operation.run(db);
     } catch (RocksDBException e) {
-      throw StorageErrors.of(doing, e);
+      throw StorageErrors.of(description, e);
     } finally {
       lock.unlock();
     }
   }
 
-  private StateReplacedException closed() {
+  private StateReplacedException closedException() {
     return new StateReplacedException(
         "the state in " + directory.getFileName() + " has been closed");
   }
 
-  ColumnFamilyHandle family(ColumnFamily space) {
-    return Objects.requireNonNull(families.get(space));
+  ColumnFamilyHandle family(ColumnFamily columnFamily) {
+    return Objects.requireNonNull(families.get(columnFamily));
   }
 
-  /** The latest state, which only the thread that writes batches may rely on. */
+  /**
+   * Reads a record from the latest state. Only the thread that writes batches may rely on the
+   * result.
+   */
   @Override
-  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
+  public @Nullable Bytes get(ColumnFamily columnFamily, Bytes key) {
     return use(
         "reading",
-        open -> {
-          synchronized (backlog) {
-            if (space.digested()) {
-              WriteBuffer.Found found = backlog.find(space, key);
+        database -> {
+          synchronized (writeBuffer) {
+            if (columnFamily.digested()) {
+              WriteBuffer.Found found = writeBuffer.find(columnFamily, key);
               if (found != null) {
                 return found.value();
               }
-            } else { // seldom read, and may have been appended
-              writeBacklog(open);
+            } else { // rarely read, and appends are not indexed
+              drainWriteBuffer(database);
             }
           }
-          return get(space, key, readLatest);
+          return get(columnFamily, key, readLatest);
         });
   }
 
-  /** What a crash now would leave of the record. */
-  public @Nullable Bytes getFlushed(ColumnFamily space, Bytes key) {
-    return get(space, key, readFlushed);
+  /** Reads a record from flushed data only, which is what would survive a crash now. */
+  public @Nullable Bytes getFlushed(ColumnFamily columnFamily, Bytes key) {
+    return get(columnFamily, key, readFlushed);
   }
 
-  /** The latest state. */
+  /** Scans the latest state. */
   @Override
-  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
-    use("scanning", this::writeBacklog);
-    scan(space, start, end, null, true, visitor);
+  public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    use("scanning", this::drainWriteBuffer);
+    scan(columnFamily, start, end, null, true, visitor);
   }
 
-  /** The same for a long scan, which leaves in the cache what others need. */
-  public void scanOnce(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
-    use("scanning", this::writeBacklog);
-    scan(space, start, end, null, false, visitor);
+  /**
+   * Scans the latest state without filling the block cache, so that a long scan does not evict
+   * blocks that other readers need.
+   */
+  public void scanOnce(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    use("scanning", this::drainWriteBuffer);
+    scan(columnFamily, start, end, null, false, visitor);
   }
 
-  @Nullable Bytes get(ColumnFamily space, Bytes key, ReadOptions options) {
+  @Nullable Bytes get(ColumnFamily columnFamily, Bytes key, ReadOptions options) {
     return use(
         "reading",
-        open -> {
-          byte[] value = open.get(family(space), options, key.array());
+        database -> {
+          byte[] value = database.get(family(columnFamily), options, key.array());
           return value == null ? null : Bytes.wrap(value);
         });
   }
 
-  List<@Nullable Bytes> getAll(ColumnFamily space, List<Bytes> keys, ReadOptions options) {
-    if (keys.isEmpty()) { // which multiGet asserts
+  List<@Nullable Bytes> getAll(ColumnFamily columnFamily, List<Bytes> keys, ReadOptions options) {
+    if (keys.isEmpty()) { // multiGet rejects an empty list
       return new ArrayList<>();
     }
     return use(
         "reading",
-        open -> {
+        database -> {
           var names = new ArrayList<byte[]>(keys.size());
           keys.forEach(key -> names.add(key.array()));
           List<byte[]> values =
-              open.multiGetAsList(options, Collections.nCopies(keys.size(), family(space)), names);
+              database.multiGetAsList(
+                  options, Collections.nCopies(keys.size(), family(columnFamily)), names);
           var found = new ArrayList<@Nullable Bytes>(keys.size());
           for (int i = 0; i < values.size(); i++) {
             byte @Nullable [] value = values.get(i);
-            // It says "none" of what it could not read, too: a single get says which it is.
-            found.add(value == null ? get(space, keys.get(i), options) : Bytes.wrap(value));
+            // multiGet also returns null for a failed read. A single get tells the two apart.
+            found.add(value == null ? get(columnFamily, keys.get(i), options) : Bytes.wrap(value));
           }
           return found;
         });
   }
 
   void scan(
-      ColumnFamily space,
+      ColumnFamily columnFamily,
       Bytes start,
       Bytes end,
       org.rocksdb.@Nullable Snapshot snapshot,
-      boolean cached,
+      boolean fillCache,
       Visitor visitor) {
     use(
         "scanning",
-        open -> {
-          try (var options = new ReadOptions().setFillCache(cached);
+        database -> {
+          try (var options = new ReadOptions().setFillCache(fillCache);
               var upper = end.isEmpty() ? null : new Slice(end.array())) {
-            if (!cached) {
+            if (!fillCache) {
               options.setReadaheadSize(READ_AHEAD_BYTES);
             }
             if (snapshot != null) {
@@ -365,11 +387,11 @@ public final class RocksStore implements StateReader, AutoCloseable {
             if (upper != null) {
               options.setIterateUpperBound(upper);
             }
-            try (var rows = open.newIterator(family(space), options)) {
-              var value = new Current(rows);
+            try (var rows = database.newIterator(family(columnFamily), options)) {
+              var value = new IteratorValue(rows);
               for (rows.seek(start.array()); rows.isValid(); rows.next()) {
                 if (closing) {
-                  throw closed();
+                  throw closedException();
                 }
                 if (!visitor.visit(Bytes.wrap(rows.key()), value)) {
                   return null;
@@ -382,7 +404,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
-  private record Current(RocksIterator rows) implements Value {
+  private record IteratorValue(RocksIterator rows) implements Value {
     @Override
     public int size() {
       return rows.value(Bytes.EMPTY.array());
@@ -402,160 +424,169 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   /**
-   * Writes all of the batch or nothing. It is in memory until the next flush; and while nobody
-   * looks at the state it waits for the next ones, to be given to RocksDB with them.
+   * Writes a batch atomically. The data stays in memory until the next flush. Unless a reader needs
+   * the latest state, the batch is buffered and passed to RocksDB together with later batches.
    *
-   * @return bytes of its keys and values
+   * @return the total size of the batch's keys and values, in bytes
    */
   public long write(Batch batch) {
     return use(
         "writing a batch",
-        open -> {
-          synchronized (backlog) {
-            requireWhole();
-            boolean alone = atOnce || batch.isLarge();
-            if (alone || backlog.isFull()) {
-              writeBacklog(open);
+        database -> {
+          synchronized (writeBuffer) {
+            checkNoPartialEntry();
+            boolean writeImmediately = writeThrough || batch.isLarge();
+            if (writeImmediately || writeBuffer.isFull()) {
+              drainWriteBuffer(database);
             }
-            torn = true;
-            long bytes = batch.moveTo(backlog);
-            torn = false;
-            if (alone) {
+            hasPartialEntry = true;
+            long bytes = batch.moveTo(writeBuffer);
+            hasPartialEntry = false;
+            if (writeImmediately) {
               try {
-                write(open);
+                write(database);
               } finally {
-                backlog.clear(); // whether it was written is told at once
+                writeBuffer.clear(); // a failure is reported to the caller
               }
-              atOnce = false;
+              writeThrough = false;
             }
             return bytes;
           }
         });
   }
 
-  /** When it fails everything is still there, to be written later. */
-  private @Nullable Void writeBacklog(RocksDB open) throws RocksDBException {
-    synchronized (backlog) {
-      requireWhole();
-      if (!backlog.isEmpty()) {
+  /**
+   * Passes the buffered writes to RocksDB. If this fails, they remain buffered for a later attempt.
+   */
+  private @Nullable Void drainWriteBuffer(RocksDB database) throws RocksDBException {
+    synchronized (writeBuffer) {
+      checkNoPartialEntry();
+      if (!writeBuffer.isEmpty()) {
         try {
-          write(open);
+          write(database);
         } catch (RocksDBException e) {
-          atOnce = true; // who applies the next entry must learn of it
+          writeThrough = true; // so that the next apply sees the failure
           throw e;
         }
-        backlog.clear();
+        writeBuffer.clear();
       }
     }
     return null;
   }
 
-  private void requireWhole() {
-    if (torn) {
-      throw new IllegalStateException("an entry was taken in part; the log has all of it");
+  private void checkNoPartialEntry() {
+    if (hasPartialEntry) {
+      throw new IllegalStateException(
+          "the write buffer contains a partial log entry; the state must be recovered from the"
+              + " log");
     }
   }
 
-  private void write(RocksDB open) throws RocksDBException {
-    try (var writes = new WriteBatch(backlog.toWriteBatch())) {
-      open.write(withoutLog, writes);
+  private void write(RocksDB database) throws RocksDBException {
+    try (var writes = new WriteBatch(writeBuffer.toWriteBatch())) {
+      database.write(withoutWal, writes);
     }
   }
 
   /**
-   * Makes durable what was written before the call, but maybe not all of it yet when another flush
-   * is under way, RocksDB's own or a caller's: it takes the end of that one for the end of this one
-   * now and then ({@code DBImpl::AtomicFlushMemTables} compares memtables of one column family with
-   * the number of another's). {@link #getFlushed} tells how far it came; the next call waits on.
+   * Flushes the writes made before this call. If another flush is in progress, whether started by
+   * RocksDB or by a caller, this method may return before all of them are durable. RocksDB
+   * sometimes mistakes the end of the other flush for the end of this one, because {@code
+   * DBImpl::AtomicFlushMemTables} compares the memtables of one column family with the memtable ID
+   * of another. Use {@link #getFlushed} to check the progress, and call this method again to keep
+   * waiting.
    */
   public void flush() {
     use(
         "flushing",
-        open -> {
-          writeBacklog(open);
+        database -> {
+          drainWriteBuffer(database);
           var all = new ArrayList<>(families.values());
-          all.add(unused);
-          open.flush(waiting, all);
+          all.add(defaultFamily);
+          database.flush(blockingFlush, all);
           return null;
         });
   }
 
   /**
-   * Rewrites files of the space without what was deleted from them, a few at a time, as far as
-   * {@code spareBytes} allow it ({@link SpaceReclaimer}).
+   * Compacts a column family to remove deleted records, a few files at a time, using no more
+   * temporary disk space than {@code spareBytes} allows. See {@link SpaceReclaimer}.
    */
-  public void compact(ColumnFamily space, LongSupplier spareBytes) {
-    new SpaceReclaimer(this, space, spareBytes).run();
+  public void compact(ColumnFamily columnFamily, LongSupplier spareBytes) {
+    new SpaceReclaimer(this, columnFamily, spareBytes).run();
   }
 
   /**
-   * Deletes the files that hold nothing of the space but keys below {@code end}. No key at or above
-   * it is touched; below it nothing may be read any more, not through a snapshot either, for some
-   * of it is gone and some is not. Costs nothing where there is no such file.
+   * Deletes the files of a column family that contain only keys below {@code end}. Keys at or above
+   * {@code end} are not affected. Keys below it must not be read afterward, even through a
+   * snapshot, because only some of them remain. The call is cheap if there is no such file.
    */
-  public void dropFiles(ColumnFamily space, Bytes end) {
+  public void dropFiles(ColumnFamily columnFamily, Bytes end) {
     use(
         "dropping files",
-        open -> {
-          open.deleteFilesInRanges(
-              family(space), Arrays.asList(new byte[0], end.array()), /* includeEnd= */ false);
+        database -> {
+          database.deleteFilesInRanges(
+              family(columnFamily),
+              Arrays.asList(new byte[0], end.array()),
+              /* includeEnd= */ false);
           return null;
         });
   }
 
   /**
-   * Moves files that hold keys below {@code end} out of level 0, where {@link #dropFiles} does not
-   * look and RocksDB leaves a few. Files of records that only ever grow do not overlap, and are not
-   * written again for it.
+   * Moves the files that contain keys below {@code end} out of level 0. RocksDB leaves a few files
+   * there, and {@link #dropFiles} ignores that level. If keys are written in increasing order, the
+   * files do not overlap and are moved without being rewritten.
    */
-  public void moveDown(ColumnFamily space, Bytes end) {
+  public void moveOutOfLevel0(ColumnFamily columnFamily, Bytes end) {
     use(
         "moving files",
-        open -> {
+        database -> {
           try (var options = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-            open.compactRange(family(space), new byte[0], end.array(), options);
+            database.compactRange(family(columnFamily), new byte[0], end.array(), options);
           }
           return null;
         });
   }
 
   /**
-   * Merges the files of each space of which RocksDB would soon rewrite much by itself, as after an
-   * import. Those that exist afterwards mostly stay. Long, but closing ends it. Leaves spaces alone
-   * for whose copy the disk has no room.
+   * Fully compacts each column family that has a large compaction backlog, as after a bulk import,
+   * so that most of the resulting files remain unchanged. Skips a column family if the disk has no
+   * room for a copy of it. This is slow, but closing the store cancels it.
    */
-  public void settle() {
-    for (ColumnFamily space : ColumnFamily.values()) {
-      use("merging files", open -> settle(open, family(space)));
+  public void compactIfBacklogged() {
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      use("compacting files", database -> compactIfBacklogged(database, family(columnFamily)));
     }
   }
 
-  private @Nullable Void settle(RocksDB open, ColumnFamilyHandle family) throws RocksDBException {
-    var levels = open.getColumnFamilyMetaData(family).levels();
-    long all = levels.stream().mapToLong(LevelMetaData::size).sum();
-    // It lets no more than a tenth lie above the last level, and level 0 goes down as a whole.
-    long due =
+  private @Nullable Void compactIfBacklogged(RocksDB database, ColumnFamilyHandle family)
+      throws RocksDBException {
+    var levels = database.getColumnFamilyMetaData(family).levels();
+    long totalBytes = levels.stream().mapToLong(LevelMetaData::size).sum();
+    // RocksDB keeps at most 10% of the data above the last level, and compacts all of level 0.
+    long pendingBytes =
         levels.getFirst().size()
-            + open.getLongProperty(family, "rocksdb.estimate-pending-compaction-bytes");
-    if (due <= all / 16 || !hasRoomFor(2 * all)) {
+            + database.getLongProperty(family, "rocksdb.estimate-pending-compaction-bytes");
+    if (pendingBytes <= totalBytes / 16 || !hasRoomFor(2 * totalBytes)) {
       return null;
     }
     try (var options = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-      synchronized (merges) {
-        merges.add(options);
+      synchronized (manualCompactions) {
+        manualCompactions.add(options);
       }
       try {
         if (!closing) {
-          open.compactRange(family, null, null, options);
+          database.compactRange(family, null, null, options);
         }
       } finally {
-        synchronized (merges) {
-          merges.remove(options);
+        synchronized (manualCompactions) {
+          manualCompactions.remove(options);
         }
       }
     } catch (RocksDBException e) {
       if (closing) {
-        throw closed();
+        throw closedException();
       }
       throw e;
     }
@@ -570,16 +601,19 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  /** The state of this moment. Close it: it holds back the removal of old versions. */
+  /**
+   * Returns a snapshot of the current state. The caller must close it, because it prevents old
+   * record versions from being removed.
+   */
   public Snapshot snapshot() {
     return use(
         "taking a snapshot",
-        open -> {
-          synchronized (backlog) {
-            atOnce = true;
-            writeBacklog(open);
+        database -> {
+          synchronized (writeBuffer) {
+            writeThrough = true;
+            drainWriteBuffer(database);
           }
-          var snapshot = new Snapshot(this, Objects.requireNonNull(open.getSnapshot()));
+          var snapshot = new Snapshot(this, Objects.requireNonNull(database.getSnapshot()));
           synchronized (snapshots) {
             snapshots.add(snapshot);
           }
@@ -587,23 +621,23 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
-  /** How many snapshots have been taken and not closed. */
+  /** Returns the number of open snapshots. */
   public int openSnapshots() {
     synchronized (snapshots) {
       return snapshots.size();
     }
   }
 
-  /** Gives the native snapshot back unless it is already. */
+  /** Releases the native snapshot, unless it has already been released. */
   void release(Snapshot snapshot) {
     var lock = lifecycle.readLock();
     lock.lock();
     try {
-      boolean mine;
+      boolean wasOpen;
       synchronized (snapshots) {
-        mine = snapshots.remove(snapshot);
+        wasOpen = snapshots.remove(snapshot);
       }
-      if (mine) {
+      if (wasOpen) {
         snapshot.free(db);
       }
     } finally {
@@ -611,13 +645,13 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  /** Hard links to the files of the present state, in a folder that must not exist. */
+  /** Creates hard links to the files of the current state in a directory that must not exist. */
   void linkFiles(Path target) {
     use(
         "taking a checkpoint in " + target,
-        open -> {
-          writeBacklog(open);
-          try (var checkpoint = Checkpoint.create(open)) {
+        database -> {
+          drainWriteBuffer(database);
+          try (var checkpoint = Checkpoint.create(database)) {
             checkpoint.createCheckpoint(target.toString());
           }
           return null;
@@ -625,26 +659,29 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   /**
-   * Reads every file and compares checksums. Long: seconds per gigabyte; closing waits for one file
-   * at most.
+   * Reads every data file and verifies its checksums. This takes seconds per gigabyte, but delays
+   * closing by at most one file.
    *
-   * @throws CorruptStateException naming the first damaged file
+   * @throws CorruptStateException if a file is corrupt; the exception names the first such file
    */
   public void verifyChecksums() {
     liveFiles().forEach(this::verifyChecksums);
   }
 
-  /** Of one of the {@link #liveFiles}, if it is still one. */
+  /**
+   * Verifies the checksums of one of the {@link #liveFiles}. Does nothing if compaction has removed
+   * the file.
+   */
   public void verifyChecksums(Path file) {
-    use("verifying " + file.getFileName(), open -> verify(file));
+    use("verifying " + file.getFileName(), database -> verify(file));
   }
 
   public List<Path> liveFiles() {
     return use(
         "listing files",
-        open -> {
+        database -> {
           var files = new ArrayList<Path>();
-          for (LiveFileMetaData file : open.getLiveFilesMetaData()) {
+          for (LiveFileMetaData file : database.getLiveFilesMetaData()) {
             files.add(directory.resolve(file.fileName().substring(1)));
           }
           return files;
@@ -652,13 +689,13 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   private boolean verify(Path file) throws RocksDBException {
-    try (var forFiles = options.forFiles();
+    try (var forFiles = options.forSstFiles();
         var reader = new SstFileReader(forFiles)) {
       reader.open(file.toString());
       reader.verifyChecksum();
       return true;
     } catch (RocksDBException e) {
-      // Compacted away since it was listed.
+      // Compaction has removed the file since it was listed.
       if (Files.notExists(file) && !liveFiles().contains(file)) {
         return false;
       }
@@ -666,40 +703,44 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  /** Whether the file holds records of the space; false also when it cannot be read. */
-  public static boolean isTableOf(ColumnFamily space, Path file) {
+  /**
+   * Returns whether an SST file belongs to the given column family. Returns false if the file
+   * cannot be read.
+   */
+  public static boolean isTableOf(ColumnFamily columnFamily, Path file) {
     RocksLibrary.load();
     try (var options = new Options();
         var reader = new SstFileReader(options)) {
       reader.open(file.toString());
-      return Arrays.equals(reader.getTableProperties().getColumnFamilyName(), space.familyName());
+      return Arrays.equals(
+          reader.getTableProperties().getColumnFamilyName(), columnFamily.familyName());
     } catch (RocksDBException e) {
       return false;
     }
   }
 
-  /** An integer property of RocksDB, summed over column families. */
+  /** Returns the value of an integer RocksDB property, summed over all column families. */
   public long property(String name) {
-    return use("reading a property", open -> open.getAggregatedLongProperty(name));
+    return use("reading a property", database -> database.getAggregatedLongProperty(name));
   }
 
-  /** Roughly how many records there are. */
-  public long estimateRecords(ColumnFamily space) {
+  /** Returns the estimated number of records in a column family. */
+  public long estimateRecords(ColumnFamily columnFamily) {
     return use(
         "reading a property",
-        open -> {
-          synchronized (backlog) {
-            return open.getLongProperty(family(space), "rocksdb.estimate-num-keys")
-                + backlog.newRecords(space);
+        database -> {
+          synchronized (writeBuffer) {
+            return database.getLongProperty(family(columnFamily), "rocksdb.estimate-num-keys")
+                + writeBuffer.newRecords(columnFamily);
           }
         });
   }
 
-  /** Bytes on disk, as the file system counts them. */
+  /** Returns the total size of the files in the database directory, in bytes. */
   public long diskBytes() {
     return use(
         "measuring files",
-        open -> {
+        database -> {
           long bytes = 0;
           try (var files = Files.list(directory)) {
             for (Path file : files.toList()) {
@@ -712,7 +753,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
-  /** 0 for a file that compaction has just removed. */
+  /** Returns the size of a file, or 0 if compaction has just removed it. */
   private static long size(Path file) throws IOException {
     try {
       return Files.size(file);
@@ -721,12 +762,15 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  /** Waits for uses under way and refuses new ones. What was not flushed is gone. Idempotent. */
+  /**
+   * Closes the database after waiting for calls in progress, and rejects later calls. Unflushed
+   * writes are discarded. Idempotent.
+   */
   @Override
   public void close() {
     closing = true;
-    synchronized (merges) {
-      merges.forEach(merge -> merge.setCanceled(true));
+    synchronized (manualCompactions) {
+      manualCompactions.forEach(compaction -> compaction.setCanceled(true));
     }
     var lock = lifecycle.writeLock();
     lock.lock();
@@ -742,12 +786,12 @@ public final class RocksStore implements StateReader, AutoCloseable {
         snapshots.clear();
       }
       families.values().forEach(ColumnFamilyHandle::close);
-      unused.close();
+      defaultFamily.close();
       db.close();
       readLatest.close();
       readFlushed.close();
-      withoutLog.close();
-      waiting.close();
+      withoutWal.close();
+      blockingFlush.close();
       options.close();
     } finally {
       lock.unlock();

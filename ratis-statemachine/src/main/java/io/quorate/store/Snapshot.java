@@ -7,15 +7,19 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 
 /**
- * The state of one moment, whatever is written later. For one thread at a time, but any thread may
- * close it; used after its own closing or the database's it throws {@link StateReplacedException}.
+ * A point-in-time view of the store, unaffected by later writes. Not thread-safe, except that any
+ * thread may close it. After the snapshot or the store is closed, reads throw {@link
+ * StateReplacedException}.
  */
 public final class Snapshot implements StateReader, AutoCloseable {
   private final RocksStore store;
   private final org.rocksdb.Snapshot pinned;
   private final ReadOptions options;
 
-  /** Written under this: a closing thread must not free what another is reading with. */
+  /**
+   * Whether the native resources have been released. Written while holding this object's monitor,
+   * so that they are never freed during a read.
+   */
   private volatile boolean freed;
 
   Snapshot(RocksStore store, org.rocksdb.Snapshot pinned) {
@@ -25,59 +29,64 @@ public final class Snapshot implements StateReader, AutoCloseable {
   }
 
   @Override
-  public @Nullable Bytes get(ColumnFamily space, Bytes key) {
+  public @Nullable Bytes get(ColumnFamily columnFamily, Bytes key) {
     return store.use(
         "reading",
         db -> {
           synchronized (this) {
             checkOpen();
-            return store.get(space, key, options);
+            return store.get(columnFamily, key, options);
           }
         });
   }
 
   /**
-   * As many {@link #get}s, for less: blocks and filters are looked up for all of them together. In
-   * memory at once, so the caller bounds their number.
+   * Reads several records, more cheaply than separate calls to {@link #get} because block and
+   * filter lookups are batched. All values are in memory at the same time, so the caller must limit
+   * the number of keys.
    *
-   * @return in the order of the keys; null = there is none. The caller may change it
+   * @return a mutable list of the values in the order of the keys, with null for each missing key
    */
   @Override
-  public List<@Nullable Bytes> getAll(ColumnFamily space, List<Bytes> keys) {
+  public List<@Nullable Bytes> getAll(ColumnFamily columnFamily, List<Bytes> keys) {
     return store.use(
         "reading",
         db -> {
           synchronized (this) {
             checkOpen();
-            return store.getAll(space, keys, options);
+            return store.getAll(columnFamily, keys, options);
           }
         });
   }
 
   @Override
-  public void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
-    scan(space, start, end, true, visitor);
+  public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    scan(columnFamily, start, end, true, visitor);
   }
 
-  /** The same, and leaves in the cache what others need. */
-  public void scanOnce(ColumnFamily space, Bytes start, Bytes end, Visitor visitor) {
-    scan(space, start, end, false, visitor);
+  /**
+   * Scans a range without filling the block cache, so that blocks needed by other readers are not
+   * evicted.
+   */
+  public void scanOnce(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    scan(columnFamily, start, end, false, visitor);
   }
 
-  private void scan(ColumnFamily space, Bytes start, Bytes end, boolean cached, Visitor visitor) {
+  private void scan(
+      ColumnFamily columnFamily, Bytes start, Bytes end, boolean fillCache, Visitor visitor) {
     store.use(
         "scanning",
         db -> {
           synchronized (this) {
             checkOpen();
-            store.scan(space, start, end, pinned, cached, visitor);
+            store.scan(columnFamily, start, end, pinned, fillCache, visitor);
             return null;
           }
         });
   }
 
   /**
-   * Roughly how many keys there are; of the latest state, since RocksDB does not count for a
+   * Returns the estimated number of user keys in the latest state. RocksDB has no estimate for a
    * snapshot.
    */
   public long estimateRecords() {
@@ -85,9 +94,10 @@ public final class Snapshot implements StateReader, AutoCloseable {
   }
 
   /**
-   * For who need not read it to know.
+   * Checks that the snapshot is still open, for callers that can serve a request without reading
+   * it.
    *
-   * @throws StateReplacedException it has been closed
+   * @throws StateReplacedException if the snapshot has been closed
    */
   public void checkOpen() {
     if (freed) {
@@ -95,7 +105,7 @@ public final class Snapshot implements StateReader, AutoCloseable {
     }
   }
 
-  /** Called by the store alone, once. */
+  /** Releases the native resources. Called exactly once, by the store. */
   void free(RocksDB db) {
     synchronized (this) {
       freed = true;

@@ -18,18 +18,21 @@ import org.rocksdb.Status;
 import org.rocksdb.TableProperties;
 
 /**
- * Gives the space of deleted records back while little is free. RocksDB merges deletions downwards,
- * level by level, and files go only once what replaces them is written. So this merges one file
- * with deletions after the other, each if what is left of it and of the files that it meets below
- * fits into the spare space twice: others write meanwhile. A file that meets too many, as deletions
- * of every other key do, is cut into small ones first; into no less than some 200 deletions each,
- * so that with large records, deleted here and there, the space comes back with later writes only.
+ * Reclaims the disk space of deleted records when the disk is nearly full. RocksDB compacts
+ * tombstones downward one level at a time, and removes input files only after the output is
+ * written. This class therefore compacts the files that contain tombstones one by one. It compacts
+ * a file only if the spare space is at least twice the expected output, since other writers use the
+ * disk too.
  *
- * <p>Closing the store waits for one merge at most.
+ * <p>A file that overlaps too many lower-level files, as when every other key is deleted, is first
+ * split into smaller files. Each of these has at least about 200 tombstones, so the space of large,
+ * sparsely deleted records is reclaimed only after later writes.
+ *
+ * <p>Closing the store waits for at most one compaction.
  */
 final class SpaceReclaimer {
-  /** Of one file, at most; as RocksDB makes them by itself. */
-  private static final long FILE_BYTES = 64 << 20;
+  /** The maximum size of an output file, which matches RocksDB's default. */
+  private static final long MAX_FILE_BYTES = 64 << 20;
 
   private final RocksStore store;
   private final ColumnFamilyHandle family;
@@ -37,24 +40,28 @@ final class SpaceReclaimer {
   private final Map<String, TableProperties> properties = new TreeMap<>();
 
   /**
-   * @param spare bytes that may be written now; negative = nothing has to be given back any more
+   * Creates a reclaimer for one column family.
+   *
+   * @param spare the number of bytes that may currently be written, or a negative number if no more
+   *     space needs to be reclaimed
    */
-  SpaceReclaimer(RocksStore store, ColumnFamily space, LongSupplier spare) {
+  SpaceReclaimer(RocksStore store, ColumnFamily columnFamily, LongSupplier spare) {
     this.store = store;
-    this.family = store.family(space);
+    this.family = store.family(columnFamily);
     this.spare = spare;
   }
 
   void run() {
     int levels = store.use("compacting", db -> db.numberLevels(family));
     for (int level = 0; level < levels; level++) {
-      int at = level;
-      List<String> files = store.use("compacting", db -> names(levels(db).get(at).files()));
-      List<String> due = store.use("compacting", db -> withDeletions(db, files));
-      if (level == 0 && !due.isEmpty()) { // They overlap, so they only go together.
-        clear(0, files, true);
+      int currentLevel = level;
+      List<String> files =
+          store.use("compacting", db -> names(levels(db).get(currentLevel).files()));
+      List<String> candidates = store.use("compacting", db -> withDeletions(db, files));
+      if (level == 0 && !candidates.isEmpty()) { // level 0 files overlap, so compact all
+        reclaim(0, files, true);
       } else {
-        due.forEach(file -> clear(at, List.of(file), true));
+        candidates.forEach(file -> reclaim(currentLevel, List.of(file), true));
       }
     }
   }
@@ -70,26 +77,26 @@ final class SpaceReclaimer {
     return found;
   }
 
-  private void clear(int level, List<String> files, boolean mayCut) {
-    Pieces cut = store.use("compacting", db -> mergeOrCut(db, level, files, mayCut));
-    cut.files.forEach(piece -> clear(cut.level, List.of(piece), false));
+  private void reclaim(int level, List<String> files, boolean maySplit) {
+    SplitFiles split = store.use("compacting", db -> compactOrSplit(db, level, files, maySplit));
+    split.files.forEach(piece -> reclaim(split.level, List.of(piece), false));
   }
 
-  /** Files that are to be merged next. */
-  private record Pieces(int level, List<String> files) {
-    static final Pieces NONE = new Pieces(0, List.of());
+  /** The files produced by a split, which are compacted next. */
+  private record SplitFiles(int level, List<String> files) {
+    static final SplitFiles NONE = new SplitFiles(0, List.of());
   }
 
-  private Pieces mergeOrCut(RocksDB db, int level, List<String> files, boolean mayCut)
+  private SplitFiles compactOrSplit(RocksDB db, int level, List<String> files, boolean maySplit)
       throws RocksDBException {
-    long spareBytes = spare.getAsLong(); // what was merged stays on the disk while it is linked
+    long spareBytes = spare.getAsLong(); // hard links can keep old files on disk
     if (spareBytes < 0) {
-      return Pieces.NONE;
+      return SplitFiles.NONE;
     }
     List<LevelMetaData> levels = levels(db);
-    int below = Math.min(level + 1, levels.size() - 1);
-    while (below < levels.size() - 1 && levels.get(below).files().isEmpty()) {
-      below++;
+    int outputLevel = Math.min(level + 1, levels.size() - 1);
+    while (outputLevel < levels.size() - 1 && levels.get(outputLevel).files().isEmpty()) {
+      outputLevel++;
     }
     byte[] first = null;
     byte[] last = null;
@@ -100,12 +107,12 @@ final class SpaceReclaimer {
         last = last == null || compare(file.largestKey(), last) > 0 ? file.largestKey() : last;
       }
     }
-    if (first == null || last == null) { // merged by RocksDB since
-      return Pieces.NONE;
+    if (first == null || last == null) { // already compacted by RocksDB
+      return SplitFiles.NONE;
     }
     var inputs = new ArrayList<>(files);
-    for (SstFileMetaData file : levels.get(below).files()) {
-      if (below > level
+    for (SstFileMetaData file : levels.get(outputLevel).files()) {
+      if (outputLevel > level
           && compare(file.smallestKey(), last) <= 0
           && compare(first, file.largestKey()) <= 0) {
         inputs.add(name(file.fileName()));
@@ -118,25 +125,29 @@ final class SpaceReclaimer {
     for (String name : inputs) {
       TableProperties table = properties(db, name);
       if (table == null) {
-        return Pieces.NONE;
+        return SplitFiles.NONE;
       }
       upperBytes += files.contains(name) ? table.getDataSize() : 0;
       values += table.getNumEntries() - table.getNumDeletions();
       deletions += table.getNumDeletions();
       bytes += table.getDataSize();
     }
-    double left = bytes * Math.max(0, values - deletions) / Math.max(1, values);
-    if (2 * left < spareBytes) {
-      // The next merge meets the last of these again.
-      compact(db, inputs, below, Math.clamp(spareBytes / 16, 1, FILE_BYTES));
-    } else if (mayCut && below - 1 >= Math.max(1, level) && 2 * upperBytes < spareBytes) {
-      long size = (long) (upperBytes * (spareBytes / (4 * left)));
-      return new Pieces(below - 1, compact(db, files, below - 1, Math.max(1, size)));
+    double outputBytes = bytes * Math.max(0, values - deletions) / Math.max(1, values);
+    if (2 * outputBytes < spareBytes) {
+      // Keep the output files small, because the next compaction rewrites the last one.
+      compact(db, inputs, outputLevel, Math.clamp(spareBytes / 16, 1, MAX_FILE_BYTES));
+    } else if (maySplit && outputLevel - 1 >= Math.max(1, level) && 2 * upperBytes < spareBytes) {
+      long size = (long) (upperBytes * (spareBytes / (4 * outputBytes)));
+      return new SplitFiles(
+          outputLevel - 1, compact(db, files, outputLevel - 1, Math.max(1, size)));
     }
-    return Pieces.NONE;
+    return SplitFiles.NONE;
   }
 
-  /** The files that are there now instead; none if RocksDB is merging one of these itself. */
+  /**
+   * Compacts files into the given level and returns the output files. Returns an empty list if
+   * RocksDB is already compacting one of the inputs.
+   */
   private List<String> compact(RocksDB db, List<String> files, int level, long fileBytes)
       throws RocksDBException {
     try (var options = new CompactionOptions().setOutputFileSizeLimit(fileBytes)) {
@@ -152,9 +163,9 @@ final class SpaceReclaimer {
     }
   }
 
-  /** Null if it has just been merged. */
+  /** Returns the table properties of a file, or null if compaction has just removed it. */
   private @Nullable TableProperties properties(RocksDB db, String file) throws RocksDBException {
-    if (!properties.containsKey(file)) { // Asking for some only does not work in Java.
+    if (!properties.containsKey(file)) { // the Java API cannot fetch only some
       properties.clear();
       db.getPropertiesOfAllTables(family)
           .forEach((path, table) -> properties.put(name(path), table));
@@ -174,7 +185,7 @@ final class SpaceReclaimer {
     return path.substring(path.lastIndexOf('/') + 1);
   }
 
-  private static int compare(byte[] one, byte[] other) {
-    return Arrays.compareUnsigned(one, other);
+  private static int compare(byte[] a, byte[] b) {
+    return Arrays.compareUnsigned(a, b);
   }
 }

@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The folder of the state: generations {@code gen-1, gen-2, …}, each a whole database, and a file
- * {@code CURRENT} that names the one in use.
+ * Manages the state directory. It contains generations {@code gen-1, gen-2, …}, each a complete
+ * database, and a file {@code CURRENT} that names the active one.
  *
- * <p>Replacing the state builds a new generation beside the old one, under a name that is never
- * opened, renames it, then switches {@code CURRENT} by renaming a file. A crash at any instant
- * leaves either generation whole and in use; the other is removed on the next open.
+ * <p>To replace the state, a new generation is built under a temporary name and then renamed, after
+ * which {@code CURRENT} is replaced atomically. After a crash at any point, either the old or the
+ * new generation is complete and active. The other one is removed when the state is next opened.
  */
 public final class StateDirectory {
   private static final String CURRENT = "CURRENT";
   private static final String PREFIX = "gen-";
   private static final String UNFINISHED = ".new";
-  private static final String WRONG = "WRONG";
+  private static final String UNUSABLE_MARKER = "WRONG";
 
   private final Path directory;
 
@@ -29,8 +29,8 @@ public final class StateDirectory {
   }
 
   /**
-   * Opens the current generation, creating an empty one in an empty folder, and removes what others
-   * left.
+   * Opens the current generation and removes all others. Creates an empty generation if there is
+   * none.
    */
   public RocksStore open(StoreOptions options) {
     try {
@@ -41,9 +41,9 @@ public final class StateDirectory {
       }
       if (!Files.isDirectory(directory.resolve(current))) {
         throw new CorruptStateException(
-            directory.resolve(CURRENT) + " names " + current + ", which is missing");
+            directory.resolve(CURRENT) + " refers to generation " + current + ", which is missing");
       }
-      use(current);
+      activate(current);
       return RocksStore.open(directory.resolve(current), options);
     } catch (IOException e) {
       throw StorageErrors.of("opening the state in " + directory, e);
@@ -51,19 +51,20 @@ public final class StateDirectory {
   }
 
   /**
-   * An empty generation, under its own name at once, since a database that is open cannot be
-   * renamed. Until it is whole, a file of the unfinished name says that it is not.
+   * Creates an empty generation directly under its final name, because an open database cannot be
+   * renamed. A marker file with the temporary name flags the generation as incomplete until it is
+   * ready.
    */
   private RocksStore create(String generation, StoreOptions options) throws IOException {
-    Path made = directory.resolve(generation);
-    DurableFiles.deleteTree(made);
+    Path generationDirectory = directory.resolve(generation);
+    DurableFiles.deleteTree(generationDirectory);
     DurableFiles.deleteTree(unfinished(generation));
     DurableFiles.replace(unfinished(generation), new byte[0]);
-    RocksStore store = RocksStore.create(made, options);
+    RocksStore store = RocksStore.create(generationDirectory, options);
     try {
-      // Its files are on the disk; to open them here would end the lock that RocksDB has on one.
-      DurableFiles.sync(made);
-      use(generation);
+      // The files are already durable. Opening them here would release RocksDB's file lock.
+      DurableFiles.sync(generationDirectory);
+      activate(generation);
       return store;
     } catch (IOException | RuntimeException e) {
       store.close();
@@ -71,8 +72,8 @@ public final class StateDirectory {
     }
   }
 
-  /** Names the generation as the one in use, and removes all others. */
-  private void use(String generation) throws IOException {
+  /** Makes the given generation the current one, and removes all others. */
+  private void activate(String generation) throws IOException {
     DurableFiles.replace(
         directory.resolve(CURRENT), (generation + "\n").getBytes(StandardCharsets.UTF_8));
     for (String other : generations()) {
@@ -87,33 +88,37 @@ public final class StateDirectory {
   }
 
   /**
-   * Makes the checkpoint the current generation, for the next {@link #open}. A database that is
-   * open stays as it is: close it, then open. The checkpoint's own folder is left alone; files are
-   * linked where the file system can, else copied.
+   * Installs a checkpoint as the current generation, which takes effect at the next {@link #open}.
+   * An open database is not affected, and must be closed and reopened. The checkpoint directory is
+   * not modified. Files are hard-linked where the file system allows, and copied otherwise.
    *
-   * @throws CorruptStateException a file differs from the manifest; nothing has changed
+   * @throws CorruptStateException if a file does not match the manifest, in which case the state is
+   *     unchanged
    */
   public void install(Checkpoint checkpoint) {
     checkpoint.verify();
     install(checkpoint, (file, to) -> link(checkpoint.directory().resolve(file.name()), to));
   }
 
-  /** The same with files of its own, which it shares with no other node. */
+  /**
+   * Installs a checkpoint like {@link #install}, but always copies the files, so that they are not
+   * shared with another node.
+   */
   public void installCopy(Checkpoint checkpoint) {
     install(
         checkpoint,
         (file, to) -> {
           Path from = checkpoint.directory().resolve(file.name());
-          file.requireSame(from, UncachedCopy.copy(from, to));
+          file.checkCrc32c(from, UncachedCopy.copy(from, to));
         });
   }
 
-  /** How a file gets into a generation. */
-  private interface Placing {
-    void place(Checkpoint.CheckpointFile file, Path to) throws IOException;
+  /** Links or copies a checkpoint file into a new generation. */
+  private interface FileInstaller {
+    void install(Checkpoint.CheckpointFile file, Path to) throws IOException;
   }
 
-  private void install(Checkpoint checkpoint, Placing placing) {
+  private void install(Checkpoint checkpoint, FileInstaller installer) {
     try {
       DurableFiles.createDirectories(directory);
       String next =
@@ -122,10 +127,10 @@ public final class StateDirectory {
       DurableFiles.deleteTree(unfinished);
       Files.createDirectory(unfinished);
       for (Checkpoint.CheckpointFile file : checkpoint.files()) {
-        placing.place(file, unfinished.resolve(file.name()));
+        installer.install(file, unfinished.resolve(file.name()));
       }
       DurableFiles.syncAll(unfinished);
-      // Opened once before it counts: files that cannot be opened must not replace those that can.
+      // Check that the new database opens before it replaces a working one.
       RocksStore.openReadOnly(unfinished).close();
       DurableFiles.rename(unfinished, directory.resolve(next));
       DurableFiles.replace(
@@ -135,24 +140,30 @@ public final class StateDirectory {
     }
   }
 
-  /** Writes down that the current generation is not to be used any more, until another one is. */
-  public void condemn(String why) throws IOException {
+  /**
+   * Durably marks the current generation as unusable. The mark applies until another generation
+   * replaces it.
+   */
+  public void markUnusable(String reason) throws IOException {
     DurableFiles.replace(
-        directory.resolve(current()).resolve(WRONG), why.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Why the current generation is not to be used; empty = it is. */
-  public Optional<String> condemned() throws IOException {
-    Path wrong = directory.resolve(current()).resolve(WRONG);
-    return Files.exists(wrong) ? Optional.of(Files.readString(wrong)) : Optional.empty();
+        directory.resolve(current()).resolve(UNUSABLE_MARKER),
+        reason.getBytes(StandardCharsets.UTF_8));
   }
 
   /**
-   * Copies the current generation, which must not be open, to a folder that does not exist, as one
-   * of these folders: files are linked where the file system can.
+   * Returns the reason why the current generation was marked as unusable, or empty if it is usable.
    */
-  public void copyTo(Path folder) throws IOException {
-    Path copy = Files.createDirectories(folder.resolve(PREFIX + 1));
+  public Optional<String> unusableReason() throws IOException {
+    Path marker = directory.resolve(current()).resolve(UNUSABLE_MARKER);
+    return Files.exists(marker) ? Optional.of(Files.readString(marker)) : Optional.empty();
+  }
+
+  /**
+   * Copies the current generation, which must not be open, into a new state directory. Files are
+   * hard-linked where the file system allows.
+   */
+  public void copyTo(Path target) throws IOException {
+    Path copy = Files.createDirectories(target.resolve(PREFIX + 1));
     String current = current();
     if (!current.isEmpty()) {
       try (var files = Files.list(directory.resolve(current))) {
@@ -163,35 +174,36 @@ public final class StateDirectory {
     }
   }
 
-  // Database files other than *.sst are written to after they are opened, so they must not be
-  // shared. What a symbolic link leads to belongs to somebody else.
+  // Only SST files are immutable; RocksDB writes to the other files, so they must not be shared.
+  // The target of a symbolic link is not owned by this node, so it is copied too.
   private static void link(Path from, Path to) throws IOException {
     if (from.toString().endsWith(".sst") && !Files.isSymbolicLink(from)) {
       try {
         Files.createLink(to, from);
         return;
       } catch (IOException | UnsupportedOperationException e) {
-        // Another file system, or one without links.
+        // The file systems differ, or hard links are unsupported. Copy instead.
       }
     }
     Files.copy(from, to);
   }
 
   /**
-   * The number of the store's generation: higher than that of any state that this node had before.
+   * Returns the generation number of a store, which is higher than that of any earlier state on
+   * this node.
    */
   public static long generation(RocksStore store) {
     return number(store.directory().getFileName().toString());
   }
 
-  /** Empty when there is no state yet. */
+  /** Returns the name of the current generation, or an empty string if there is no state yet. */
   private String current() throws IOException {
     Path pointer = directory.resolve(CURRENT);
     if (Files.exists(pointer)) {
       String name = Files.readString(pointer).strip();
       if (number(name) == 0) {
         throw new CorruptStateException(
-            pointer + " says \"" + name + "\"; expected the name of a generation");
+            pointer + " contains \"" + name + "\"; expected the name of a generation");
       }
       return name;
     }
@@ -200,13 +212,14 @@ public final class StateDirectory {
             .filter(name -> number(name) > 0 && !Files.exists(unfinished(name)))
             .toList();
     if (finished.size() > 1) {
-      throw new CorruptStateException(pointer + " is missing, and there are " + finished);
+      throw new CorruptStateException(
+          pointer + " is missing, and there is more than one generation: " + finished);
     }
-    // One: it was the one in use.
+    // A single complete generation must be the current one.
     return finished.isEmpty() ? "" : finished.getFirst();
   }
 
-  /** Names of generations, unfinished ones too. */
+  /** Returns the names of all generations, including incomplete ones. */
   private List<String> generations() throws IOException {
     var names = new ArrayList<String>();
     try (var entries = Files.list(directory)) {
@@ -220,14 +233,16 @@ public final class StateDirectory {
     return names;
   }
 
-  /** 0 when it is not the name of a finished generation. */
+  /**
+   * Returns the generation number in a name, or 0 if it is not the name of a complete generation.
+   */
   private static long number(String name) {
     return name.matches("gen-[1-9][0-9]{0,17}")
         ? Long.parseLong(name.substring(PREFIX.length()))
         : 0;
   }
 
-  /** With all states in it. */
+  /** Deletes a state directory, including all its generations. */
   public static void delete(Path directory) {
     try {
       DurableFiles.deleteTree(directory);

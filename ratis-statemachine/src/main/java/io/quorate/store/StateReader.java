@@ -5,35 +5,38 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** State that can be read: a {@link Snapshot}, or a {@link Batch} with its own writes. */
+/**
+ * Provides read access to the state, such as a {@link Snapshot} or a {@link Batch} that includes
+ * its own writes.
+ */
 public interface StateReader {
-  @Nullable Bytes get(ColumnFamily space, Bytes key);
+  @Nullable Bytes get(ColumnFamily columnFamily, Bytes key);
 
   /**
-   * As many {@link #get}s.
+   * Reads several records, with the same result as calling {@link #get} for each key.
    *
-   * @return in the order of the keys; null = there is none
+   * @return the values in the order of the keys, with null for each missing key
    */
-  default List<@Nullable Bytes> getAll(ColumnFamily space, List<Bytes> keys) {
+  default List<@Nullable Bytes> getAll(ColumnFamily columnFamily, List<Bytes> keys) {
     var found = new ArrayList<@Nullable Bytes>(keys.size());
-    keys.forEach(key -> found.add(get(space, key)));
+    keys.forEach(key -> found.add(get(columnFamily, key)));
     return found;
   }
 
   /**
-   * Visits the records of [start, end) in key order until the visitor returns false. An empty end
-   * means to the last key. The visitor must not write, nor scan.
+   * Visits the records in [start, end) in key order until the visitor returns false. An empty end
+   * means no upper bound. The visitor must not write or start another scan.
    */
-  void scan(ColumnFamily space, Bytes start, Bytes end, Visitor visitor);
+  void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor);
 
   /** Visits every record whose key starts with the prefix. */
-  default void scanPrefix(ColumnFamily space, Bytes prefix, Visitor visitor) {
-    scan(space, prefix, prefix.prefixEnd(), visitor);
+  default void scanPrefix(ColumnFamily columnFamily, Bytes prefix, Visitor visitor) {
+    scan(columnFamily, prefix, prefix.prefixEnd(), visitor);
   }
 
   /**
-   * Declares that the caller keeps about this many more bytes on the heap until its request is
-   * answered. A reader that enforces a memory limit throws if they are not available.
+   * Declares that the caller keeps about this many more bytes on the heap until its request
+   * completes. A reader that enforces a memory limit throws if the memory is not available.
    */
   default void retain(long heapBytes) {}
 
@@ -41,16 +44,18 @@ public interface StateReader {
    * Like {@link #retain}, for memory that is needed only until the next record is read. Only the
    * largest amount counts.
    */
-  default void useBriefly(long heapBytes) {}
+  default void reserveTransient(long heapBytes) {}
 
-  /** Sees one record after the other. */
+  /** Receives the records of a scan, one at a time. */
   @FunctionalInterface
   interface Visitor {
-    /** True to see the next one as well. */
+    /** Handles one record, and returns true to continue the scan or false to stop it. */
     boolean visit(Bytes key, Value value);
   }
 
-  /** A record's value, copied only when asked for. Valid inside the visit alone. */
+  /**
+   * A record's value, which is copied only on demand. Valid only during the call to the visitor.
+   */
   interface Value {
     /** Returns the size in bytes. The store does so without copying the value. */
     default int size() {
@@ -59,7 +64,7 @@ public interface StateReader {
 
     Bytes bytes();
 
-    /** Its first bytes, at most this many. */
+    /** Returns up to {@code length} leading bytes of the value. */
     Bytes head(int length);
   }
 }

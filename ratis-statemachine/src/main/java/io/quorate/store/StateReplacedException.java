@@ -1,8 +1,8 @@
 package io.quorate.store;
 
 /**
- * The state that this view was of has been closed: replaced by a checkpoint, or the node stops.
- * Take a new view.
+ * Thrown when a view is used after it or its state was closed, for example because a checkpoint
+ * replaced the state or the node is stopping. The caller should open a new view.
  */
 public final class StateReplacedException extends RuntimeException {
   private static final long serialVersionUID = 1;

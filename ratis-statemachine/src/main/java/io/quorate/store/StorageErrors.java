@@ -6,12 +6,15 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Sorts what goes wrong below by what can be done about it. */
+/**
+ * Translates RocksDB and I/O errors into the {@link StorageException} subclass that tells the
+ * caller how to react.
+ */
 final class StorageErrors {
   private StorageErrors() {}
 
-  static StorageException of(String doing, RocksDBException e) {
-    String message = doing + ": " + e.getMessage();
+  static StorageException of(String operation, RocksDBException e) {
+    String message = operation + ": " + e.getMessage();
     Status status = e.getStatus();
     if (status == null) {
       return new StorageFailedException(message, e);
@@ -25,15 +28,15 @@ final class StorageErrors {
     return new StorageFailedException(message, e);
   }
 
-  // A file of an existing database that is gone has no code of its own: its name file is an invalid
-  // argument, others an I/O error.
+  // RocksDB has no status code for a missing database file. It reports a missing CURRENT file
+  // as an invalid argument, and any other missing file as an I/O error.
   private static boolean isMissing(String message) {
     return message.contains("No such file or directory")
         || message.contains("does not exist (create_if_missing is false)");
   }
 
-  static StorageException of(String doing, IOException e) {
-    String message = doing + ": " + e;
+  static StorageException of(String operation, IOException e) {
+    String message = operation + ": " + e;
     boolean full =
         e instanceof FileSystemException failure
             ? isNoSpace(failure.getReason())
@@ -41,7 +44,7 @@ final class StorageErrors {
     return full ? new StorageFullException(message, e) : new StorageFailedException(message, e);
   }
 
-  // The JDK has no type for ENOSPC and EDQUOT, only the text of the operating system.
+  // The JDK has no exception type for ENOSPC or EDQUOT, so match the operating system's message.
   private static boolean isNoSpace(@Nullable String reason) {
     return reason != null
         && (reason.contains("No space left") || reason.contains("Disk quota exceeded"));

@@ -1,6 +1,9 @@
 package io.quorate.store;
 
-/** The state on disk cannot be read or written. What to do about it is the subclass. */
+/**
+ * Thrown when the state on disk cannot be read or written. The subclass determines how the caller
+ * should react.
+ */
 public abstract sealed class StorageException extends RuntimeException
     permits CorruptStateException,
         StorageFullException,

@@ -1,6 +1,6 @@
 package io.quorate.store;
 
-/** The disk or the file system refused a read or a write. */
+/** Thrown when the disk or the file system fails a read or a write. */
 public final class StorageFailedException extends StorageException {
   private static final long serialVersionUID = 1;
 

@@ -1,8 +1,8 @@
 package io.quorate.store;
 
 /**
- * No space is left on the disk. What was being written was not; the same can be tried again when
- * there is space.
+ * Thrown when the disk is full. The write did not take effect, and can be retried when space is
+ * available.
  */
 public final class StorageFullException extends StorageException {
   private static final long serialVersionUID = 1;

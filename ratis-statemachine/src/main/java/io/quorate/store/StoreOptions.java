@@ -1,16 +1,17 @@
 package io.quorate.store;
 
 /**
- * How much memory the store may use.
+ * The memory and resource limits of the store.
  *
- * @param writeBufferBytes of one busy column family (kv, session, change); the others have a
- *     quarter
- * @param totalWriteBufferBytes of all of them: past it RocksDB flushes
- * @param blockCacheBytes of blocks read from files, from 1 MiB; another fifth of address space is
- *     reserved for its table
- * @param recordCacheBytes of records found by key, in {@link io.quorate.kv.KvCache}; 0 = none
- * @param maxOpenFiles file handles
- * @param backgroundJobs threads that flush and compact
+ * @param writeBufferBytes the memtable size of a busy column family, such as kv, session or change;
+ *     the other column families get a quarter of this
+ * @param totalWriteBufferBytes the total memtable size above which RocksDB flushes
+ * @param blockCacheBytes the size of the block cache, at least 1 MiB; its hash table reserves
+ *     another fifth of this in address space
+ * @param recordCacheBytes the size of the {@link io.quorate.kv.KvCache} for point lookups; 0
+ *     disables the cache
+ * @param maxOpenFiles the maximum number of open files
+ * @param backgroundJobs the number of flush and compaction threads
  */
 public record StoreOptions(
     long writeBufferBytes,
@@ -24,25 +25,25 @@ public record StoreOptions(
   public static final StoreOptions DEFAULT =
       new StoreOptions(16 * MIB, 64 * MIB, 32 * MIB, 16 * MIB, 512, 2);
 
-  /** For tests: little memory, many small files. */
+  /** Options for tests, which use little memory and produce many small files. */
   public static final StoreOptions SMALL = new StoreOptions(MIB / 4, 2 * MIB, MIB, MIB, 64, 1);
 
   public StoreOptions {
     if (writeBufferBytes < 64 * 1024
         || totalWriteBufferBytes < writeBufferBytes
-        || blockCacheBytes < MIB) { // the native cache ends the process when it has no room at all
+        || blockCacheBytes < MIB) { // a cache with no room crashes the process
       throw new IllegalArgumentException(
-          "write buffers from 64 KiB, all of them no less than one, and a block cache from 1 MiB;"
-              + " found "
+          "the write buffer must be at least 64 KiB, the total write buffer size at least one write"
+              + " buffer, and the block cache at least 1 MiB; found "
               + writeBufferBytes
-              + " of "
+              + ", "
               + totalWriteBufferBytes
-              + ", and "
+              + " and "
               + blockCacheBytes);
     }
     if (maxOpenFiles < 16 || backgroundJobs < 1) {
       throw new IllegalArgumentException(
-          "at least 16 open files and 1 background job; found "
+          "the store requires at least 16 open files and 1 background job; found "
               + maxOpenFiles
               + " and "
               + backgroundJobs);

@@ -11,28 +11,31 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * Copies a file that nobody reads soon straight to the disk, where the file system can. Through the
- * page cache the kernel would first have to find and fill as much memory.
+ * Copies files with direct I/O where the file system supports it. This is meant for files that will
+ * not be read soon, and saves the kernel from allocating and filling page cache for them.
  */
 final class UncachedCopy {
   private static final int BUFFER_BYTES = 2 << 20;
 
-  /** Such writes begin and end at the disk's blocks, which are no larger than this. */
+  /**
+   * The alignment for direct I/O. Writes must start and end on disk block boundaries, and blocks
+   * are at most this large.
+   */
   private static final int BLOCK_BYTES = 4096;
 
   private UncachedCopy() {}
 
   /**
-   * To a file that does not exist; not durable by itself.
+   * Copies a file to a target that must not exist. Does not fsync.
    *
-   * @return CRC32C of the content
+   * @return the CRC32C checksum of the content
    */
   static int copy(Path from, Path to) throws IOException {
     try (FileChannel target =
         FileChannel.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, direct())) {
       return copy(from, target);
     } catch (IOException | UnsupportedOperationException e) {
-      // File systems refuse it in many ways. Any other reason shows again.
+      // File systems reject direct I/O in many ways. Any other error recurs in the plain copy.
       Files.deleteIfExists(to);
       Files.copy(from, to);
       return Checkpoint.crc32c(to);
@@ -57,7 +60,10 @@ final class UncachedCopy {
     return (int) crc.getValue();
   }
 
-  /** By name: the compiler warns of this class, and no annotation silences that. */
+  /**
+   * Returns the direct I/O option. Uses reflection, because a direct reference causes a compiler
+   * warning that cannot be suppressed.
+   */
   private static OpenOption direct() {
     try {
       return (OpenOption)

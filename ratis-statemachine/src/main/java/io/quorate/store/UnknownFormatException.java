@@ -1,16 +1,19 @@
 package io.quorate.store;
 
-/** The files were written by a newer program. */
+/**
+ * Thrown when files were written by a newer version of Quorate, in a format that this version
+ * cannot read.
+ */
 public final class UnknownFormatException extends StorageException {
   private static final long serialVersionUID = 1;
 
-  UnknownFormatException(String what, int found, int known) {
+  UnknownFormatException(String source, int found, int supported) {
     super(
-        what
+        source
             + " has format "
             + found
-            + "; this program knows formats up to "
-            + known
-            + ": run the newer program");
+            + "; this version knows formats up to "
+            + supported
+            + ": run a newer version of Quorate");
   }
 }

@@ -33,7 +33,7 @@ public final class WorkBudget {
   private boolean enforced;
   private long used;
 
-  // Of the current operation.
+  // Counters for the current operation.
   private long usedBefore;
   private long recordsRead;
   private long bytesRead;
@@ -41,7 +41,7 @@ public final class WorkBudget {
   private long bytesWritten;
   private long values;
 
-  /** Turns the limits on. Entries of older versions are applied without limits. */
+  /** Enables the limits. Entries of older versions are applied without limits. */
   public void enforce() {
     enforced = true;
   }

@@ -10,147 +10,154 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A RocksDB write batch in its serialized form, so that whole entries cross into native code at
- * once and not key by key. The form is that of RocksDB's write-ahead log and replication ({@code
- * db/write_batch.cc}): {@code sequence:8 count:4}, both little endian, then of each operation
- * {@code tag:1 family:varint} and its strings, each after its length as a varint.
+ * Builds a RocksDB write batch in its serialized form, so that entire log entries cross into native
+ * code in one call instead of key by key. The format is that of RocksDB's write-ahead log and
+ * replication ({@code db/write_batch.cc}). It starts with {@code sequence:8 count:4}, both
+ * little-endian. Each operation follows as {@code tag:1 family:varint} and then its key and value,
+ * each prefixed with a varint length.
  *
- * <p>An operation is known by its place, {@code begin:32 length:32}, until {@link #clear}. Used for
- * one batch after the other, by one thread at a time.
+ * <p>An operation is identified by a handle that packs its 32-bit offset and 32-bit length, and is
+ * valid until {@link #clear}. An instance is reused for successive batches. Not thread-safe.
  */
 final class WriteBatchWriter {
-  // db/dbformat.h, ValueType: written in every log since column families exist.
+  // ValueType tags from db/dbformat.h, unchanged since column families were introduced.
   private static final byte DELETE = 0x4;
   private static final byte PUT = 0x5;
 
   private static final int COUNT_OFFSET = 8;
-  private static final int HEADER = 12;
-  private static final int VARINT = 5;
+  private static final int HEADER_BYTES = 12;
+  private static final int MAX_VARINT_BYTES = 5;
 
-  /** More memory than this is not kept for the next batch. */
-  private static final int KEPT_BYTES = 8 << 20;
+  /** The maximum buffer size that is retained for the next batch. */
+  private static final int MAX_RETAINED_BYTES = 8 << 20;
 
   private final Map<ColumnFamily, Byte> families = new EnumMap<>(ColumnFamily.class);
 
-  /** By column family. */
-  private final @Nullable ColumnFamily[] spaces = new ColumnFamily[1 + Byte.MAX_VALUE];
+  /** The column families, indexed by RocksDB column family ID. */
+  private final @Nullable ColumnFamily[] familiesById = new ColumnFamily[1 + Byte.MAX_VALUE];
 
-  private byte[] bytes = new byte[KEPT_BYTES / 128];
+  private byte[] bytes = new byte[MAX_RETAINED_BYTES / 128];
   private int size;
 
-  /** Where {@link #readVarint} ended. */
-  private int read;
+  /** The offset just past the varint most recently decoded by {@link #readVarint}. */
+  private int readOffset;
 
   /**
-   * @param families RocksDB's id of each space's column family: up to 127, one byte as a varint
+   * Creates an empty writer.
+   *
+   * @param families the RocksDB ID of each column family, which must be at most 127 to fit in a
+   *     one-byte varint
    */
   WriteBatchWriter(Map<ColumnFamily, Integer> families) {
     families.forEach(
-        (space, id) -> {
-          this.families.put(space, id.byteValue());
-          spaces[id] = space;
+        (columnFamily, id) -> {
+          this.families.put(columnFamily, id.byteValue());
+          familiesById[id] = columnFamily;
         });
   }
 
-  /** Returns its place. */
-  long put(ColumnFamily space, Bytes key, Bytes value) {
-    int begin = begin(PUT, space, key, value.size());
-    string(value);
-    return place(begin);
+  /** Appends a put, and returns its handle. */
+  long put(ColumnFamily columnFamily, Bytes key, Bytes value) {
+    int begin = begin(PUT, columnFamily, key, value.size());
+    writeString(value);
+    return handle(begin);
   }
 
-  /** Returns its place. */
-  long delete(ColumnFamily space, Bytes key) {
-    return place(begin(DELETE, space, key, 0));
+  /** Appends a delete, and returns its handle. */
+  long delete(ColumnFamily columnFamily, Bytes key) {
+    return handle(begin(DELETE, columnFamily, key, 0));
   }
 
-  private long place(int begin) {
+  private long handle(int begin) {
     return (long) begin << Integer.SIZE | (size - begin);
   }
 
-  /** Forgets what was written: a new batch begins. */
+  /** Discards all operations and starts a new batch. */
   void clear() {
     size = 0;
-    if (bytes.length > KEPT_BYTES) {
-      bytes = new byte[KEPT_BYTES];
+    if (bytes.length > MAX_RETAINED_BYTES) {
+      bytes = new byte[MAX_RETAINED_BYTES];
     }
   }
 
-  /** The batch of these operations, in this order. */
-  byte[] toByteArray(long[] places) {
-    int length = HEADER;
-    for (long place : places) {
-      length += (int) place;
+  /** Returns a serialized write batch that contains the given operations in the given order. */
+  byte[] toByteArray(long[] handles) {
+    int length = HEADER_BYTES;
+    for (long handle : handles) {
+      length += (int) handle;
     }
     byte[] batch = new byte[length];
-    ByteBuffer.wrap(batch).order(ByteOrder.LITTLE_ENDIAN).putInt(COUNT_OFFSET, places.length);
-    int at = HEADER;
-    for (long place : places) {
-      System.arraycopy(bytes, beginOf(place), batch, at, (int) place);
-      at += (int) place;
+    ByteBuffer.wrap(batch).order(ByteOrder.LITTLE_ENDIAN).putInt(COUNT_OFFSET, handles.length);
+    int position = HEADER_BYTES;
+    for (long handle : handles) {
+      System.arraycopy(bytes, offsetOf(handle), batch, position, (int) handle);
+      position += (int) handle;
     }
     return batch;
   }
 
-  ColumnFamily space(long place) {
-    return Objects.requireNonNull(spaces[bytes[beginOf(place) + 1]]);
+  ColumnFamily columnFamily(long handle) {
+    return Objects.requireNonNull(familiesById[bytes[offsetOf(handle) + 1]]);
   }
 
-  /** Whether the operation is of this key. */
-  boolean isOf(long place, ColumnFamily space, Bytes key) {
-    int length = readVarint(beginOf(place) + 2);
-    return space(place) == space
-        && Arrays.equals(bytes, read, read + length, key.array(), 0, key.size());
+  /** Returns whether the operation applies to the given column family and key. */
+  boolean hasKey(long handle, ColumnFamily columnFamily, Bytes key) {
+    int length = readVarint(offsetOf(handle) + 2);
+    return columnFamily(handle) == columnFamily
+        && Arrays.equals(bytes, readOffset, readOffset + length, key.array(), 0, key.size());
   }
 
-  /** Eight bytes of the key after the first {@code skipped}; those that it lacks are 0. */
-  long keyPart(long place, int skipped) {
-    int length = readVarint(beginOf(place) + 2);
-    int from = read + skipped;
-    int left = length - skipped;
-    if (left >= Long.BYTES) {
+  /**
+   * Returns eight bytes of an operation's key, starting at offset {@code offset} and padded with
+   * zeros if the key is shorter.
+   */
+  long keyPart(long handle, int offset) {
+    int length = readVarint(offsetOf(handle) + 2);
+    int from = readOffset + offset;
+    int remaining = length - offset;
+    if (remaining >= Long.BYTES) {
       return Longs.get(bytes, from);
     }
     long part = 0;
-    for (int i = 0; i < left; i++) {
+    for (int i = 0; i < remaining; i++) {
       part |= (bytes[from + i] & 0xffL) << (Long.SIZE - Byte.SIZE * (i + 1));
     }
     return part;
   }
 
-  /** What was put; null = it was a deletion. */
-  @Nullable Bytes value(long place) {
-    if (bytes[beginOf(place)] == DELETE) {
+  /** Returns the value of a put, or null if the operation is a delete. */
+  @Nullable Bytes value(long handle) {
+    if (bytes[offsetOf(handle)] == DELETE) {
       return null;
     }
-    int key = readVarint(beginOf(place) + 2);
-    int value = readVarint(read + key);
-    return Bytes.wrap(Arrays.copyOfRange(bytes, read, read + value));
+    int key = readVarint(offsetOf(handle) + 2);
+    int value = readVarint(readOffset + key);
+    return Bytes.wrap(Arrays.copyOfRange(bytes, readOffset, readOffset + value));
   }
 
-  private static int beginOf(long place) {
-    return (int) (place >>> Integer.SIZE);
+  private static int offsetOf(long handle) {
+    return (int) (handle >>> Integer.SIZE);
   }
 
-  private int begin(byte tag, ColumnFamily space, Bytes key, int valueSize) {
-    int most = 2 + 2 * VARINT + key.size() + valueSize;
-    if (bytes.length - size < most) {
-      bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, Math.addExact(size, most)));
+  private int begin(byte tag, ColumnFamily columnFamily, Bytes key, int valueSize) {
+    int maxBytes = 2 + 2 * MAX_VARINT_BYTES + key.size() + valueSize;
+    if (bytes.length - size < maxBytes) {
+      bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, Math.addExact(size, maxBytes)));
     }
     int begin = size;
     bytes[size++] = tag;
-    bytes[size++] = Objects.requireNonNull(families.get(space));
-    string(key);
+    bytes[size++] = Objects.requireNonNull(families.get(columnFamily));
+    writeString(key);
     return begin;
   }
 
-  private void string(Bytes string) {
-    varint(string.size());
+  private void writeString(Bytes string) {
+    writeVarint(string.size());
     System.arraycopy(string.array(), 0, bytes, size, string.size());
     size += string.size();
   }
 
-  private void varint(int value) {
+  private void writeVarint(int value) {
     int rest = value;
     while (rest > 0x7f) {
       bytes[size++] = (byte) (rest | 0x80);
@@ -161,12 +168,12 @@ final class WriteBatchWriter {
 
   private int readVarint(int from) {
     int value = 0;
-    int at = from;
+    int position = from;
     for (int shift = 0; ; shift += 7) {
-      byte next = bytes[at++];
+      byte next = bytes[position++];
       value |= (next & 0x7f) << shift;
       if (next >= 0) {
-        read = at;
+        readOffset = position;
         return value;
       }
     }

@@ -6,154 +6,178 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the last entries wrote and RocksDB has not been given yet. It gets several entries as one
- * batch: a memtable takes thousands of keys in their order in half the time of as many that come
- * from everywhere, and what each entry writes anew, such as the applied position, is written once.
+ * Buffers the writes of recent log entries, and passes them to RocksDB as one sorted batch. A
+ * memtable inserts thousands of keys in half the time if they are sorted, and a key that every
+ * entry overwrites, such as the applied position, is written only once.
  *
- * <p>All of it is in a few arrays that are used again and again. As objects, records that wait for
- * some milliseconds would be copied by each collection of the young generation.
+ * <p>All data is kept in a few reusable arrays. If records were objects, every young-generation
+ * garbage collection would copy them during the milliseconds that they wait here.
  *
- * <p>Used by one thread at a time.
+ * <p>Not thread-safe.
  */
 final class WriteBuffer {
-  /** A reader may have to wait until as many are written: some 6 ms. */
-  static final int MOST_RECORDS = 8192;
+  /**
+   * The number of records at which the buffer is full. A reader may have to wait for this many to
+   * be written, which takes about 6 ms.
+   */
+  static final int MAX_RECORDS = 8192;
 
-  private static final long MOST_BYTES = 4 << 20;
+  private static final long MAX_BYTES = 4 << 20;
 
-  /** Enough for the tag of each {@link ColumnFamily}. */
-  private static final int SPACE_BITS = 4;
+  /** The number of bits needed for the tag of any {@link ColumnFamily}. */
+  private static final int FAMILY_BITS = 4;
 
-  /** All that came, in the order in which it came. */
+  /** All buffered operations, in arrival order. */
   private final WriteBatchWriter operations;
 
-  /** Places in {@link #operations} of the last operation of each key that was written. */
-  private long[] written = new long[MOST_RECORDS];
+  /** The handle in {@link #operations} of the latest operation on each key. */
+  private long[] latestWrites = new long[MAX_RECORDS];
 
-  private int keys;
+  private int keyCount;
 
-  /** By hash: 0, or {@code hash:32 number:32} of a key in {@link #written}, counted from 1. */
-  private long[] index = new long[2 * MOST_RECORDS];
+  /**
+   * An open-addressing hash table of the keys. A slot is 0 if empty; otherwise it packs the key's
+   * 32-bit hash and its 1-based position in {@link #latestWrites}.
+   */
+  private long[] index = new long[2 * MAX_RECORDS];
 
   private long[] appended = new long[16];
-  private int appends;
+  private int appendCount;
 
-  /** By a space's tag: the first key that was written, and how many bytes all have in common. */
-  private final @Nullable Bytes[] first = new Bytes[1 << SPACE_BITS];
+  /**
+   * The first key written to each column family, indexed by tag. It is used to compute the length
+   * of the prefix that all keys of the column family share.
+   */
+  private final @Nullable Bytes[] firstKeys = new Bytes[1 << FAMILY_BITS];
 
-  private final int[] common = new int[1 << SPACE_BITS];
+  private final int[] commonPrefixLengths = new int[1 << FAMILY_BITS];
   private long records;
   private long bytes;
 
-  /** What became of a record; null = it was deleted. */
+  /** The result of a successful lookup. The value is null if the record was deleted. */
   record Found(@Nullable Bytes value) {}
 
   /**
-   * @param families RocksDB's id of each space's column family
+   * Creates an empty buffer.
+   *
+   * @param families the RocksDB ID of each column family
    */
   WriteBuffer(Map<ColumnFamily, Integer> families) {
     this.operations = new WriteBatchWriter(families);
   }
 
-  void put(ColumnFamily space, Bytes key, Bytes value) {
+  void put(ColumnFamily columnFamily, Bytes key, Bytes value) {
     count(key.size() + value.size());
-    written(space, key, operations.put(space, key, value));
+    indexWrite(columnFamily, key, operations.put(columnFamily, key, value));
   }
 
-  void delete(ColumnFamily space, Bytes key) {
+  void delete(ColumnFamily columnFamily, Bytes key) {
     count(key.size());
-    written(space, key, operations.delete(space, key));
+    indexWrite(columnFamily, key, operations.delete(columnFamily, key));
   }
 
-  /** Of a key that nobody has written, in a space that is not digested. */
-  void append(ColumnFamily space, Bytes key, Bytes value) {
+  /**
+   * Adds a put without indexing its key. The key must be new, and its column family must not be
+   * covered by the digest.
+   */
+  void append(ColumnFamily columnFamily, Bytes key, Bytes value) {
     count(key.size() + value.size());
-    if (appends == appended.length) {
-      appended = Arrays.copyOf(appended, 2 * appends);
+    if (appendCount == appended.length) {
+      appended = Arrays.copyOf(appended, 2 * appendCount);
     }
-    appended[appends++] = operations.put(space, key, value);
+    appended[appendCount++] = operations.put(columnFamily, key, value);
   }
 
-  private void count(int more) {
+  private void count(int addedBytes) {
     records++;
-    bytes += more;
+    bytes += addedBytes;
   }
 
-  private void written(ColumnFamily space, Bytes key, long place) {
-    int hash = hash(space, key);
-    int at = find(space, key, hash);
-    if (index[at] != 0) {
-      written[number(index[at])] = place;
+  private void indexWrite(ColumnFamily columnFamily, Bytes key, long handle) {
+    int hash = hash(columnFamily, key);
+    int slot = find(columnFamily, key, hash);
+    if (index[slot] != 0) {
+      latestWrites[number(index[slot])] = handle;
       return;
     }
-    learn(space, key);
-    if (keys == written.length) {
-      written = Arrays.copyOf(written, 2 * keys);
+    updateCommonPrefix(columnFamily, key);
+    if (keyCount == latestWrites.length) {
+      latestWrites = Arrays.copyOf(latestWrites, 2 * keyCount);
     }
-    written[keys++] = place;
-    index[at] = (long) hash << Integer.SIZE | keys;
-    if (2 * keys > index.length) {
-      spread();
+    latestWrites[keyCount++] = handle;
+    index[slot] = (long) hash << Integer.SIZE | keyCount;
+    if (2 * keyCount > index.length) {
+      rehash();
     }
   }
 
-  private void learn(ColumnFamily space, Bytes key) {
-    int of = space.tag();
-    Bytes one = first[of];
-    if (one == null) {
-      first[of] = key;
-      common[of] = key.size();
+  private void updateCommonPrefix(ColumnFamily columnFamily, Bytes key) {
+    int tag = columnFamily.tag();
+    Bytes firstKey = firstKeys[tag];
+    if (firstKey == null) {
+      firstKeys[tag] = key;
+      commonPrefixLengths[tag] = key.size();
     } else {
-      int differs = Arrays.mismatch(one.array(), key.array());
-      common[of] = Math.min(common[of], differs < 0 ? key.size() : differs);
+      int mismatch = Arrays.mismatch(firstKey.array(), key.array());
+      commonPrefixLengths[tag] =
+          Math.min(commonPrefixLengths[tag], mismatch < 0 ? key.size() : mismatch);
     }
   }
 
-  /** Makes room in the index. */
-  private void spread() {
+  /** Doubles the size of the hash table and rehashes its entries. */
+  private void rehash() {
     long[] old = index;
     index = new long[2 * old.length];
     for (long entry : old) {
       if (entry != 0) {
-        int at = (int) (entry >>> Integer.SIZE) & (index.length - 1);
-        while (index[at] != 0) {
-          at = (at + 1) & (index.length - 1);
+        int slot = (int) (entry >>> Integer.SIZE) & (index.length - 1);
+        while (index[slot] != 0) {
+          slot = (slot + 1) & (index.length - 1);
         }
-        index[at] = entry;
+        index[slot] = entry;
       }
     }
   }
 
-  /** Where the key is in the index, or would be. */
-  private int find(ColumnFamily space, Bytes key, int hash) {
-    int at = hash & (index.length - 1);
-    while (index[at] != 0
-        && !((int) (index[at] >>> Integer.SIZE) == hash
-            && operations.isOf(written[number(index[at])], space, key))) {
-      at = (at + 1) & (index.length - 1);
+  /**
+   * Returns the hash table slot that contains the key, or the empty slot where the key would be
+   * inserted.
+   */
+  private int find(ColumnFamily columnFamily, Bytes key, int hash) {
+    int slot = hash & (index.length - 1);
+    while (index[slot] != 0
+        && !((int) (index[slot] >>> Integer.SIZE) == hash
+            && operations.hasKey(latestWrites[number(index[slot])], columnFamily, key))) {
+      slot = (slot + 1) & (index.length - 1);
     }
-    return at;
+    return slot;
   }
 
   private static int number(long entry) {
     return (int) entry - 1;
   }
 
-  private static int hash(ColumnFamily space, Bytes key) {
-    return RecordHasher.hash32(key) + space.tag();
+  private static int hash(ColumnFamily columnFamily, Bytes key) {
+    return RecordHasher.hash32(key) + columnFamily.tag();
   }
 
-  /** Of all keys and values that came, those included that were written again since. */
+  /**
+   * Returns the total size of all buffered keys and values, including those that were later
+   * overwritten.
+   */
   long bytes() {
     return bytes;
   }
 
-  /** Less those that are deleted; roughly, since most may have been there before. */
-  long newRecords(ColumnFamily space) {
+  /**
+   * Returns the number of keys put minus the number of keys deleted. This is only an estimate of
+   * the growth, because most keys may have existed before.
+   */
+  long newRecords(ColumnFamily columnFamily) {
     long balance = 0;
-    for (int i = 0; i < keys; i++) {
-      if (operations.space(written[i]) == space) {
-        balance += operations.value(written[i]) == null ? -1 : 1;
+    for (int i = 0; i < keyCount; i++) {
+      if (operations.columnFamily(latestWrites[i]) == columnFamily) {
+        balance += operations.value(latestWrites[i]) == null ? -1 : 1;
       }
     }
     return balance;
@@ -164,53 +188,57 @@ final class WriteBuffer {
   }
 
   boolean isFull() {
-    return records >= MOST_RECORDS || bytes >= MOST_BYTES;
-  }
-
-  /** The record of a digested space; null = it is not in here. */
-  @Nullable Found find(ColumnFamily space, Bytes key) {
-    long entry = index[find(space, key, hash(space, key))];
-    return entry == 0 ? null : new Found(operations.value(written[number(entry)]));
-  }
-
-  /** Everything as one batch of RocksDB, nearly in the order of the keys. */
-  byte[] toWriteBatch() {
-    long[] ranks = new long[keys];
-    int numberBits = Integer.SIZE - Integer.numberOfLeadingZeros(keys);
-    for (int i = 0; i < keys; i++) {
-      ranks[i] = rank(written[i], numberBits) | i;
-    }
-    Arrays.sort(ranks);
-    // Appends first: a later entry may have deleted the record.
-    long[] places = Arrays.copyOf(appended, appends + keys);
-    for (int i = 0; i < keys; i++) {
-      places[appends + i] = written[(int) (ranks[i] & ((1L << numberBits) - 1))];
-    }
-    return operations.toByteArray(places);
+    return records >= MAX_RECORDS || bytes >= MAX_BYTES;
   }
 
   /**
-   * {@code 0:1 space:4 key:59-n 0:n}: of the key as many bits as there is room for, from the first
-   * byte on in which keys of the space differ. Two that agree in them may come in either order.
+   * Looks up a record of a column family covered by the digest. Returns null if the buffer has no
+   * write for the key.
    */
-  private long rank(long place, int numberBits) {
-    byte space = operations.space(place).tag();
-    long key = operations.keyPart(place, common[space]);
-    return (long) space << (Long.SIZE - 1 - SPACE_BITS)
-        | key >>> (1 + SPACE_BITS + numberBits) << numberBits;
+  @Nullable Found find(ColumnFamily columnFamily, Bytes key) {
+    long entry = index[find(columnFamily, key, hash(columnFamily, key))];
+    return entry == 0 ? null : new Found(operations.value(latestWrites[number(entry)]));
+  }
+
+  /** Returns the buffered writes as one serialized RocksDB batch, approximately sorted by key. */
+  byte[] toWriteBatch() {
+    long[] sortKeys = new long[keyCount];
+    int numberBits = Integer.SIZE - Integer.numberOfLeadingZeros(keyCount);
+    for (int i = 0; i < keyCount; i++) {
+      sortKeys[i] = sortKey(latestWrites[i], numberBits) | i;
+    }
+    Arrays.sort(sortKeys);
+    // Appends go first, because a later entry may have deleted an appended record.
+    long[] handles = Arrays.copyOf(appended, appendCount + keyCount);
+    for (int i = 0; i < keyCount; i++) {
+      handles[appendCount + i] = latestWrites[(int) (sortKeys[i] & ((1L << numberBits) - 1))];
+    }
+    return operations.toByteArray(handles);
+  }
+
+  /**
+   * Returns a 64-bit sort key with the layout {@code 0:1 family:4 key:59-n 0:n}, where n is {@code
+   * numberBits}. The key bits start at the first byte in which the column family's keys differ.
+   * Keys that agree in these bits may be sorted in either order.
+   */
+  private long sortKey(long handle, int numberBits) {
+    byte columnFamily = operations.columnFamily(handle).tag();
+    long key = operations.keyPart(handle, commonPrefixLengths[columnFamily]);
+    return (long) columnFamily << (Long.SIZE - 1 - FAMILY_BITS)
+        | key >>> (1 + FAMILY_BITS + numberBits) << numberBits;
   }
 
   void clear() {
     operations.clear();
-    if (keys > MOST_RECORDS) { // after a large entry
-      written = new long[MOST_RECORDS];
-      index = new long[2 * MOST_RECORDS];
+    if (keyCount > MAX_RECORDS) { // after a large entry
+      latestWrites = new long[MAX_RECORDS];
+      index = new long[2 * MAX_RECORDS];
     } else {
       Arrays.fill(index, 0);
     }
-    keys = 0;
-    appends = 0;
-    Arrays.fill(first, null);
+    keyCount = 0;
+    appendCount = 0;
+    Arrays.fill(firstKeys, null);
     records = 0;
     bytes = 0;
   }

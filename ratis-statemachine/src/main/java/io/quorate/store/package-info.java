@@ -1,16 +1,18 @@
 /**
- * The state on disk: one RocksDB, without a write-ahead log because the Raft log is the redo log.
+ * The on-disk state: a single RocksDB database. Its write-ahead log is disabled, because the Raft
+ * log serves as the redo log.
  *
- * <p>{@link io.quorate.store.StateDirectory} says which generation of the files is current; {@link
- * io.quorate.store.RocksStore} is that database; {@link io.quorate.store.Keyspace} says what lies
- * where in it. A log entry is evaluated on a {@link io.quorate.store.Batch}, which reads its own
- * writes; a {@link io.quorate.store.WriteBuffer} gathers those of several entries, which are
- * written at once, as one {@link io.quorate.store.WriteBatchWriter}; a reader has a {@link
- * io.quorate.store.Snapshot}.
+ * <p>{@link io.quorate.store.StateDirectory} tracks the current generation of the files, {@link
+ * io.quorate.store.RocksStore} wraps the database, and {@link io.quorate.store.Keyspace} defines
+ * the key layout. A log entry is evaluated against a {@link io.quorate.store.Batch}, which can read
+ * its own writes. A {@link io.quorate.store.WriteBuffer} collects the batches of several entries,
+ * which {@link io.quorate.store.WriteBatchWriter} serializes into a single RocksDB write. Readers
+ * use a {@link io.quorate.store.Snapshot}.
  *
- * <p>Threads: one thread builds and writes batches; any number read snapshots, flush or take
- * checkpoints. Closing is safe at any time: whatever still holds a snapshot gets {@link
- * io.quorate.store.StateReplacedException}, never freed native memory.
+ * <p>One thread builds and writes batches, and any number of threads may read snapshots, flush or
+ * create checkpoints. The store can be closed safely at any time: a thread that still has a
+ * snapshot gets a {@link io.quorate.store.StateReplacedException}, and never accesses freed native
+ * memory.
  */
 @NullMarked
 package io.quorate.store;

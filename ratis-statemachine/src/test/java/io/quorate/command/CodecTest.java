@@ -113,46 +113,47 @@ class CodecTest {
           new Result.Done());
 
   @Test
-  void everyCommandComesBackAsItWas() {
+  void roundTripsEveryCommand() {
     var entry = new Entry(10, 20, COMMANDS.stream().map(ProposedCommand::of).toList());
     assertEquals(entry, EntryCodec.decode(EntryCodec.encode(entry)));
-    kinds(Command.class)
+    concreteTypes(Command.class)
         .forEach(
             kind ->
                 assertTrue(
-                    COMMANDS.stream().anyMatch(kind::isInstance), kind + " is not in this test"));
+                    COMMANDS.stream().anyMatch(kind::isInstance),
+                    kind + " has no example in COMMANDS"));
   }
 
-  private static Stream<Class<?>> kinds(Class<?> type) {
+  private static Stream<Class<?>> concreteTypes(Class<?> type) {
     return type.isSealed()
-        ? Stream.of(type.getPermittedSubclasses()).flatMap(CodecTest::kinds)
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(CodecTest::concreteTypes)
         : Stream.of(type);
   }
 
   @Test
-  void theSessionComesBackToo() {
+  void roundTripsSessionFields() {
     var entry = new Entry(1, 2, List.of(new ProposedCommand(7, 9, 8, new Command.Noop())));
     assertEquals(entry, EntryCodec.decode(EntryCodec.encode(entry)));
   }
 
   @Test
-  void whatIsCanonicalStandsInTheLogAsItCame() {
+  void writesCanonicalOperationsToTheLogUnchanged() {
     for (Command command : COMMANDS) {
       if (command instanceof Command.Operation operation) {
         Operation wire = OperationCodec.encode(operation);
         boolean plainPut = operation instanceof KvOperation.Put put && put.precondition().isNone();
         assertEquals(plainPut, OperationCodec.isCanonical(wire), wire + " is canonical");
-        var as =
+        var preEncoded =
             new Entry(
                 1, 2, List.of(new ProposedCommand(7, 9, 8, operation, plainPut ? wire : null)));
         var plain = new Entry(1, 2, List.of(new ProposedCommand(7, 9, 8, operation)));
-        assertArrayEquals(EntryCodec.encode(plain), EntryCodec.encode(as));
+        assertArrayEquals(EntryCodec.encode(plain), EntryCodec.encode(preEncoded));
       }
     }
   }
 
   @Test
-  void whatThisVersionDoesNotKnowIsNotCanonical() {
+  void operationWithUnknownFieldsIsNotCanonical() {
     var put = OperationCodec.encode(new KvOperation.Put(KEY, VALUE)).getPut();
     var newer =
         UnknownFieldSet.newBuilder()
@@ -167,7 +168,7 @@ class CodecTest {
   }
 
   @Test
-  void everyResultComesBackAsItWas() {
+  void roundTripsEveryResult() {
     for (Result result : RESULTS) {
       assertEquals(result, ResultCodec.decode(ResultCodec.encode(result)));
     }
@@ -178,27 +179,28 @@ class CodecTest {
   }
 
   @Test
-  void theSameEntryIsAlwaysTheSameBytes() {
+  void encodesEntriesDeterministically() {
     var entry = new Entry(10, 20, COMMANDS.stream().map(ProposedCommand::of).toList());
     assertArrayEquals(
         EntryCodec.encode(entry), EntryCodec.encode(EntryCodec.decode(EntryCodec.encode(entry))));
   }
 
   @Test
-  void anUnknownVersionIsRefusedByName() {
+  void rejectsAnUnknownEntryVersionAndReportsIt() {
     byte[] newer = LogEntry.newBuilder().setVersion(99).build().toByteArray();
-    var refused = assertThrows(UnknownEntryVersionException.class, () -> EntryCodec.decode(newer));
-    assertEquals(99, refused.found());
-    assertEquals(Entry.VERSION, refused.known());
+    var error = assertThrows(UnknownEntryVersionException.class, () -> EntryCodec.decode(newer));
+    assertEquals(99, error.found());
+    assertEquals(Entry.VERSION, error.supported());
     assertTrue(
-        refused
+        error
             .toString()
-            .contains("log entry of version 99; this program knows version " + Entry.VERSION),
-        refused.toString());
+            .contains(
+                "log entry has version 99, but this node supports versions up to " + Entry.VERSION),
+        error.toString());
   }
 
   @Test
-  void whatIsNotSetIsRefused() {
+  void rejectsEmptyAndMalformedMessages() {
     var empty =
         LogEntry.newBuilder().setVersion(1).addCommands(LogCommand.getDefaultInstance()).build();
     assertThrows(InvalidCommandException.class, () -> EntryCodec.decode(empty.toByteArray()));
@@ -218,7 +220,7 @@ class CodecTest {
   }
 
   @Test
-  void aDeleteRangeWithoutLimitTakesTheMost() {
+  void deleteRangeWithoutLimitUsesTheMaximum() {
     var wire = Operation.newBuilder();
     wire.getDeleteRangeBuilder().setStart(KeyValueCodec.wire(KEY));
     assertEquals(
@@ -226,7 +228,7 @@ class CodecTest {
   }
 
   @Test
-  void anEntryHoldsAtMost4096Commands() {
+  void limitsAnEntryTo4096Commands() {
     ProposedCommand noop = ProposedCommand.of(new Command.Noop());
     assertEquals(4096, new Entry(1, 1, Collections.nCopies(4096, noop)).commands().size());
     assertThrows(TooLargeException.class, () -> new Entry(1, 1, Collections.nCopies(4097, noop)));

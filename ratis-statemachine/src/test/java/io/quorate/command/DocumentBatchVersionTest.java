@@ -7,7 +7,10 @@ import io.quorate.proto.v1.Fields;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Nodes of an older version must never receive a batch that they cannot decode. */
+/**
+ * Tests the entry version that document batches require, so that nodes of an older release never
+ * receive a batch that they cannot decode.
+ */
 class DocumentBatchVersionTest {
   private static final Document A = Document.newBuilder().setId("a").build();
 
@@ -20,24 +23,24 @@ class DocumentBatchVersionTest {
         "c", List.of(ids), Precondition.NONE, Fields.getDefaultInstance());
   }
 
-  private static int sinceInTransaction(KvOperation.Step step) {
-    return new KvOperation.Transaction(List.of(), List.of(), List.of(step)).since();
+  private static int minVersionInTransaction(KvOperation.Step step) {
+    return new KvOperation.Transaction(List.of(), List.of(), List.of(step)).minEntryVersion();
   }
 
   @Test
   void emptyBatchesAndRepeatedPutsNeedTheNewVersion() {
-    assertEquals(Entry.FLEXIBLE_BATCHES, put().since());
-    assertEquals(Entry.FLEXIBLE_BATCHES, put(A, A).since());
-    assertEquals(Entry.FLEXIBLE_BATCHES, delete().since());
-    assertEquals(Entry.FLEXIBLE_BATCHES, sinceInTransaction(put(A, A)));
-    assertEquals(Entry.FLEXIBLE_BATCHES, sinceInTransaction(delete()));
+    assertEquals(Entry.FLEXIBLE_BATCHES, put().minEntryVersion());
+    assertEquals(Entry.FLEXIBLE_BATCHES, put(A, A).minEntryVersion());
+    assertEquals(Entry.FLEXIBLE_BATCHES, delete().minEntryVersion());
+    assertEquals(Entry.FLEXIBLE_BATCHES, minVersionInTransaction(put(A, A)));
+    assertEquals(Entry.FLEXIBLE_BATCHES, minVersionInTransaction(delete()));
   }
 
   @Test
   void otherBatchesKeepTheirVersion() {
-    assertEquals(Entry.DOCUMENTS, put(A).since());
-    assertEquals(Entry.DOCUMENTS, sinceInTransaction(put(A)));
+    assertEquals(Entry.DOCUMENTS, put(A).minEntryVersion());
+    assertEquals(Entry.DOCUMENTS, minVersionInTransaction(put(A)));
     assertEquals(delete("a"), delete("a", "a"));
-    assertEquals(Entry.DOCUMENTS, delete("a", "a").since());
+    assertEquals(Entry.DOCUMENTS, delete("a", "a").minEntryVersion());
   }
 }

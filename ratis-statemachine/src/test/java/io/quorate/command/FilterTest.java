@@ -27,10 +27,10 @@ class FilterTest {
       case Long number -> wire.setInteger(number);
       case Integer number -> wire.setInteger(number);
       case Double number -> wire.setNumber(number);
-      case Boolean truth -> wire.setBoolean(truth);
+      case Boolean flag -> wire.setBoolean(flag);
       case List<?> list -> {
         wire.getListBuilder();
-        list.forEach(each -> wire.getListBuilder().addValues(value(each)));
+        list.forEach(element -> wire.getListBuilder().addValues(value(element)));
       }
       case Map<?, ?> map -> wire.setObject(fields(map));
       default -> throw new IllegalArgumentException(value.toString());
@@ -48,17 +48,17 @@ class FilterTest {
     return fields.build();
   }
 
-  private static boolean matches(@Nullable Object found, Object asked) {
-    return Filter.of(fields(Map.of("f", asked)))
-        .matches(fields(Collections.singletonMap("f", found)));
+  private static boolean matches(@Nullable Object fieldValue, Object condition) {
+    return Filter.of(fields(Map.of("f", condition)))
+        .matches(fields(Collections.singletonMap("f", fieldValue)));
   }
 
-  private static boolean matchesMissing(Object asked) {
-    return Filter.of(fields(Map.of("f", asked))).matches(Fields.getDefaultInstance());
+  private static boolean matchesMissing(Object condition) {
+    return Filter.of(fields(Map.of("f", condition))).matches(Fields.getDefaultInstance());
   }
 
   @Test
-  void numbersCompareWhateverTheirKind() {
+  void comparesIntegersAndDoublesExactly() {
     assertTrue(matches(1, 1.0));
     assertTrue(matches(1.5, Map.of("$gt", 1, "$lt", 2)));
     assertTrue(!matches((1L << 53) + 1, (double) (1L << 53)));
@@ -69,45 +69,49 @@ class FilterTest {
   }
 
   @Test
-  void aListMatchesWhenOneOfItsValuesDoes() {
+  void listMatchesIfAnyElementMatches() {
     List<Object> all = List.of(false, true, -1, 1, 1.0, 2.5, "", "b");
     for (int chosen = 0; chosen < 1 << all.size(); chosen++) {
       var list =
           BitSet.valueOf(new long[] {chosen}).stream().mapToObj(all::get).toList().reversed();
       for (String operator : List.of("$eq", "$gt", "$gte", "$lt", "$lte")) {
         for (Object bound : List.of(-2, 1, 2, 3, "", "a", "c")) {
-          var asked = Map.of(operator, bound);
-          boolean any = list.stream().anyMatch(each -> matches(each, asked));
-          assertEquals(any, matches(list, asked), () -> list + " " + asked);
+          var condition = Map.of(operator, bound);
+          boolean any = list.stream().anyMatch(element -> matches(element, condition));
+          assertEquals(any, matches(list, condition), () -> list + " " + condition);
         }
       }
     }
   }
 
-  /** A delete is decided while nothing else is applied. */
+  /**
+   * A filtered delete is evaluated on the apply thread, so a slow filter would block all other
+   * writes.
+   */
   @Test
   void hundredsOfComparisonsCostLittleMoreThanOne() {
     var texts = IntStream.range(0, 1000).mapToObj(i -> "x".repeat(100) + i).toList();
     var metadata = fields(Map.of("f", texts));
-    var none = Map.of("f", Map.of("$gt", "x".repeat(100) + "y"));
-    long one = leastNanos(Filter.of(fields(none)), metadata);
+    var neverMatches = Map.of("f", Map.of("$gt", "x".repeat(100) + "y"));
+    long one = minNanos(Filter.of(fields(neverMatches)), metadata);
     long many =
-        leastNanos(Filter.of(fields(Map.of("$or", Collections.nCopies(250, none)))), metadata);
-    assertTrue(many < 25 * one, many + " ns beside " + one);
+        minNanos(
+            Filter.of(fields(Map.of("$or", Collections.nCopies(250, neverMatches)))), metadata);
+    assertTrue(many < 25 * one, "250 comparisons took " + many + " ns, one took " + one + " ns");
   }
 
-  private static long leastNanos(Filter filter, Fields metadata) {
-    long least = Long.MAX_VALUE;
+  private static long minNanos(Filter filter, Fields metadata) {
+    long min = Long.MAX_VALUE;
     for (int i = 0; i < 20; i++) {
-      long began = System.nanoTime();
+      long start = System.nanoTime();
       assertTrue(!filter.matches(metadata));
-      least = Math.min(least, System.nanoTime() - began);
+      min = Math.min(min, System.nanoTime() - start);
     }
-    return least;
+    return min;
   }
 
   @Test
-  void valuesOfDifferentKindsAreNeitherEqualNorInOrder() {
+  void valuesOfDifferentTypesAreNeitherEqualNorOrdered() {
     assertTrue(!matches("1", 1));
     assertTrue(matches("1", Map.of("$ne", 1)));
     assertTrue(!matches("1", Map.of("$gt", 0)));
@@ -116,14 +120,14 @@ class FilterTest {
   }
 
   @Test
-  void allAskedValuesMustBeThere() {
+  void allOperatorRequiresEveryOperand() {
     assertTrue(matches(List.of("a", "b", "b", 1), Map.of("$all", List.of("b", 1.0, "b"))));
     assertTrue(!matches(List.of("b", "b"), Map.of("$all", List.of("a", "b"))));
     assertTrue(matches("a", Map.of("$all", List.of("a"))));
   }
 
   @Test
-  void aMissingFieldEqualsNothing() {
+  void missingFieldEqualsNoValue() {
     assertTrue(matches(null, Collections.singletonMap("$eq", null)));
     assertTrue(!matchesMissing(Collections.singletonMap("$eq", null)));
     assertTrue(matchesMissing(Map.of("$ne", 1)));
@@ -134,7 +138,7 @@ class FilterTest {
   }
 
   @Test
-  void aListFulfilsWhatOneOfItsValuesFulfils() {
+  void appliesOperatorsToListElements() {
     var tags = List.of("a", "b", 7);
     assertTrue(matches(tags, "b"));
     assertTrue(matches(tags, Map.of("$gt", 6)));
@@ -145,15 +149,15 @@ class FilterTest {
   }
 
   @Test
-  void textsAreInTheOrderOfTheirCodePoints() {
-    String beyond = Character.toString(0x1f600);
-    assertTrue(matches(beyond, Map.of("$gt", "\uff5e")));
-    assertTrue(matches("\uff5e", Map.of("$lt", beyond)));
+  void ordersStringsByCodePoint() {
+    String supplementary = Character.toString(0x1f600);
+    assertTrue(matches(supplementary, Map.of("$gt", "\uff5e")));
+    assertTrue(matches("\uff5e", Map.of("$lt", supplementary)));
     assertTrue(matches("ab", Map.of("$gt", "a")));
   }
 
   @Test
-  void filtersJoin() {
+  void combinesFiltersWithLogicalOperators() {
     var filter =
         Filter.of(
             fields(Map.of("$or", List.of(Map.of("a", 1), Map.of("$not", Map.of("b", 2))), "c", 3)));
@@ -163,56 +167,62 @@ class FilterTest {
     assertTrue(!filter.matches(fields(Map.of("a", 1))));
   }
 
-  private static String refused(Object filter) {
+  private static String filterError(Object filter) {
     return String.valueOf(
         assertThrows(
                 InvalidCommandException.class,
-                () -> Filter.of(DocumentValidator.of(fields((Map<?, ?>) filter), true)))
+                () -> Filter.of(DocumentValidator.normalize(fields((Map<?, ?>) filter), true)))
             .getMessage());
   }
 
   @Test
-  void whatIsNoFilterIsRefusedInWords() {
+  void rejectsInvalidFiltersWithAnExplanation() {
     assertEquals(
-        "the filter asks \"year\" for \"$gr\"; it may ask for $eq, $ne, $in, $nin, $gt, $gte, $lt,"
-            + " $lte, $exists, $all",
-        refused(Map.of("year", Map.of("$gr", 1))));
-    assertEquals("$in of \"a\" takes a list of values", refused(Map.of("a", Map.of("$in", 1))));
-    assertEquals("$gt of \"a\" takes one value", refused(Map.of("a", Map.of("$gt", List.of(1)))));
+        "filter on field \"year\" has unknown operator \"$gr\"; use one of $eq, $ne, $in, $nin,"
+            + " $gt, $gte, $lt, $lte, $exists, $all",
+        filterError(Map.of("year", Map.of("$gr", 1))));
     assertEquals(
-        "$exists of \"a\" takes true or false", refused(Map.of("a", Map.of("$exists", 1))));
+        "$in on field \"a\" requires a list of values", filterError(Map.of("a", Map.of("$in", 1))));
     assertEquals(
-        "\"$nor\" joins no filters; $and, $or and $not do", refused(Map.of("$nor", List.of())));
-    assertTrue(refused(Map.of("$or", List.of())).contains("takes a list of filters"));
+        "$gt on field \"a\" requires a single value",
+        filterError(Map.of("a", Map.of("$gt", List.of(1)))));
+    assertEquals(
+        "$exists on field \"a\" requires true or false",
+        filterError(Map.of("a", Map.of("$exists", 1))));
+    assertEquals(
+        "unknown logical operator \"$nor\"; use $and, $or or $not",
+        filterError(Map.of("$nor", List.of())));
+    assertTrue(filterError(Map.of("$or", List.of())).contains("requires a list of filters"));
     Map<String, Object> deep = Map.of("a", 1);
     for (int i = 0; i < 8; i++) {
       deep = Map.of("$not", deep);
     }
-    assertEquals("a filter has at most 8 levels", refused(deep));
+    assertEquals("a filter may be nested at most 8 levels deep", filterError(deep));
     for (int i = 0; i < 200; i++) {
       deep = Map.of("$or", List.of(deep));
     }
-    assertEquals("a filter has at most 8 levels", refused(deep));
+    assertEquals("a filter may be nested at most 8 levels deep", filterError(deep));
     assertEquals(
-        "a filter has at most 256 comparisons",
-        refused(Map.of("$or", Collections.nCopies(257, Map.of("a", 1)))));
+        "a filter may have at most 256 comparisons",
+        filterError(Map.of("$or", Collections.nCopies(257, Map.of("a", 1)))));
   }
 
   private static Document document(Map<?, ?> metadata, float... vector) {
     var document = Document.newBuilder().setId("id").setMetadata(fields(metadata));
-    for (float each : vector) {
-      document.addVector(each);
+    for (float element : vector) {
+      document.addVector(element);
     }
     return document.build();
   }
 
-  private static String misfit(Document document) {
+  private static String documentError(Document document) {
     return String.valueOf(
-        assertThrows(RuntimeException.class, () -> DocumentValidator.of(document)).getMessage());
+        assertThrows(RuntimeException.class, () -> DocumentValidator.normalize(document))
+            .getMessage());
   }
 
   @Test
-  void aDocumentIsBroughtIntoOneForm() {
+  void normalizesDocuments() {
     var mixed =
         Document.newBuilder()
             .setId("id")
@@ -222,30 +232,33 @@ class FilterTest {
                     .addFields(Field.newBuilder().setName("b").setValue(value(-0.0)))
                     .addFields(Field.newBuilder().setName("a").setValue(value(1))))
             .build();
-    assertEquals(document(Map.of("a", 1, "b", 0.0)), DocumentValidator.of(mixed));
+    assertEquals(document(Map.of("a", 1, "b", 0.0)), DocumentValidator.normalize(mixed));
   }
 
   @Test
-  void whatIsNoDocumentIsRefusedInWords() {
+  void rejectsInvalidDocumentsWithAnExplanation() {
     assertTrue(
-        misfit(document(Map.of("a", Map.of("b", 1)))).contains("use a field for each"),
-        "an object in metadata");
-    assertTrue(misfit(document(Map.of("a", List.of(List.of(1))))).contains("use one list"));
-    assertTrue(misfit(document(Map.of("$a", 1))).contains("must not begin with $"));
-    assertTrue(misfit(document(Map.of("a", Double.NaN))).contains("finite"));
-    assertTrue(misfit(document(Map.of(), 1, Float.POSITIVE_INFINITY)).contains("at place 1"));
-    assertTrue(misfit(document(Map.of("a", "\ud800"))).contains("not Unicode text"));
-    assertTrue(misfit(document(Map.of("a", "x".repeat(1 << 20)))).contains("at most 1048576"));
-    var twice = document(Map.of("a", 1)).toBuilder();
-    twice.getMetadataBuilder().addFields(Field.newBuilder().setName("a"));
-    assertTrue(misfit(twice.build()).contains("there twice"));
-    assertTrue(misfit(Document.getDefaultInstance()).contains("must not be empty"));
+        documentError(document(Map.of("a", Map.of("b", 1)))).contains("use a field for each"),
+        "a nested object in metadata must be rejected");
+    assertTrue(
+        documentError(document(Map.of("a", List.of(List.of(1))))).contains("use a flat list"));
+    assertTrue(documentError(document(Map.of("$a", 1))).contains("must not begin with $"));
+    assertTrue(documentError(document(Map.of("a", Double.NaN))).contains("finite"));
+    assertTrue(
+        documentError(document(Map.of(), 1, Float.POSITIVE_INFINITY)).contains("at position 1"));
+    assertTrue(documentError(document(Map.of("a", "\ud800"))).contains("not valid Unicode"));
+    assertTrue(
+        documentError(document(Map.of("a", "x".repeat(1 << 20)))).contains("at most 1048576"));
+    var duplicated = document(Map.of("a", 1)).toBuilder();
+    duplicated.getMetadataBuilder().addFields(Field.newBuilder().setName("a"));
+    assertTrue(documentError(duplicated.build()).contains("duplicate field"));
+    assertTrue(documentError(Document.getDefaultInstance()).contains("must not be empty"));
     assertTrue(
         Arrays.stream(new String[] {"", "a b", "x".repeat(129), "ä"})
-            .allMatch(name -> !isCollection(name)));
+            .allMatch(name -> !isValidCollectionName(name)));
   }
 
-  private static boolean isCollection(String name) {
+  private static boolean isValidCollectionName(String name) {
     try {
       return new DocumentOperation.DropCollection(name).name().equals(name);
     } catch (InvalidCommandException e) {

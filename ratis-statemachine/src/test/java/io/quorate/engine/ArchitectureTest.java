@@ -16,19 +16,22 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Test;
 
-/** The engine is a pure function on its state; features know the batch, not each other. */
+/**
+ * Checks that the engine is a deterministic function of its state, and that features depend on the
+ * batch but not on each other.
+ */
 class ArchitectureTest {
   private static final JavaClasses CLASSES = classes();
 
   private static JavaClasses classes() {
-    // Names are enough; following them into other people's jars takes long.
+    // Class names are sufficient, and resolving them in third-party jars is slow.
     ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
     return new ClassFileImporter()
         .importUrl(Engine.class.getProtectionDomain().getCodeSource().getLocation());
   }
 
   @Test
-  void theEngineKnowsNoNetworkNoConsensusNoClockNoChance() {
+  void engineDoesNotDependOnNetworkConsensusClocksOrRandomness() {
     noClasses()
         .that()
         .resideOutsideOfPackage("io.quorate.ratis..")
@@ -64,7 +67,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void featuresDoNotKnowEachOther() {
+  void featuresDoNotDependOnEachOther() {
     slices()
         .matching("io.quorate.(*)..")
         .should()

@@ -23,35 +23,38 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is read from memory is what the view has, whatever is written meanwhile. */
+/**
+ * Checks that cached reads are consistent with a view's snapshot while other entries are applied
+ * concurrently.
+ */
 class CachedReadsTest {
   private static final int KEYS = 40;
   private static final int ENTRIES = 3_000;
   private static final String DELETED = "";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private int engines;
 
-  /** By key, what each entry made of it. */
+  /** The history of each key, as a map from log index to the value written there. */
   private final Map<Bytes, NavigableMap<Long, String>> written = new ConcurrentHashMap<>();
 
   @Test
-  void aViewReadsWhatItsEntryLeft() {
+  void viewReadsTheValuesAsOfItsIndex() {
     Seeds.check(
         3,
         random -> {
           written.clear();
           var done = new AtomicBoolean();
-          try (var driver = new Driver(folder.resolve("e" + engines++));
+          try (var driver = new Driver(directory.resolve("e" + engines++));
               var threads = Executors.newFixedThreadPool(3)) {
             var readers = new ArrayList<CompletableFuture<Void>>();
             for (int i = 0; i < 3; i++) {
-              var own = new Random(random.nextLong());
+              var readerRandom = new Random(random.nextLong());
               readers.add(
                   CompletableFuture.runAsync(
                       () -> {
                         while (!done.get()) {
-                          read(driver.engine, own);
+                          read(driver.engine, readerRandom);
                         }
                       },
                       threads));
@@ -73,7 +76,7 @@ class CachedReadsTest {
         Bytes key = key(random);
         boolean deletes = random.nextInt(6) == 0;
         String value = deletes ? DELETED : "v" + (driver.index + 1) + "." + j;
-        // Told before it can be seen; no view asks for it before.
+        // Record the value before applying it. No view can read this index earlier.
         written
             .computeIfAbsent(key, _ -> new ConcurrentSkipListMap<>())
             .put(driver.index + 1, value);

@@ -24,12 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ChangeLogTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Driver driver;
 
   @BeforeEach
   void open() {
-    driver = new Driver(folder);
+    driver = new Driver(directory);
   }
 
   @AfterEach
@@ -38,7 +38,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void everyEffectIsThereInOrderWithTheEndsOfOperations() {
+  void recordsChangesInOrderAndMarksTheLastOfEachOperation() {
     driver.entry(
         ProposedCommand.of(new Command.Noop()),
         ProposedCommand.of(
@@ -67,12 +67,12 @@ class ChangeLogTest {
   }
 
   @Test
-  void aSessionsOperationCarriesItsResultEvenWithoutEffect() {
+  void recordsTheResultOfASessionOperationThatChangesNothing() {
     long session = driver.openSession();
     driver.run(session, 4, 0, new KvOperation.Delete(Bytes.utf8("absent")));
     driver.run(session, 4, 0, new KvOperation.Delete(Bytes.utf8("absent")));
     List<ChangeRecord> changes = changes(2);
-    assertEquals(1, changes.size(), "a duplicate leaves none");
+    assertEquals(1, changes.size(), "a duplicate records no change");
     Change change = changes.getFirst().change();
     assertEquals(session, change.getSessionId());
     assertEquals(4, change.getSequence());
@@ -82,7 +82,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void aDeleteOfAnAbsentKeyIsRecordedFromEntryVersion7On() {
+  void recordsADeleteOfAnAbsentKeySinceEntryVersion7() {
     var delete = ProposedCommand.of(new KvOperation.Delete(Bytes.utf8("absent")));
     var old = new Entry(Entry.DELETE_TARGETS - 1, 1, 1, List.of(delete));
     var _ = driver.engine.apply(1, ++driver.index, old);
@@ -93,7 +93,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void atMostAsManyAsConfiguredAreKept() {
+  void retainsAtMostTheConfiguredNumberOfChanges() {
     driver.run(new Command.Configure(100, 0, 0, 0, 0, 0));
     for (int i = 1; i <= 1000; i++) {
       driver.put("k" + i % 7, "v");
@@ -111,7 +111,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void anEntryOverTheLimitDoesNotStay() {
+  void trimsAnEntryThatAloneExceedsTheLimit() {
     driver.run(new Command.Configure(10, 0, 0, 0, 0, 0));
     ProposedCommand put = ProposedCommand.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.EMPTY));
     driver.entry(Collections.nCopies(50, put).toArray(ProposedCommand[]::new));
@@ -121,7 +121,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void bytesAndAgeBoundItAsWell() {
+  void limitsRetentionBySizeAndAge() {
     driver.run(new Command.Configure(0, 20_000, 0, 0, 0, 0));
     for (int i = 0; i < 100; i++) {
       driver.run(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1000])));
@@ -144,7 +144,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void aReaderMayBeginAndEndWithinAnEntry() {
+  void readsCanStartAndEndWithinAnEntry() {
     ProposedCommand put =
         ProposedCommand.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1 << 20])));
     applyWithoutWorkBudget(Collections.nCopies(7, put));
@@ -175,7 +175,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void aViewThatIsOlderThanATrimSeesNoGap() {
+  void viewOpenedBeforeATrimSeesNoGap() {
     driver.run(new Command.Configure(100, 0, 0, 0, 0, 0));
     for (int i = 0; i < 90; i++) {
       driver.put("a", "v");
@@ -196,9 +196,9 @@ class ChangeLogTest {
   }
 
   @Test
-  void whatWasTrimmedLeavesTheDisk() {
+  void trimmingReclaimsDiskSpace() {
     driver.run(new Command.Configure(100, 0, 0, 0, 0, 0));
-    Random random = new Random(1); // its bytes do not compress
+    Random random = new Random(1); // random values do not compress
     byte[] value = new byte[1000];
     for (int i = 1; i <= 4000; i++) {
       random.nextBytes(value);
@@ -208,7 +208,7 @@ class ChangeLogTest {
       }
     }
     long written = 4000L * value.length;
-    // Files are dropped once compaction has moved them out of level 0, on a thread of its own.
+    // Files are dropped only after background compaction has moved them out of level 0.
     await()
         .until(
             () -> {
@@ -219,9 +219,12 @@ class ChangeLogTest {
     assertEquals(100, changes(0).size(), 3);
   }
 
-  /** They are in level 0, where RocksDB leaves up to seven files, and nobody writes any more. */
+  /**
+   * Covers trimmed files in level 0, where RocksDB leaves up to seven files when there are no
+   * further writes.
+   */
   @Test
-  void whatWasTrimmedLeavesAFullDiskAtOnce() {
+  void compactionReclaimsTrimmedChangesImmediately() {
     Random random = new Random(1);
     byte[] value = new byte[100_000];
     for (int i = 1; i <= 60; i++) {
@@ -264,7 +267,7 @@ class ChangeLogTest {
     EngineStats before = driver.engine.stats();
     driver.engine.flush();
     driver.close();
-    driver = new Driver(folder);
+    driver = new Driver(directory);
     EngineStats after = driver.engine.stats();
     assertEquals(before.firstChange(), after.firstChange());
     assertEquals(before.nextChange(), after.nextChange());

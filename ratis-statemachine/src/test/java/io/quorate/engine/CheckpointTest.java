@@ -27,34 +27,35 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CheckpointTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void anInstalledCheckpointIsTheSameState() {
-    try (var source = filled("source")) {
-      var target = new Driver(folder.resolve("target"));
+  void installedCheckpointReproducesTheState() {
+    try (var source = populatedDriver("source")) {
+      var target = new Driver(directory.resolve("target"));
       target.put("other", "state");
-      Checkpoint taken = source.engine.checkpoint(folder.resolve("checkpoint"));
-      assertEquals(source.engine.applied(), taken.applied());
+      Checkpoint created = source.engine.checkpoint(directory.resolve("checkpoint"));
+      assertEquals(source.engine.applied(), created.applied());
       source.put("later", "write");
 
-      Checkpoint received = Checkpoint.read(folder.resolve("checkpoint"));
-      assertEquals(taken, received);
+      Checkpoint received = Checkpoint.read(directory.resolve("checkpoint"));
+      assertEquals(created, received);
       View before = target.engine.view();
-      new StateDirectory(folder.resolve("target")).install(received);
-      assertTrue(before.get(Bytes.utf8("other")).isPresent(), "the open engine is not touched");
+      new StateDirectory(directory.resolve("target")).install(received);
+      assertTrue(before.get(Bytes.utf8("other")).isPresent(), "the open engine is not affected");
       target.close();
 
-      try (Engine engine = Engine.open(folder.resolve("target"), StoreOptions.SMALL);
+      try (Engine engine = Engine.open(directory.resolve("target"), StoreOptions.SMALL);
           View view = engine.view()) {
-        assertEquals(taken.applied(), engine.applied());
-        assertEquals(taken.applied(), engine.durable());
+        assertEquals(created.applied(), engine.applied());
+        assertEquals(created.applied(), engine.durable());
         assertEquals(2, view.generation());
         assertTrue(view.get(Bytes.utf8("other")).isEmpty());
-        assertTrue(view.scrub().clean());
-        assertFalse(Files.exists(folder.resolve("target/gen-1")), "the old generation is gone");
-        // It goes on as the source does.
-        engine.apply(1, taken.applied().index() + 1, laterWrite(source));
+        assertTrue(view.scrub().isClean());
+        assertFalse(
+            Files.exists(directory.resolve("target/gen-1")), "the old generation is deleted");
+        // Applying the next entry gives the same digest as on the source.
+        engine.apply(1, created.applied().index() + 1, laterWrite(source));
         assertEquals(source.engine.digest(), engine.digest());
       }
     }
@@ -62,22 +63,23 @@ class CheckpointTest {
 
   @Test
   void aCheckpointWithoutDataHasThePositionAndTheMembers() {
-    try (var source = filled("source")) {
+    try (var source = populatedDriver("source")) {
       source.run(new Command.RegisterNode("id", "n1", "h:1", "h:2", "h:3", "v", "voter", false));
-      Checkpoint taken = source.engine.checkpointWithoutData(folder.resolve("checkpoint"));
-      assertEquals(source.engine.applied(), taken.applied());
-      assertTrue(taken.sizeBytes() < source.engine.checkpoint(folder.resolve("all")).sizeBytes());
-      new StateDirectory(folder.resolve("target")).install(taken);
-      try (Engine engine = Engine.open(folder.resolve("target"), StoreOptions.SMALL);
+      Checkpoint created = source.engine.checkpointWithoutData(directory.resolve("checkpoint"));
+      assertEquals(source.engine.applied(), created.applied());
+      assertTrue(
+          created.sizeBytes() < source.engine.checkpoint(directory.resolve("all")).sizeBytes());
+      new StateDirectory(directory.resolve("target")).install(created);
+      try (Engine engine = Engine.open(directory.resolve("target"), StoreOptions.SMALL);
           View view = engine.view()) {
-        assertEquals(taken.applied(), engine.applied());
+        assertEquals(created.applied(), engine.applied());
         assertEquals("n1", view.nodes().getFirst().name());
         assertEquals(0, view.operations());
         assertTrue(view.get(Bytes.utf8("later")).isEmpty());
         Entry more = laterWrite(source);
-        assertEquals(List.of(), engine.apply(1, taken.applied().index() + 1, more.withoutData()));
+        assertEquals(List.of(), engine.apply(1, created.applied().index() + 1, more.withoutData()));
       }
-      assertFalse(Files.exists(folder.resolve("checkpoint.whole")));
+      assertFalse(Files.exists(directory.resolve("checkpoint.whole")));
     }
   }
 
@@ -89,60 +91,62 @@ class CheckpointTest {
   }
 
   @Test
-  void aDamagedCheckpointIsNotInstalled() throws IOException {
-    try (var source = filled("source")) {
-      Checkpoint checkpoint = source.engine.checkpoint(folder.resolve("checkpoint"));
+  void rejectsACorruptCheckpoint() throws IOException {
+    try (var source = populatedDriver("source")) {
+      Checkpoint checkpoint = source.engine.checkpoint(directory.resolve("checkpoint"));
       String sst =
           checkpoint.files().stream()
               .map(file -> file.name())
               .filter(name -> name.endsWith(".sst"))
               .findFirst()
               .orElseThrow();
-      // A copy: the original is linked with the source's own file.
-      Path file = folder.resolve("checkpoint").resolve(sst);
+      // Corrupt a copy, because the original is a hard link to the source's file.
+      Path file = directory.resolve("checkpoint").resolve(sst);
       byte[] bytes = Files.readAllBytes(file);
       bytes[bytes.length / 2] ^= 1;
       Files.delete(file);
       Files.write(file, bytes);
 
-      var state = new StateDirectory(folder.resolve("target"));
-      var refused = assertThrows(CorruptStateException.class, () -> state.install(checkpoint));
-      assertEquals(sst, refused.file().orElseThrow());
-      refused = assertThrows(CorruptStateException.class, () -> state.installCopy(checkpoint));
-      assertEquals(sst, refused.file().orElseThrow());
+      var state = new StateDirectory(directory.resolve("target"));
+      var error = assertThrows(CorruptStateException.class, () -> state.install(checkpoint));
+      assertEquals(sst, error.file().orElseThrow());
+      error = assertThrows(CorruptStateException.class, () -> state.installCopy(checkpoint));
+      assertEquals(sst, error.file().orElseThrow());
       Files.delete(file);
       assertThrows(CorruptStateException.class, () -> state.install(checkpoint));
-      try (Engine engine = Engine.open(folder.resolve("target"), StoreOptions.SMALL)) {
+      try (Engine engine = Engine.open(directory.resolve("target"), StoreOptions.SMALL)) {
         assertEquals(-1, engine.applied().index());
       }
     }
   }
 
   @Test
-  void aManifestIsReadOnlyIfItIsWholeAndKnown() throws IOException {
-    try (var source = filled("source")) {
-      source.engine.checkpoint(folder.resolve("checkpoint"));
+  void rejectsACorruptNewerOrMissingManifest() throws IOException {
+    try (var source = populatedDriver("source")) {
+      source.engine.checkpoint(directory.resolve("checkpoint"));
     }
-    Path manifest = folder.resolve("checkpoint").resolve(Checkpoint.MANIFEST);
+    Path manifest = directory.resolve("checkpoint").resolve(Checkpoint.MANIFEST);
     String text = Files.readString(manifest);
     Files.writeString(manifest, text.replace("applied 1 ", "applied 2 "));
-    assertThrows(CorruptStateException.class, () -> Checkpoint.read(folder.resolve("checkpoint")));
+    assertThrows(
+        CorruptStateException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));
     Files.writeString(manifest, text.replace("quorate-checkpoint 1", "quorate-checkpoint 2"));
     var unknown =
         assertThrows(
-            UnknownFormatException.class, () -> Checkpoint.read(folder.resolve("checkpoint")));
+            UnknownFormatException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));
     assertTrue(unknown.toString().contains("format 2"), unknown.toString());
     Files.delete(manifest);
-    assertThrows(CorruptStateException.class, () -> Checkpoint.read(folder.resolve("checkpoint")));
+    assertThrows(
+        CorruptStateException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));
   }
 
   @Test
-  void aChangedByteOnDiskIsFoundAndTheFileNamed() throws IOException {
-    try (var driver = filled("state")) {
+  void detectsACorruptByteAndNamesTheFile() throws IOException {
+    try (var driver = populatedDriver("state")) {
       driver.engine.flush();
       driver.engine.verifyChecksums();
     }
-    Path generation = folder.resolve("state/gen-1");
+    Path generation = directory.resolve("state/gen-1");
     Path largest;
     try (var files = Files.list(generation)) {
       largest =
@@ -153,12 +157,12 @@ class CheckpointTest {
     }
     try (var file = new RandomAccessFile(largest.toFile(), "rw")) {
       file.seek(100);
-      int there = file.read();
+      int original = file.read();
       file.seek(100);
-      file.write(there ^ 0x10);
+      file.write(original ^ 0x10);
     }
     String name = largest.getFileName().toString();
-    try (Engine engine = Engine.open(folder.resolve("state"), StoreOptions.SMALL)) {
+    try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL)) {
       var found = assertThrows(CorruptStateException.class, engine::verifyChecksums);
       assertEquals(name, found.file().orElseThrow());
       try (View view = engine.view()) {
@@ -168,9 +172,12 @@ class CheckpointTest {
     }
   }
 
-  /** Values that do not compress, so that there are blocks to damage. */
-  private Driver filled(String name) {
-    var driver = new Driver(folder.resolve(name));
+  /**
+   * Returns a driver whose state has incompressible values, so that there are enough blocks to
+   * corrupt.
+   */
+  private Driver populatedDriver(String name) {
+    var driver = new Driver(directory.resolve(name));
     var random = new Random(1);
     for (int i = 0; i < 200; i++) {
       byte[] value = new byte[200];

@@ -43,7 +43,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Random writes of documents, and what is read then, against maps. */
+/**
+ * Applies random document writes, and compares the results of writes and reads with an in-memory
+ * model.
+ */
 class DocumentModelTest {
   private static final List<String> NAMES = List.of("a", "b", "c");
 
@@ -51,25 +54,27 @@ class DocumentModelTest {
 
   private final TreeMap<String, Documents> model = new TreeMap<>();
 
-  /** Of documents that the entry has deleted, by collection and id. */
+  /**
+   * The last versions of the documents deleted by the current entry, keyed by collection and ID.
+   */
   private final TreeMap<String, Long> deletedVersions = new TreeMap<>();
 
-  /** Names of collections that the entry has dropped. */
+  /** The names of the collections dropped by the current entry. */
   private final TreeSet<String> dropped = new TreeSet<>();
 
   private Random random = new Random();
   private long index;
 
   @Test
-  void documentsAreWhatTheModelHas(@TempDir Path folder) {
+  void documentOperationsMatchTheModel(@TempDir Path directory) {
     int[] run = {0};
     Seeds.check(
         3,
-        drawn -> {
-          random = drawn;
+        seededRandom -> {
+          random = seededRandom;
           model.clear();
-          Path state = folder.resolve("run" + run[0]);
-          Path again = folder.resolve("again" + run[0]++);
+          Path state = directory.resolve("run" + run[0]);
+          Path replayDirectory = directory.resolve("again" + run[0]++);
           var log = new ArrayList<Entry>();
           String root;
           try (Engine engine = Engine.open(state, StoreOptions.SMALL)) {
@@ -82,7 +87,9 @@ class DocumentModelTest {
               for (int i = 0; i < found.size(); i++) {
                 Command command = entry.commands().get(i).command();
                 assertEquals(
-                    plain(execute(command)), plain(found.get(i).result()), command::toString);
+                    normalize(execute(command)),
+                    normalize(found.get(i).result()),
+                    command::toString);
               }
               if (index % 25 == 0) {
                 compare(engine);
@@ -94,12 +101,12 @@ class DocumentModelTest {
             compare(engine);
             root = engine.digest().root();
           }
-          replay(again, log, root);
+          replay(replayDirectory, log, root);
         });
   }
 
-  private static void replay(Path folder, List<Entry> log, String root) {
-    try (Engine engine = Engine.open(folder, StoreOptions.SMALL)) {
+  private static void replay(Path directory, List<Entry> log, String root) {
+    try (Engine engine = Engine.open(directory, StoreOptions.SMALL)) {
       for (int i = 0; i < log.size(); i++) {
         engine.apply(1, i + 1L, log.get(i));
       }
@@ -157,7 +164,7 @@ class DocumentModelTest {
       documents.put(id, document.build());
     }
     var batch = new ArrayList<>(documents.values());
-    if (precondition.isNone() && random.nextInt(4) == 0) { // An upsert may repeat an ID.
+    if (precondition.isNone() && random.nextInt(4) == 0) { // an upsert may repeat an ID
       batch.add(batch.getFirst().toBuilder().setId(batch.getLast().getId()).build());
     }
     return new DocumentOperation.Put(name(), batch, precondition);
@@ -247,19 +254,19 @@ class DocumentModelTest {
         String operator =
             List.of("$eq", "$ne", "$gt", "$gte", "$lt", "$lte", "$in", "$nin", "$all", "$exists")
                 .get(random.nextInt(10));
-        Value asked = value();
+        Value operand = value();
         if (operator.equals("$exists")) {
-          asked = Value.newBuilder().setBoolean(random.nextBoolean()).build();
+          operand = Value.newBuilder().setBoolean(random.nextBoolean()).build();
         } else if (List.of("$in", "$nin", "$all").contains(operator)) {
           var list = Value.newBuilder();
-          list.getListBuilder().addValues(asked).addValues(value());
-          asked = list.build();
+          list.getListBuilder().addValues(operand).addValues(value());
+          operand = list.build();
         }
         filter.addFields(
-            field(name, object(Fields.newBuilder().addFields(field(operator, asked)).build())));
+            field(name, object(Fields.newBuilder().addFields(field(operator, operand)).build())));
       }
     }
-    // Each name once.
+    // Remove duplicate field names.
     var byName = new TreeMap<String, Field>();
     filter.getFieldsList().forEach(each -> byName.put(each.getName(), each));
     return Fields.newBuilder().addAllFields(byName.values()).build();
@@ -273,7 +280,7 @@ class DocumentModelTest {
     return Value.newBuilder().setObject(fields).build();
   }
 
-  // ---- what should happen
+  // ---- Model of the expected behavior
 
   private Result execute(Command command) {
     return switch (command) {
@@ -318,7 +325,7 @@ class DocumentModelTest {
       }
     }
     if (!put.documents().stream()
-        .allMatch(each -> holds(put.precondition(), collection.byId.get(each.getId())))) {
+        .allMatch(each -> isSatisfied(put.precondition(), collection.byId.get(each.getId())))) {
       return rejected(Result.Reason.PRECONDITION_FAILED);
     }
     var versions = new ArrayList<Long>();
@@ -346,7 +353,7 @@ class DocumentModelTest {
       return rejected(Result.Reason.NOT_FOUND);
     }
     if (!delete.ids().stream()
-        .allMatch(id -> holds(delete.precondition(), collection.byId.get(id)))) {
+        .allMatch(id -> isSatisfied(delete.precondition(), collection.byId.get(id)))) {
       return rejected(Result.Reason.PRECONDITION_FAILED);
     }
     int deleted = 0;
@@ -402,7 +409,7 @@ class DocumentModelTest {
     return new Result.TransactionDone(succeeded, results);
   }
 
-  private static boolean holds(Precondition precondition, @Nullable Document old) {
+  private static boolean isSatisfied(Precondition precondition, @Nullable Document old) {
     return precondition.isNone()
         || (precondition.absent()
             ? old == null
@@ -413,7 +420,7 @@ class DocumentModelTest {
     return new Result.Rejected(reason, "", 0);
   }
 
-  private static Result plain(Result result) {
+  private static Result normalize(Result result) {
     return switch (result) {
       case Result.Rejected rejected -> rejected(rejected.reason());
       case Result.TransactionDone(boolean succeeded, List<Result> results) ->
@@ -426,11 +433,11 @@ class DocumentModelTest {
     };
   }
 
-  // ---- what is read
+  // ---- Verification of reads
 
   private void compare(Engine engine) {
     try (View view = engine.view()) {
-      assertTrue(view.scrub().clean(), () -> "digest: " + view.scrub());
+      assertTrue(view.scrub().isClean(), () -> "digest: " + view.scrub());
       assertEquals(
           model.values().stream().map(DocumentModelTest::described).toList(),
           view.collections(ListCollections.getDefaultInstance(), SearchIndex.NONE)
@@ -485,7 +492,7 @@ class DocumentModelTest {
 
   private static @Nullable Value value(Document document, String field) {
     Value found = field.isEmpty() ? null : Values.find(document.getMetadata(), field);
-    return found == null ? null : Values.each(found).getFirst();
+    return found == null ? null : Values.elements(found).getFirst();
   }
 
   private void search(View view, Documents documents) {
@@ -518,7 +525,7 @@ class DocumentModelTest {
       if (i > 0 && hits.get(i - 1).getScore() == hits.get(i).getScore()) {
         assertTrue(
             hits.get(i - 1).getDocument().getId().compareTo(document.getId()) < 0,
-            "equally near ones by id");
+            "ties are ordered by ID");
       }
     }
   }
@@ -526,16 +533,16 @@ class DocumentModelTest {
   private static double score(Metric metric, List<Float> one, List<Float> other) {
     double dot = 0;
     double squares = 0;
-    double its = 0;
+    double otherSquares = 0;
     double distance = 0;
     for (int i = 0; i < one.size(); i++) {
       dot += one.get(i) * other.get(i);
       squares += one.get(i) * one.get(i);
-      its += other.get(i) * other.get(i);
+      otherSquares += other.get(i) * other.get(i);
       distance += Math.pow(one.get(i) - other.get(i), 2);
     }
     return switch (metric) {
-      case COSINE -> dot / Math.sqrt(squares * its);
+      case COSINE -> dot / Math.sqrt(squares * otherSquares);
       case DOT -> dot;
       default -> -Math.sqrt(distance);
     };

@@ -14,14 +14,17 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/** An engine with a log that counts by itself: one entry per call, 1 ms apart. */
+/**
+ * Drives an engine in tests without a Raft log. Each call applies one entry at the next index, and
+ * advances cluster time by 1 ms.
+ */
 final class Driver implements AutoCloseable {
   final Engine engine;
   long index;
   long timeMs = 1_000_000;
 
-  Driver(Path folder) {
-    engine = Engine.open(folder, StoreOptions.SMALL);
+  Driver(Path directory) {
+    engine = Engine.open(directory, StoreOptions.SMALL);
     index = Math.max(0, engine.applied().index());
   }
 
@@ -31,7 +34,7 @@ final class Driver implements AutoCloseable {
     return engine.apply(1, index, new Entry(timeMs, timeMs, Arrays.asList(commands)));
   }
 
-  /** The command alone in an entry, without session. */
+  /** Applies a command in its own entry, without a session. */
   Result run(Command command) {
     return entry(ProposedCommand.of(command)).getFirst().result();
   }

@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A process that is killed while it applies, flushes and compacts leaves a state from which the log
- * leads to the same digest.
+ * Checks that a process killed while applying, flushing and compacting leaves a state from which
+ * log replay reaches the same digest.
  */
 class KillTest {
   private static final int ENTRIES = 1_000;
 
   /**
-   * The process: the entries of a seed from where the state is, flushing now and then; says how far
-   * it is.
+   * Runs the child process. It applies the entries generated from a seed, starting after the stored
+   * position, while flushing in the background and printing its progress.
    */
   public static void main(String[] args) {
     Random random = new Random(Long.parseLong(args[1]));
@@ -40,9 +40,9 @@ class KillTest {
       flusher.start();
       for (int index = 1; index <= ENTRIES; index++) {
         Entry entry = entries.next();
-        // The shadow gives the results that the generator learns from, for entries that the engine
-        // has already.
-        entries.learn(shadow.apply(1, index, entry));
+        // The generator needs the result of every entry. The shadow engine supplies them,
+        // including for entries that the real engine has already applied.
+        entries.observe(shadow.apply(1, index, entry));
         if (index > applied) {
           engine.apply(1, index, entry);
         }
@@ -57,32 +57,34 @@ class KillTest {
         System.out.println("durable " + engine.flush().index());
       }
     } catch (StateReplacedException e) {
-      // All entries are applied.
+      // The engine was closed after the last entry.
     }
   }
 
   @Test
-  void aKilledProcessGoesOnFromItsLastFlush(@TempDir Path folder) {
+  void killedProcessResumesFromItsLastFlush(@TempDir Path directory) {
     Seeds.check(
         1,
         random -> {
-          Path state = folder.resolve("state");
+          Path state = directory.resolve("state");
           String seed = Long.toString(random.nextLong(1_000_000));
           long durable = -1;
           for (int kills = 0; kills < 3; kills++) {
             Process process = start(state, seed);
             try (var out = process.inputReader(StandardCharsets.UTF_8)) {
               String opened = out.readLine();
-              assertTrue(opened != null && opened.startsWith("open "), "said " + opened);
+              assertTrue(opened != null && opened.startsWith("open "), "output: " + opened);
               long applied = Long.parseLong(opened.substring(5));
-              assertTrue(applied >= durable, "was durable at " + durable + ", is at " + applied);
-              // Let it go on for a random number of flushes.
+              assertTrue(
+                  applied >= durable,
+                  "durable index was " + durable + ", but reopened at " + applied);
+              // Let the process run for a random number of flushes.
               String line = opened;
               for (int i = random.nextInt(20); i > 0 && line != null; i--) {
                 line = out.readLine();
                 durable = Math.max(durable, durable(line));
               }
-              // By its handle: that leaves what it said readable.
+              // Kill through the process handle, which leaves the output readable.
               process.toHandle().destroyForcibly();
               durable =
                   Math.max(durable, out.lines().mapToLong(KillTest::durable).max().orElse(-1));
@@ -92,15 +94,15 @@ class KillTest {
           }
           Process last = start(state, seed);
           try (var out = last.inputReader(StandardCharsets.UTF_8)) {
-            List<String> said = out.lines().toList();
+            List<String> output = out.lines().toList();
             List<String> done =
                 List.of(
-                    said.stream()
+                    output.stream()
                         .filter(line -> line.startsWith("done"))
                         .findFirst()
                         .orElse("")
                         .split(" ", -1));
-            assertEquals("done", done.getFirst(), () -> "said " + said);
+            assertEquals("done", done.getFirst(), () -> "output: " + output);
             assertEquals(done.get(2), done.get(1), "digest");
           } finally {
             last.destroyForcibly().waitFor();

@@ -27,12 +27,12 @@ class KvTest {
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
   private static final Command DELETE = new KvOperation.Delete(KEY);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Driver driver;
 
   @BeforeEach
   void open() {
-    driver = new Driver(folder);
+    driver = new Driver(directory);
   }
 
   @AfterEach
@@ -41,7 +41,7 @@ class KvTest {
   }
 
   @Test
-  void aKeyCreatedAgainBeginsAtVersionOneButNotWithinOneEntry() {
+  void recreatedKeyRestartsAtVersionOneExceptWithinOneEntry() {
     driver.run(PUT);
     driver.run(PUT);
     driver.run(DELETE);
@@ -57,7 +57,7 @@ class KvTest {
   }
 
   @Test
-  void aPreconditionSaysWhatItFound() {
+  void failedPreconditionReportsTheCurrentVersion() {
     driver.run(PUT);
     var put = new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.version(7), 0, false);
     var rejected = (Result.Rejected) driver.run(put);
@@ -71,7 +71,7 @@ class KvTest {
   }
 
   @Test
-  void rangesOfATransactionTogetherDeleteNoMoreThanAChunk() {
+  void rangeDeletesInATransactionShareOneChunkLimit() {
     for (int i = 0; i < 1010; i++) {
       driver.put("k%04d".formatted(i), "v");
     }
@@ -89,7 +89,7 @@ class KvTest {
   }
 
   @Test
-  void whatATransactionReadsIsBounded() {
+  void rejectsATransactionThatReadsTooManyBytes() {
     var steps = new ArrayList<KvOperation.Step>();
     steps.add(new KvOperation.Put(Bytes.utf8("other"), Bytes.EMPTY));
     for (int i = 0; i < 3; i++) {
@@ -116,7 +116,7 @@ class KvTest {
   }
 
   @Test
-  void digestMarksRememberTheRootAfterTheirEntry() {
+  void digestMarksRecordTheRootAfterTheirEntry() {
     for (int i = 0; i < 20; i++) {
       driver.entry(ProposedCommand.of(new Command.DigestMark()), ProposedCommand.of(PUT));
     }

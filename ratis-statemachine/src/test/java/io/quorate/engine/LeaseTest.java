@@ -21,24 +21,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LeaseTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Driver driver;
 
   @BeforeEach
   void open() {
-    driver = new Driver(folder);
+    driver = new Driver(directory);
   }
 
   @AfterEach
   void close() {
     try (View view = driver.engine.view()) {
-      assertTrue(view.scrub().clean());
+      assertTrue(view.scrub().isClean());
     }
     driver.close();
   }
 
   @Test
-  void idsAreDerivedFromTheEntryAndThePlaceInIt() {
+  void derivesIdsFromTheEntryIndexAndCommandPosition() {
     var grant = new LeaseOperation.Grant(0, 1_000);
     var results =
         driver.entry(
@@ -50,14 +50,14 @@ class LeaseTest {
   }
 
   @Test
-  void anIdIsGrantedOnce() {
+  void rejectsADuplicateLeaseId() {
     driver.run(new LeaseOperation.Grant(5, 1_000));
     assertEquals(
         Result.Reason.ALREADY_EXISTS, reason(driver.run(new LeaseOperation.Grant(5, 1_000))));
   }
 
   @Test
-  void theEarliestLeaseEndsFirst() {
+  void expiresLeasesInDeadlineOrder() {
     driver.run(new LeaseOperation.Grant(1, 3_000));
     driver.run(new LeaseOperation.Grant(2, 1_000));
     driver.run(new LeaseOperation.Grant(3, 2_000));
@@ -66,7 +66,8 @@ class LeaseTest {
     }
     driver.timeMs += 10_000;
     driver.run(new Command.ExpireLeases(2));
-    assertEquals(List.of("key1", "key3"), keys(), "a lease with one key counts two");
+    assertEquals(
+        List.of("key1", "key3"), keys(), "a lease and its key count as two toward the limit");
     driver.run(new Command.ExpireLeases(2));
     assertEquals(List.of("key1"), keys());
     assertEquals(new Result.LeaseDone(0, 0, 0, 1, false), driver.run(new Command.ExpireLeases(2)));
@@ -74,7 +75,7 @@ class LeaseTest {
   }
 
   @Test
-  void aLeaseWithManyKeysEndsOverSeveralEntriesAndIsDeadMeanwhile() {
+  void largeLeaseExpiresOverSeveralEntriesAndIsUnusableMeanwhile() {
     driver.run(new LeaseOperation.Grant(1, 1_000));
     for (int i = 0; i < 5; i++) {
       driver.run(put("key" + i, 1));
@@ -103,13 +104,13 @@ class LeaseTest {
     }
     var revoked = (Result.LeaseDone) driver.run(new LeaseOperation.Revoke(1));
     assertEquals(new Result.LeaseDone(1, 1_000_000, 0, 1000, true), revoked);
-    assertTrue(driver.engine.nextLeaseExpiryMs() <= driver.engine.timeMs(), "due at once");
+    assertTrue(driver.engine.nextLeaseExpiryMs() <= driver.engine.timeMs(), "expires immediately");
     driver.run(new Command.ExpireLeases(1000));
     assertEquals(List.of(), keys());
   }
 
   @Test
-  void aKeyLeavesItsLeaseWhenItIsPutWithoutOrWithAnother() {
+  void putWithNoLeaseOrAnotherLeaseDetachesTheKey() {
     driver.run(new LeaseOperation.Grant(1, 1_000));
     driver.run(new LeaseOperation.Grant(2, 1_000));
     driver.run(put("a", 1));
@@ -127,7 +128,7 @@ class LeaseTest {
   }
 
   @Test
-  void aDueLeaseIsDeadBeforeItIsRemoved() {
+  void expiredLeaseIsUnusableBeforeItIsRemoved() {
     driver.run(new LeaseOperation.Grant(1, 1_000));
     driver.timeMs += 1_000;
     assertEquals(Result.Reason.NOT_FOUND, reason(driver.run(put("a", 1))));
@@ -135,7 +136,7 @@ class LeaseTest {
   }
 
   @Test
-  void theNextExpiryIsAlwaysKnown() {
+  void tracksTheNextExpiration() {
     assertEquals(Long.MAX_VALUE, next());
     driver.run(new LeaseOperation.Grant(1, 5_000));
     long first = driver.timeMs + 5_000;
@@ -150,8 +151,8 @@ class LeaseTest {
     assertEquals(moved, next());
     driver.engine.flush();
     driver.close();
-    driver = new Driver(folder);
-    assertEquals(moved, next(), "after opening again");
+    driver = new Driver(directory);
+    assertEquals(moved, next(), "after reopening");
   }
 
   private long next() {
@@ -159,7 +160,7 @@ class LeaseTest {
   }
 
   @Test
-  void aRefusedStepTakesTheWholeTransactionBack() {
+  void rejectedStepRollsBackTheTransaction() {
     driver.put("a", "1");
     var before = driver.engine.digest().root();
     Result result =
@@ -174,7 +175,7 @@ class LeaseTest {
     assertEquals(Result.Reason.NOT_FOUND, reason(result));
     assertEquals(before, driver.engine.digest().root());
     try (View view = driver.engine.view()) {
-      assertEquals(1, view.operations(), "no changes either");
+      assertEquals(1, view.operations(), "the transaction recorded no changes");
     }
     assertFalse(keys().contains("b"));
   }

@@ -21,10 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the engine should do, in maps and as few words as possible. Refusals come without their
- * text.
- */
+/** A minimal in-memory reference model of the engine. Its rejections have no message text. */
 final class Model {
   final long sessionTtlMs;
   final int sessionMaxResults;
@@ -35,7 +32,7 @@ final class Model {
   final TreeMap<Long, Session> sessions = new TreeMap<>();
   long index;
   int version;
-  boolean together;
+  boolean groupsResults;
   long timeMs;
 
   static final class Lease {
@@ -56,23 +53,26 @@ final class Model {
     final TreeMap<Long, AppliedCommand> results = new TreeMap<>();
     final TreeSet<Long> tombstones = new TreeSet<>();
 
-    /** Sequences that are dropped together, by the index of their entry, or a negative number. */
-    final TreeMap<Long, TreeSet<Long>> settled = new TreeMap<>();
+    /**
+     * Groups of sequence numbers whose results are discarded together, keyed by log index, or by a
+     * negative number for a single result.
+     */
+    final TreeMap<Long, TreeSet<Long>> resultGroups = new TreeMap<>();
 
-    int held() {
-      return settled.values().stream().mapToInt(TreeSet::size).sum();
+    int retainedResults() {
+      return resultGroups.values().stream().mapToInt(TreeSet::size).sum();
     }
 
-    void settle(long index, long sequence) {
-      settled.computeIfAbsent(index, each -> new TreeSet<>()).add(sequence);
+    void addToGroup(long index, long sequence) {
+      resultGroups.computeIfAbsent(index, each -> new TreeSet<>()).add(sequence);
     }
 
-    void settleAlone(long sequence) {
-      settle(-1 - sequence, sequence);
+    void addOwnGroup(long sequence) {
+      addToGroup(-1 - sequence, sequence);
     }
 
-    void drop(long index) {
-      settled
+    void discardAcknowledged(long index) {
+      resultGroups
           .entrySet()
           .removeIf(each -> each.getKey() != index && each.getValue().last() <= acknowledged);
     }
@@ -86,7 +86,7 @@ final class Model {
   List<AppliedCommand> apply(long atIndex, Entry entry) {
     index = atIndex;
     version = entry.version();
-    together = version >= Entry.RESULTS_TOGETHER;
+    groupsResults = version >= Entry.RESULTS_PER_ENTRY;
     timeMs = entry.timeMs();
     deletedInEntry.clear();
     var results = new ArrayList<AppliedCommand>();
@@ -108,7 +108,7 @@ final class Model {
       session.expiresMs = timeMs + sessionTtlMs + sessionTtlMs / 16;
     }
     session.acknowledged = Math.max(session.acknowledged, proposed.acknowledged());
-    session.drop(index);
+    session.discardAcknowledged(index);
     long sequence = proposed.sequence();
     if (sequence <= session.acknowledged) {
       return new AppliedCommand(rejected(Result.Reason.STALE_SEQUENCE), index, false);
@@ -120,16 +120,16 @@ final class Model {
     if (session.tombstones.contains(sequence)) {
       return new AppliedCommand(rejected(Result.Reason.ABANDONED), -1, false);
     }
-    if (session.held() >= sessionMaxResults) {
+    if (session.retainedResults() >= sessionMaxResults) {
       return new AppliedCommand(rejected(Result.Reason.OVERLOADED), index, false);
     }
     var applied = new AppliedCommand(execute(proposed, ordinal), index, false);
     if (!session.ended) {
       session.results.put(sequence, applied);
-      if (together) {
-        session.settle(index, sequence);
+      if (groupsResults) {
+        session.addToGroup(index, sequence);
       } else {
-        session.settleAlone(sequence);
+        session.addOwnGroup(sequence);
       }
     }
     return applied;
@@ -171,7 +171,7 @@ final class Model {
         if (lease == null || lease.ending) {
           yield rejected(Result.Reason.NOT_FOUND);
         }
-        int deleted = end(revoke.leaseId(), 1000);
+        int deleted = removeLease(revoke.leaseId(), 1000);
         yield new Result.LeaseDone(revoke.leaseId(), lease.ttlMs, 0, deleted, false);
       }
       case SessionOperation.Open open -> {
@@ -191,7 +191,7 @@ final class Model {
       }
       case SessionOperation.Resolve resolve -> resolve(resolve, proposed);
       case Command.ExpireLeases expire -> expireLeases(expire.limit());
-      // Whether an expired session is still stored makes no difference to anybody.
+      // It is not observable whether an expired session is still stored.
       case Command.ExpireSessions expire -> new Result.Done();
       default -> new Result.Done();
     };
@@ -203,7 +203,7 @@ final class Model {
 
   private Result put(KvOperation.Put put) {
     KeyValue old = keys.get(put.key());
-    if (!holds(put.precondition(), old)) {
+    if (!isSatisfied(put.precondition(), old)) {
       return new Result.Rejected(
           Result.Reason.PRECONDITION_FAILED, "", old == null ? 0 : old.version());
     }
@@ -219,7 +219,7 @@ final class Model {
 
   private Result delete(KvOperation.Delete delete) {
     KeyValue old = keys.get(delete.key());
-    if (!holds(delete.precondition(), old)) {
+    if (!isSatisfied(delete.precondition(), old)) {
       return new Result.Rejected(
           Result.Reason.PRECONDITION_FAILED, "", old == null ? 0 : old.version());
     }
@@ -247,7 +247,7 @@ final class Model {
   }
 
   private Result transaction(KvOperation.Transaction transaction) {
-    boolean succeeded = transaction.compares().stream().allMatch(this::holds);
+    boolean succeeded = transaction.compares().stream().allMatch(this::isSatisfied);
     var keysBefore = new TreeMap<>(keys);
     var deletedBefore = new TreeMap<>(deletedInEntry);
     var results = new ArrayList<Result>();
@@ -259,7 +259,8 @@ final class Model {
             case KvOperation.DeleteRange range -> range(range);
             case KvOperation.Get get -> new Result.Found(keys.get(get.key()));
             case DocumentOperation _ ->
-                throw new IllegalArgumentException("DocumentModelTest has them");
+                throw new IllegalArgumentException(
+                    "document operations are modeled in DocumentModelTest");
           };
       if (result instanceof Result.Rejected) {
         keys = keysBefore;
@@ -271,11 +272,11 @@ final class Model {
     return new Result.TransactionDone(succeeded, results);
   }
 
-  private boolean holds(Compare compare) {
+  private boolean isSatisfied(Compare compare) {
     KeyValue record = keys.get(compare.key());
     if (compare.target() == Compare.Target.VALUE) {
       return record != null
-          && holds(compare.relation(), record.value().compareTo(compare.requiredValue()));
+          && isSatisfied(compare.relation(), record.value().compareTo(compare.requiredValue()));
     }
     long found =
         record == null
@@ -287,10 +288,10 @@ final class Model {
               case LEASE -> record.leaseId();
               case EXISTS, VALUE -> 1;
             };
-    return holds(compare.relation(), Long.compare(found, compare.number()));
+    return isSatisfied(compare.relation(), Long.compare(found, compare.number()));
   }
 
-  private static boolean holds(Compare.Relation relation, int order) {
+  private static boolean isSatisfied(Compare.Relation relation, int order) {
     return switch (relation) {
       case EQUAL -> order == 0;
       case NOT_EQUAL -> order != 0;
@@ -299,7 +300,7 @@ final class Model {
     };
   }
 
-  private static boolean holds(Precondition precondition, @Nullable KeyValue old) {
+  private static boolean isSatisfied(Precondition precondition, @Nullable KeyValue old) {
     if (precondition.isNone()) {
       return true;
     }
@@ -310,8 +311,8 @@ final class Model {
         && List.of(0L, old.createIndex()).contains(precondition.createIndex());
   }
 
-  private Result resolve(SessionOperation.Resolve resolve, ProposedCommand by) {
-    if (by.sessionId() == resolve.sessionId() && by.sequence() == resolve.sequence()) {
+  private Result resolve(SessionOperation.Resolve resolve, ProposedCommand proposed) {
+    if (proposed.sessionId() == resolve.sessionId() && proposed.sequence() == resolve.sequence()) {
       return rejected(Result.Reason.INVALID);
     }
     Session session = sessions.get(resolve.sessionId());
@@ -326,31 +327,31 @@ final class Model {
       return new Result.Resolved(true, known.result(), known.index());
     }
     if (!session.tombstones.contains(resolve.sequence())
-        && session.held() >= 2 * sessionMaxResults) {
+        && session.retainedResults() >= 2 * sessionMaxResults) {
       return rejected(Result.Reason.OVERLOADED);
     }
     if (session.tombstones.add(resolve.sequence())) {
-      session.settleAlone(resolve.sequence());
+      session.addOwnGroup(resolve.sequence());
     }
     return new Result.Resolved(false, null, 0);
   }
 
   private Result expireLeases(int limit) {
-    int left = limit;
+    int remaining = limit;
     int deleted = 0;
-    var due = new TreeMap<Long, TreeSet<Long>>();
+    var expired = new TreeMap<Long, TreeSet<Long>>();
     leases.forEach(
         (id, lease) -> {
           if (lease.expiresMs <= timeMs) {
-            due.computeIfAbsent(lease.expiresMs, t -> new TreeSet<>()).add(id);
+            expired.computeIfAbsent(lease.expiresMs, t -> new TreeSet<>()).add(id);
           }
         });
-    for (TreeSet<Long> ids : due.values()) {
+    for (TreeSet<Long> ids : expired.values()) {
       for (long id : ids) {
-        if (left > 0) {
-          int keysGone = end(id, left);
-          left -= keysGone + 1;
-          deleted += keysGone;
+        if (remaining > 0) {
+          int keysDeleted = removeLease(id, remaining);
+          remaining -= keysDeleted + 1;
+          deleted += keysDeleted;
         }
       }
     }
@@ -358,11 +359,11 @@ final class Model {
     return new Result.LeaseDone(0, 0, 0, deleted, more);
   }
 
-  private int end(long leaseId, int most) {
-    List<Bytes> mine = keysOf(leaseId);
-    int count = Math.min(most, mine.size());
-    mine.subList(0, count).forEach(this::remove);
-    if (count == mine.size()) {
+  private int removeLease(long leaseId, int limit) {
+    List<Bytes> attachedKeys = keysOf(leaseId);
+    int count = Math.min(limit, attachedKeys.size());
+    attachedKeys.subList(0, count).forEach(this::remove);
+    if (count == attachedKeys.size()) {
       leases.remove(leaseId);
     } else {
       Objects.requireNonNull(leases.get(leaseId)).ending = true;

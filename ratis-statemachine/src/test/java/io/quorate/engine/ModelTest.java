@@ -23,14 +23,15 @@ class ModelTest {
   private static final int MAX_RESULTS = 12;
 
   @Test
-  void engineDoesWhatTheModelDoes(@TempDir Path folder) {
+  void engineMatchesTheModel(@TempDir Path directory) {
     int[] run = {0};
     Seeds.check(
         4,
         random -> {
           var model = new Model(TTL_MS, MAX_RESULTS);
           var entries = new RandomEntries(random);
-          try (Engine engine = Engine.open(folder.resolve("run" + run[0]++), StoreOptions.SMALL)) {
+          try (Engine engine =
+              Engine.open(directory.resolve("run" + run[0]++), StoreOptions.SMALL)) {
             engine.apply(1, 1, settings());
             for (int index = 2; index < 400; index++) {
               Entry entry = EntryCodec.decode(EntryCodec.encode(entries.next()));
@@ -39,9 +40,11 @@ class ModelTest {
               for (int i = 0; i < expected.size(); i++) {
                 ProposedCommand proposed = entry.commands().get(i);
                 assertEquals(
-                    plain(expected.get(i)), plain(found.get(i)), () -> "result of " + proposed);
+                    normalize(expected.get(i)),
+                    normalize(found.get(i)),
+                    () -> "result of " + proposed);
               }
-              entries.learn(found);
+              entries.observe(found);
               if (index % 40 == 0) {
                 compare(model, engine);
               }
@@ -78,34 +81,38 @@ class ModelTest {
                 .ifPresent(
                     info -> {
                       assertEquals(session.acknowledged, info.acknowledged());
-                      assertEquals(session.held(), info.results());
+                      assertEquals(session.retainedResults(), info.results());
                     });
           });
-      assertTrue(view.scrub().clean(), () -> "digest: " + view.scrub());
-      assertTrue(view.operations() - view.firstChange() < 500, "changes kept");
+      assertTrue(view.scrub().isClean(), () -> "digest: " + view.scrub());
+      assertTrue(view.operations() - view.firstChange() < 500, "number of retained changes");
     }
   }
 
-  /** Without texts, and without the index of a tombstone, which the model does not keep. */
-  private static AppliedCommand plain(AppliedCommand applied) {
+  /**
+   * Removes the details that the model does not track: rejection messages and the index of a
+   * tombstone.
+   */
+  private static AppliedCommand normalize(AppliedCommand applied) {
     boolean abandoned =
         applied.result() instanceof Result.Rejected rejected
             && rejected.reason() == Result.Reason.ABANDONED;
     return new AppliedCommand(
-        plain(applied.result()), abandoned ? -1 : applied.index(), applied.duplicate());
+        normalize(applied.result()), abandoned ? -1 : applied.index(), applied.duplicate());
   }
 
-  private static Result plain(Result result) {
+  private static Result normalize(Result result) {
     return switch (result) {
       case Result.Rejected rejected ->
           new Result.Rejected(rejected.reason(), "", rejected.currentVersion());
       case Result.Resolved resolved ->
-          new Result.Resolved(resolved.applied(), plainOrNull(resolved.result()), resolved.index());
+          new Result.Resolved(
+              resolved.applied(), normalizeOrNull(resolved.result()), resolved.index());
       default -> result;
     };
   }
 
-  private static @Nullable Result plainOrNull(@Nullable Result result) {
-    return result == null ? null : plain(result);
+  private static @Nullable Result normalizeOrNull(@Nullable Result result) {
+    return result == null ? null : normalize(result);
   }
 }

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Draws entries of all versions that meet: few keys, leases and sessions, repeated and late
- * sequences, time that passes. It learns the ids of leases and sessions from the results.
+ * Generates random log entries of all versions that are likely to conflict. They use few keys,
+ * leases and sessions, repeat and delay sequence numbers, and advance cluster time. Lease and
+ * session IDs are taken from the results of earlier entries.
  */
 final class RandomEntries {
   private static final int KEYS = 24;
@@ -51,7 +52,7 @@ final class RandomEntries {
     return new Entry(1 + random.nextInt(Entry.VERSION), timeMs, timeMs + 5, commands);
   }
 
-  void learn(List<AppliedCommand> results) {
+  void observe(List<AppliedCommand> results) {
     for (AppliedCommand applied : results) {
       if (applied.result() instanceof Result.SessionOpened opened
           && clients.stream().noneMatch(known -> known.session == opened.sessionId())) {
@@ -157,20 +158,20 @@ final class RandomEntries {
   }
 
   private Compare compare() {
-    var target = one(List.of(Compare.Target.values()));
-    var relation = one(List.of(Compare.Relation.values()));
+    var target = pick(List.of(Compare.Target.values()));
+    var relation = pick(List.of(Compare.Relation.values()));
     return target == Compare.Target.VALUE
         ? new Compare(key(), target, relation, 0, value())
         : new Compare(key(), target, relation, random.nextInt(4), null);
   }
 
-  private <T> T one(List<T> choices) {
+  private <T> T pick(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  private List<KvOperation.Step> steps(int least) {
+  private List<KvOperation.Step> steps(int min) {
     var steps = new ArrayList<KvOperation.Step>();
-    for (int i = least + random.nextInt(4); i > 0; i--) {
+    for (int i = min + random.nextInt(4); i > 0; i--) {
       steps.add(
           switch (random.nextInt(5)) {
             case 0, 1 -> put(Precondition.NONE);

@@ -21,17 +21,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplayTest {
   private static final int ENTRIES = 250;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private int engines;
 
   @Test
-  void sameEntriesGiveTheSameDigestWhateverIsFlushedAndReopened() {
+  void digestIsIndependentOfFlushesAndRestarts() {
     Seeds.check(
         3,
         random -> {
           List<Entry> log = log(random);
-          DigestRoot expected = straight(log);
-          Path state = folder.resolve("e" + engines++);
+          DigestRoot expected = digestWithoutRestarts(log);
+          Path state = directory.resolve("e" + engines++);
           Engine engine = Engine.open(state, StoreOptions.SMALL);
           try {
             for (int index = 1; index <= log.size(); index++) {
@@ -53,13 +53,13 @@ class ReplayTest {
   }
 
   @Test
-  void whatACrashLosesComesAgainFromTheLog() {
+  void replayRestoresWritesLostInACrash() {
     Seeds.check(
         3,
         random -> {
           List<Entry> log = log(random);
-          DigestRoot expected = straight(log);
-          Path state = folder.resolve("e" + engines++);
+          DigestRoot expected = digestWithoutRestarts(log);
+          Path state = directory.resolve("e" + engines++);
           Engine engine = Engine.open(state, StoreOptions.SMALL);
           try {
             int crashes = 0;
@@ -70,7 +70,7 @@ class ReplayTest {
               }
               if (random.nextInt(25) == 0 && crashes++ < 8) {
                 TermIndex durable = engine.durable();
-                // Without write-ahead log, closing loses what a crash would.
+                // Without a write-ahead log, closing loses the same data as a crash.
                 engine.close();
                 engine = Engine.open(state, StoreOptions.SMALL);
                 assertTrue(engine.applied().index() >= durable.index());
@@ -80,7 +80,7 @@ class ReplayTest {
             }
             assertEquals(expected, engine.digest());
             try (View view = engine.view()) {
-              assertTrue(view.scrub().clean());
+              assertTrue(view.scrub().isClean());
             }
           } finally {
             engine.close();
@@ -89,20 +89,21 @@ class ReplayTest {
   }
 
   @Test
-  void anEntryIsAppliedOnce() {
-    try (var driver = new Driver(folder.resolve("once"))) {
+  void rejectsAnEntryThatWasAlreadyApplied() {
+    try (var driver = new Driver(directory.resolve("once"))) {
       driver.put("a", "1");
-      var again = new Entry(1, 1, List.of(ProposedCommand.of(new Command.Noop())));
-      var refused =
-          assertThrows(IllegalStateException.class, () -> driver.engine.apply(1, 1, again));
+      var duplicate = new Entry(1, 1, List.of(ProposedCommand.of(new Command.Noop())));
+      var error =
+          assertThrows(IllegalStateException.class, () -> driver.engine.apply(1, 1, duplicate));
       assertTrue(
-          refused.toString().contains("entry 1 comes again: entries up to 1"), refused.toString());
+          error.toString().contains("entry 1 was already applied: the applied index is 1"),
+          error.toString());
     }
   }
 
   @Test
   void anAdvanceIsStoredByTheNextFlush() {
-    Path state = folder.resolve("advance");
+    Path state = directory.resolve("advance");
     try (var driver = new Driver(state)) {
       driver.put("a", "1");
       driver.engine.advance(2, 2);
@@ -110,7 +111,8 @@ class ReplayTest {
       assertEquals(TermIndex.NONE, driver.engine.durable());
       assertEquals(new TermIndex(2, 2), driver.engine.flush());
       driver.engine.advance(1, 1);
-      assertEquals(new TermIndex(2, 2), driver.engine.applied(), "never back");
+      assertEquals(
+          new TermIndex(2, 2), driver.engine.applied(), "the position never moves backward");
       driver.engine.advance(2, 3);
     }
     try (Engine engine = Engine.open(state, StoreOptions.SMALL);
@@ -122,12 +124,12 @@ class ReplayTest {
   }
 
   @Test
-  void aFlushAlsoWaitsForWhatCameAfterABufferWasFull() {
-    Path state = folder.resolve("full");
+  void flushIncludesWritesMadeAfterAMemtableFilled() {
+    Path state = directory.resolve("full");
     for (int round = 0; round < 8; round++) {
       TermIndex last;
       try (var driver = new Driver(state)) {
-        driver.put("a", "1".repeat(300_000)); // more than a buffer: the next write flushes it
+        driver.put("a", "1".repeat(300_000)); // overfills the memtable, forcing a flush
         last = new TermIndex(1, driver.index + 1);
         driver.engine.advance(last.term(), last.index());
         assertEquals(last, driver.engine.flush());
@@ -139,8 +141,8 @@ class ReplayTest {
   }
 
   @Test
-  void whatWasFlushedTwiceAtOnceCountsOnce() {
-    try (var driver = new Driver(folder.resolve("flushes"))) {
+  void concurrentFlushesCountFlushedBytesOnce() {
+    try (var driver = new Driver(directory.resolve("flushes"))) {
       for (int round = 0; round < 20; round++) {
         driver.put("a", "1");
         assertTrue(driver.engine.unflushedBytes() > 0);
@@ -155,8 +157,8 @@ class ReplayTest {
   }
 
   @Test
-  void clusterTimeNeverGoesBack() {
-    try (var driver = new Driver(folder.resolve("time"))) {
+  void clusterTimeIsMonotonic() {
+    try (var driver = new Driver(directory.resolve("time"))) {
       driver.put("a", "1");
       long before = driver.engine.timeMs();
       driver.engine.apply(1, 2, new Entry(5, 5, List.of(ProposedCommand.of(new Command.Noop()))));
@@ -167,10 +169,10 @@ class ReplayTest {
   private List<Entry> log(Random random) {
     var entries = new RandomEntries(random);
     var log = new ArrayList<Entry>();
-    try (Engine engine = Engine.open(folder.resolve("e" + engines++), StoreOptions.SMALL)) {
+    try (Engine engine = Engine.open(directory.resolve("e" + engines++), StoreOptions.SMALL)) {
       for (int index = 1; index <= ENTRIES; index++) {
         Entry entry = entries.next();
-        entries.learn(engine.apply(term(index), index, entry));
+        entries.observe(engine.apply(term(index), index, entry));
         log.add(entry);
       }
     }
@@ -181,8 +183,8 @@ class ReplayTest {
     return 1L + index / 40;
   }
 
-  private DigestRoot straight(List<Entry> log) {
-    try (Engine engine = Engine.open(folder.resolve("e" + engines++), StoreOptions.DEFAULT)) {
+  private DigestRoot digestWithoutRestarts(List<Entry> log) {
+    try (Engine engine = Engine.open(directory.resolve("e" + engines++), StoreOptions.DEFAULT)) {
       for (int index = 1; index <= log.size(); index++) {
         engine.apply(term(index), index, log.get(index - 1));
       }

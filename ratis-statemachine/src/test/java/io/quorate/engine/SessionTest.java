@@ -26,18 +26,18 @@ class SessionTest {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final KvOperation.Put PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Driver driver;
 
   @BeforeEach
   void open() {
-    driver = new Driver(folder);
+    driver = new Driver(directory);
   }
 
   @AfterEach
   void close() {
     try (View view = driver.engine.view()) {
-      assertTrue(view.scrub().clean());
+      assertTrue(view.scrub().isClean());
     }
     driver.close();
   }
@@ -56,7 +56,7 @@ class SessionTest {
         driver.run(session, 1, 0, command));
     driver.engine.flush();
     driver.close();
-    driver = new Driver(folder);
+    driver = new Driver(directory);
     assertEquals(
         new AppliedCommand(first.result(), first.index(), true),
         driver.run(session, 1, 0, command));
@@ -64,7 +64,7 @@ class SessionTest {
       assertEquals(
           new AppliedCommand(first.result(), first.index(), true),
           view.recordedResult(session, 1).orElseThrow());
-      assertTrue(view.get(KEY).isEmpty(), "no further effect");
+      assertTrue(view.get(KEY).isEmpty(), "the retries had no effect");
     }
   }
 
@@ -79,20 +79,20 @@ class SessionTest {
   }
 
   @Test
-  void aRefusalIsRememberedAsWell() {
+  void retryGetsTheRecordedRejection() {
     long session = driver.openSession();
     var onlyNew = new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.ABSENT, 0, false);
     driver.run(PUT);
     assertEquals(
         Result.Reason.PRECONDITION_FAILED, reason(driver.run(session, 1, 0, onlyNew).result()));
     driver.run(new KvOperation.Delete(KEY));
-    AppliedCommand again = driver.run(session, 1, 0, onlyNew);
-    assertTrue(again.duplicate());
-    assertEquals(Result.Reason.PRECONDITION_FAILED, reason(again.result()));
+    AppliedCommand retry = driver.run(session, 1, 0, onlyNew);
+    assertTrue(retry.duplicate());
+    assertEquals(Result.Reason.PRECONDITION_FAILED, reason(retry.result()));
   }
 
   @Test
-  void sequencesMayComeInAnyOrder() {
+  void acceptsSequenceNumbersInAnyOrder() {
     long session = driver.openSession();
     assertFalse(driver.run(session, 5, 0, PUT).duplicate());
     assertFalse(driver.run(session, 2, 0, PUT).duplicate());
@@ -101,7 +101,7 @@ class SessionTest {
   }
 
   @Test
-  void whatIsAcknowledgedIsDroppedAndRefused() {
+  void discardsAcknowledgedResultsAndRejectsTheirRetries() {
     long session = driver.openSession();
     for (int sequence = 1; sequence <= 5; sequence++) {
       driver.run(session, sequence, 0, PUT);
@@ -114,17 +114,17 @@ class SessionTest {
       assertTrue(view.recordedResult(session, 5).isPresent());
     }
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 4, 0, PUT).result()));
-    // The mark outlives the record that brought it, and a restart.
+    // The acknowledgment outlives the record that carried it, and survives a restart.
     driver.run(session, 7, 6, PUT);
     driver.engine.flush();
     driver.close();
-    driver = new Driver(folder);
+    driver = new Driver(directory);
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 6, 0, PUT).result()));
     assertTrue(driver.run(session, 7, 0, PUT).duplicate());
   }
 
   @Test
-  void aMarkThatComesWithADuplicateIsKept() {
+  void persistsAnAcknowledgmentCarriedByADuplicate() {
     long session = driver.openSession();
     for (int sequence = 1; sequence <= 3; sequence++) {
       driver.run(session, sequence, 0, PUT);
@@ -132,29 +132,33 @@ class SessionTest {
     assertTrue(driver.run(session, 3, 2, PUT).duplicate());
     driver.engine.flush();
     driver.close();
-    driver = new Driver(folder);
+    driver = new Driver(directory);
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 2, 0, PUT).result()));
   }
 
   @Test
-  void whatAnEntryRecordedIsDroppedTogether() {
+  void discardsTheResultsOfOneEntryTogether() {
     long session = driver.openSession();
     driver.entry(
         new ProposedCommand(session, 1, 0, PUT),
         new ProposedCommand(session, 2, 0, PUT),
         ProposedCommand.of(new SessionOperation.Resolve(session, 1_000_000)));
     driver.run(session, 3, 1, PUT);
-    assertEquals(4, held(session), "1 goes with 2");
+    assertEquals(
+        4, retainedResults(session), "result 1 is retained until result 2 is acknowledged");
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 1, 0, PUT).result()));
     reopen();
-    assertEquals(4, held(session));
+    assertEquals(4, retainedResults(session));
     assertTrue(driver.run(session, 2, 0, PUT).duplicate());
     driver.run(session, 4, 2, PUT);
-    assertEquals(3, held(session), "the tombstone far ahead holds nothing else");
+    assertEquals(
+        3,
+        retainedResults(session),
+        "a tombstone with a high sequence number retains no other results");
   }
 
   @Test
-  void aMarkThatComesAfterAResultOfTheSameEntryIsKept() {
+  void persistsAnAcknowledgmentThatFollowsAResultInTheSameEntry() {
     long session = driver.openSession();
     driver.entry(new ProposedCommand(session, 10, 5, PUT), new ProposedCommand(session, 9, 8, PUT));
     driver.entry(
@@ -166,7 +170,7 @@ class SessionTest {
   }
 
   @Test
-  void aSessionMayEndInTheEntryThatGaveItResults() {
+  void sessionCanCloseInTheEntryThatRecordedItsResults() {
     long session = driver.openSession();
     driver.entry(
         new ProposedCommand(session, 1, 0, PUT),
@@ -181,7 +185,7 @@ class SessionTest {
     }
   }
 
-  private int held(long session) {
+  private int retainedResults(long session) {
     try (View view = driver.engine.view()) {
       return view.session(session).orElseThrow().results();
     }
@@ -191,7 +195,7 @@ class SessionTest {
     long timeMs = driver.timeMs;
     driver.engine.flush();
     driver.close();
-    driver = new Driver(folder);
+    driver = new Driver(directory);
     driver.timeMs = timeMs;
   }
 
@@ -215,7 +219,7 @@ class SessionTest {
   }
 
   @Test
-  void aSessionThatHoldsTooMuchIsRefusedWithoutEffectUntilItAcknowledges() {
+  void rejectsOperationsOfAFullSessionUntilItAcknowledgesResults() {
     driver.run(new Command.Configure(0, 0, 0, 0, 3, 0));
     long session = driver.openSession();
     for (int sequence = 1; sequence <= 3; sequence++) {
@@ -228,11 +232,11 @@ class SessionTest {
         assertEquals(version, after.get(KEY).orElseThrow().version());
       }
     }
-    assertFalse(driver.run(session, 4, 1, PUT).duplicate(), "the refusal was not recorded");
+    assertFalse(driver.run(session, 4, 1, PUT).duplicate(), "the rejection was not recorded");
   }
 
   @Test
-  void theBytesOfResultsAreBoundedToo() {
+  void limitsTheTotalSizeOfResults() {
     driver.run(new Command.Configure(0, 0, 0, 0, 0, 10_000));
     long session = driver.openSession();
     driver.run(new KvOperation.Put(KEY, Bytes.wrap(new byte[12_000])));
@@ -241,7 +245,7 @@ class SessionTest {
   }
 
   @Test
-  void resolvingAnUnknownOperationMakesItFailForEver() {
+  void resolvingAnUnknownOperationAbandonsItPermanently() {
     long session = driver.openSession();
     var resolve = new SessionOperation.Resolve(session, 3);
     assertEquals(new Result.Resolved(false, null, 0), driver.run(resolve));
@@ -249,7 +253,7 @@ class SessionTest {
     assertEquals(Result.Reason.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
     driver.engine.flush();
     driver.close();
-    driver = new Driver(folder);
+    driver = new Driver(directory);
     assertEquals(Result.Reason.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
     try (View view = driver.engine.view()) {
       assertTrue(view.get(KEY).isEmpty());
@@ -257,7 +261,7 @@ class SessionTest {
   }
 
   @Test
-  void anOperationAndItsResolveInOneEntryAreSettledByTheirOrder() {
+  void orderWithinAnEntryDecidesBetweenAnOperationAndItsResolve() {
     long session = driver.openSession();
     var resolve = ProposedCommand.of(new SessionOperation.Resolve(session, 1));
     var results = driver.entry(new ProposedCommand(session, 1, 0, PUT), resolve);
@@ -273,7 +277,7 @@ class SessionTest {
   }
 
   @Test
-  void resolveSaysWhenNothingIsKnown() {
+  void rejectsAResolveWhoseOutcomeCannotBeDetermined() {
     long session = driver.openSession();
     driver.run(session, 1, 0, PUT);
     driver.run(session, 2, 1, PUT);
@@ -288,7 +292,7 @@ class SessionTest {
   }
 
   @Test
-  void anUnusedSessionExpiresAfterItsTimeAndAUsedOneDoesNot() {
+  void idleSessionExpiresAfterItsTtlAndActiveSessionDoesNot() {
     long unused = driver.openSession();
     long used = driver.openSession();
     for (int hour = 0; hour < 24; hour++) {
@@ -297,13 +301,13 @@ class SessionTest {
     }
     assertFalse(
         Driver.reasonIs(driver.run(unused, 1, 0, PUT).result(), Result.Reason.SESSION_EXPIRED),
-        "at least a day");
+        "a session lasts at least a day");
     driver.timeMs += DAY_MS + DAY_MS / 16;
     assertEquals(Result.Reason.SESSION_EXPIRED, reason(driver.run(unused, 2, 0, PUT).result()));
     assertEquals(
         Result.Reason.SESSION_EXPIRED,
         reason(driver.run(unused, 1, 0, PUT).result()),
-        "not even a duplicate");
+        "a retry is rejected too");
   }
 
   @Test
@@ -314,7 +318,9 @@ class SessionTest {
     }
     driver.timeMs += 2 * DAY_MS;
     driver.run(new Command.ExpireSessions(3));
-    assertTrue(driver.engine.nextSessionExpiryMs() <= driver.engine.timeMs(), "more to do");
+    assertTrue(
+        driver.engine.nextSessionExpiryMs() <= driver.engine.timeMs(),
+        "records remain to be removed");
     driver.run(new Command.ExpireSessions(3));
     assertEquals(Long.MAX_VALUE, driver.engine.nextSessionExpiryMs());
     try (View view = driver.engine.view()) {
@@ -323,7 +329,7 @@ class SessionTest {
   }
 
   @Test
-  void aClosedSessionIsGoneEvenWhenItClosesItself() {
+  void removesASessionThatClosesItself() {
     long session = driver.openSession();
     driver.run(session, 1, 0, PUT);
     assertEquals(
@@ -337,27 +343,27 @@ class SessionTest {
   }
 
   @Test
-  void aSessionHasTheIdThatItsCommandNames() {
+  void opensASessionWithTheRequestedId() {
     long id = 0x7123_4567_89ab_cdefL;
-    assertEquals(id, opened(Entry.VERSION, id));
+    assertEquals(id, openSession(Entry.VERSION, id));
     driver.run(id, 1, 0, PUT);
     assertTrue(
         Driver.reasonIs(
             driver.run(new SessionOperation.Open("other", id)), Result.Reason.OVERLOADED),
         "two clients never share a session");
-    assertTrue(driver.run(id, 1, 0, PUT).duplicate(), "the first one goes on");
+    assertTrue(driver.run(id, 1, 0, PUT).duplicate(), "the first client's session is unaffected");
   }
 
   @Test
-  void inOlderEntriesTheIdIsCountedFromTheLog() {
-    long named = 0x7123_4567_89ab_cdefL;
-    assertEquals(4096, opened(Entry.SESSION_IDS_NAMED - 1, named));
-    assertEquals(named, opened(Entry.SESSION_IDS_NAMED, named));
-    assertEquals(3 * 4096, opened(1, 0));
-    assertEquals(4 * 4096, opened(Entry.SESSION_IDS_NAMED, 0));
+  void olderEntriesDeriveTheSessionIdFromTheLogIndex() {
+    long requested = 0x7123_4567_89ab_cdefL;
+    assertEquals(4096, openSession(Entry.EXPLICIT_SESSION_IDS - 1, requested));
+    assertEquals(requested, openSession(Entry.EXPLICIT_SESSION_IDS, requested));
+    assertEquals(3 * 4096, openSession(1, 0));
+    assertEquals(4 * 4096, openSession(Entry.EXPLICIT_SESSION_IDS, 0));
   }
 
-  private long opened(int version, long id) {
+  private long openSession(int version, long id) {
     driver.index++;
     driver.timeMs++;
     var open = ProposedCommand.of(new SessionOperation.Open("test", id));

@@ -31,11 +31,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ViewTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aViewDoesNotSeeLaterWrites() {
-    try (var driver = new Driver(folder)) {
+    try (var driver = new Driver(directory)) {
       driver.put("a", "1");
       driver.put("b", "1");
       try (View view = driver.engine.view()) {
@@ -48,20 +48,20 @@ class ViewTest {
         assertEquals(2, view.applied().index());
         assertTrue(view.lease(5).isEmpty());
         assertEquals(2, view.operations());
-        assertTrue(view.scrub().clean(), "its own digest");
+        assertTrue(view.scrub().isClean(), "the view matches the digest at its position");
       }
     }
   }
 
   @Test
-  void manyKeysAreReadAtOnce() {
-    try (var driver = new Driver(folder)) {
+  void readsSeveralKeysInOneCall() {
+    try (var driver = new Driver(directory)) {
       driver.put("a", "1");
       driver.put("b", "2");
       try (View view = driver.engine.view()) {
         driver.put("c", "3");
         List<Bytes> keys = List.of(Bytes.utf8("b"), Bytes.utf8("c"), Bytes.utf8("a"));
-        List<Optional<KeyValue>> found = view.getAll(keys); // first: nothing of them is cached
+        List<Optional<KeyValue>> found = view.getAll(keys); // read first, while nothing is cached
         assertEquals(Bytes.utf8("2"), found.getFirst().orElseThrow().value());
         assertTrue(found.get(1).isEmpty());
         assertEquals(keys.stream().map(view::get).toList(), found);
@@ -69,10 +69,10 @@ class ViewTest {
     }
   }
 
-  /** More than are looked up together, some of which have been read before. */
+  /** Uses more keys than fit in one batched lookup, and some of them are already cached. */
   @Test
-  void aHundredKeysAreReadAtOnce() {
-    try (var driver = new Driver(folder)) {
+  void readsAHundredKeysInOneCall() {
+    try (var driver = new Driver(directory)) {
       List<Bytes> keys = IntStream.range(0, 100).mapToObj(i -> Bytes.utf8("k" + i)).toList();
       for (int i = 0; i < 100; i += 3) {
         driver.put("k" + i, "v" + i);
@@ -90,8 +90,8 @@ class ViewTest {
   }
 
   @Test
-  void aClosedViewRefuses() {
-    try (var driver = new Driver(folder)) {
+  void closedViewRejectsReads() {
+    try (var driver = new Driver(directory)) {
       driver.put("a", "1");
       View view = driver.engine.view();
       assertEquals(1, driver.engine.openViews());
@@ -105,10 +105,13 @@ class ViewTest {
     }
   }
 
-  /** Who was told of an outcome reads it, though the entry is not written yet. */
+  /**
+   * A caller that has been notified of a result must be able to read it, even if the entry has not
+   * been written yet.
+   */
   @Test
-  void aViewWaitsForWhatWasDecided() {
-    try (var driver = new Driver(folder)) {
+  void newViewWaitsForAnEntryWhoseResultsWereReported() {
+    try (var driver = new Driver(directory)) {
       driver.put("a", "1");
       var read = new CompletableFuture<Optional<KeyValue>>();
       Command put =
@@ -129,7 +132,7 @@ class ViewTest {
                             read.completeExceptionally(e);
                           }
                         });
-            // It has asked: now it waits, or it has read too early.
+            // Wait until the reader either blocks on the view or has read too early.
             while (reader.getState() != Thread.State.BLOCKED && !read.isDone()) {
               Thread.onSpinWait();
             }
@@ -140,7 +143,7 @@ class ViewTest {
 
   @Test
   void viewsOutliveTheirEngineSafely() {
-    var driver = new Driver(folder);
+    var driver = new Driver(directory);
     driver.put("a", "1");
     View view = driver.engine.view();
     driver.close();
@@ -154,48 +157,48 @@ class ViewTest {
   }
 
   @Test
-  void readersNeverMeetFreedMemoryWhileTheEngineCloses() throws InterruptedException {
+  void readersNeverAccessFreedMemoryWhileTheEngineCloses() throws InterruptedException {
     for (int round = 0; round < 10; round++) {
-      var driver = new Driver(folder.resolve("round" + round));
+      var driver = new Driver(directory.resolve("round" + round));
       for (int i = 0; i < 20; i++) {
         driver.put("k" + i, "v");
       }
-      var wrong = new AtomicReference<@Nullable Throwable>();
+      var failure = new AtomicReference<@Nullable Throwable>();
       var running = new CountDownLatch(3);
       var threads = new ArrayList<Thread>();
       for (int i = 0; i < 3; i++) {
         threads.add(
-            Thread.ofPlatform().start(() -> readUntilReplaced(driver.engine, running, wrong)));
+            Thread.ofPlatform().start(() -> readUntilReplaced(driver.engine, running, failure)));
       }
       running.await();
       driver.close();
       for (Thread thread : threads) {
         thread.join();
       }
-      assertNull(wrong.get());
+      assertNull(failure.get());
     }
   }
 
   private static void readUntilReplaced(
-      Engine engine, CountDownLatch running, AtomicReference<@Nullable Throwable> wrong) {
-    try (View kept = engine.view()) {
+      Engine engine, CountDownLatch running, AtomicReference<@Nullable Throwable> failure) {
+    try (View longLivedView = engine.view()) {
       while (true) {
         try (View view = engine.view()) {
           assertEquals(20, view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, 1 << 20, false).records().size());
-          assertTrue(kept.get(Bytes.utf8("k1")).isPresent());
+          assertTrue(longLivedView.get(Bytes.utf8("k1")).isPresent());
         }
         running.countDown();
       }
     } catch (StateReplacedException expected) {
-      // What this is about: an exception, not a crash.
+      // Expected: closing causes an exception rather than a crash.
     } catch (Throwable e) {
-      wrong.set(e);
+      failure.set(e);
     }
   }
 
   @Test
-  void aScanStopsAtItsLimitOrItsBytesAndSaysWhereToGoOn() {
-    try (var driver = new Driver(folder)) {
+  void scanStopsAtItsLimitsAndReturnsAResumeKey() {
+    try (var driver = new Driver(directory)) {
       for (String key : new String[] {"a", "b", "c", "d"}) {
         driver.put(key, "12345");
       }
@@ -211,16 +214,16 @@ class ViewTest {
         assertEquals(
             1,
             view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, 0, false).records().size(),
-            "always progress");
-        KeyValue bare = view.scan(Bytes.EMPTY, Bytes.EMPTY, 1, 1000, true).records().getFirst();
-        assertEquals(new KeyValue(Bytes.utf8("a"), Bytes.EMPTY, 1, 1, 1, 0), bare);
+            "a scan always makes progress");
+        KeyValue keyOnly = view.scan(Bytes.EMPTY, Bytes.EMPTY, 1, 1000, true).records().getFirst();
+        assertEquals(new KeyValue(Bytes.utf8("a"), Bytes.EMPTY, 1, 1, 1, 0), keyOnly);
       }
     }
   }
 
   @Test
-  void theRegistryElectionsAndSettingsAreThere() {
-    try (var driver = new Driver(folder)) {
+  void exposesNodesElectionsAndSettings() {
+    try (var driver = new Driver(directory)) {
       var node = new Command.RegisterNode("id1", "n1", "g", "r", "h", "0.1", "voter", false);
       driver.run(node);
       driver.run(new Command.RegisterNode("id2", "n2", "g", "r", "h", "0.1", "voter", false));
@@ -244,7 +247,7 @@ class ViewTest {
 
   @Test
   void aRemovedNodeIsRememberedAndAForgottenOneIsNot() {
-    try (var driver = new Driver(folder)) {
+    try (var driver = new Driver(directory)) {
       for (String id : List.of("removed", "forgotten", "staying")) {
         driver.run(new Command.RegisterNode(id, "n", "g", "r", "h", "0.1", "voter", false));
       }
@@ -261,7 +264,7 @@ class ViewTest {
       }
       driver.engine.flush();
     }
-    try (var driver = new Driver(folder);
+    try (var driver = new Driver(directory);
         View view = driver.engine.view()) {
       assertTrue(view.isRemoved("removed"), "after a restart");
     }
@@ -269,7 +272,7 @@ class ViewTest {
 
   @Test
   void aRemovedNodeThatRegistersAgainStaysRemoved() {
-    try (var driver = new Driver(folder)) {
+    try (var driver = new Driver(directory)) {
       driver.run(new Command.ForgetNode("id", true));
       driver.run(new Command.RegisterNode("id", "n", "g", "r", "h", "0.1", "voter", true));
       driver.run(new Command.ForgetNode("id", false));
@@ -281,23 +284,23 @@ class ViewTest {
 
   @Test
   void onlyTheLastRemovedNodesAreRemembered() {
-    try (var driver = new Driver(folder)) {
+    try (var driver = new Driver(directory)) {
       for (int i = 0; i < 1005; i++) {
-        // Descending, so that order of keys and order of removals differ.
+        // Use descending IDs, so that key order differs from removal order.
         driver.run(new Command.ForgetNode("id" + (9999 - i), true));
       }
       try (View view = driver.engine.view()) {
         assertFalse(view.isRemoved("id9999"));
-        assertFalse(view.isRemoved("id9995"), "the fifth");
-        assertTrue(view.isRemoved("id9994"), "the sixth");
-        assertTrue(view.isRemoved("id8995"), "the last");
+        assertFalse(view.isRemoved("id9995"), "the fifth removed node is forgotten");
+        assertTrue(view.isRemoved("id9994"), "the sixth removed node is remembered");
+        assertTrue(view.isRemoved("id8995"), "the last removed node is remembered");
       }
     }
   }
 
   @Test
   void aLaterRecordOfATermAmendsTheEarlierOne() {
-    try (Driver driver = new Driver(folder)) {
+    try (Driver driver = new Driver(directory)) {
       driver.run(election(3));
       driver.run(election(4));
       var amended =
@@ -307,7 +310,7 @@ class ViewTest {
               "a",
               "b",
               "timeout",
-              "b stood still",
+              "b stalled",
               -1,
               2,
               3,
@@ -322,7 +325,7 @@ class ViewTest {
 
   @Test
   void onlyTheLastElectionsAreKept() {
-    try (var driver = new Driver(folder)) {
+    try (var driver = new Driver(directory)) {
       for (int term = 1; term <= 1005; term++) {
         driver.run(election(term));
       }

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The work of a log entry is bounded, whatever is stored and whatever shares the entry. */
+/**
+ * Checks that the work of a log entry is bounded, regardless of the stored data and of the other
+ * commands in the entry.
+ */
 class WorkBudgetTest {
   private static final Bytes MEBIBYTE = Bytes.wrap(new byte[1 << 20]);
 
@@ -54,14 +57,14 @@ class WorkBudgetTest {
   @AfterEach
   void close() {
     try (View view = driver.engine.view()) {
-      assertTrue(view.scrub().clean(), "the digest matches the records");
+      assertTrue(view.scrub().isClean(), "the digest matches the records");
     } finally {
       driver.close();
     }
   }
 
   @Test
-  void aPutWithTooManyIndexRecordsIsRejectedWhole() {
+  void rejectsAPutWithTooManyIndexRecordsAtomically() {
     assertTooLarge(driver.run(put(0, 100, tags(0))));
     assertEquals(0, documents());
   }
@@ -73,13 +76,13 @@ class WorkBudgetTest {
   }
 
   @Test
-  void aSmallUpsertOverHeavyDocumentsIsRejectedWhole() {
+  void rejectsASmallUpsertThatReplacesExpensiveDocuments() {
     runAsVersion6(put(0, 100, tags(0)));
     assertTooLarge(driver.run(put(0, 100, Fields.getDefaultInstance())));
   }
 
   @Test
-  void anAtomicDeleteOfHeavyDocumentsIsRejectedWhole() {
+  void rejectsAnAtomicDeleteOfExpensiveDocuments() {
     runAsVersion6(put(0, 100, tags(0)));
     assertTooLarge(
         driver.run(
@@ -89,7 +92,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void filterEvaluationCounts() {
+  void filterEvaluationCountsTowardTheBudget() {
     driver.run(
         new DocumentOperation.CreateCollection(Collection.newBuilder().setName("lists").build()));
     Fields lists = lists(1, 1000, 0);
@@ -103,7 +106,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void aTransactionIsRejectedWhole() {
+  void rollsBackATransactionThatExceedsTheBudget() {
     var steps = new ArrayList<KvOperation.Step>();
     steps.add(new KvOperation.Put(Bytes.utf8("marker"), Bytes.EMPTY));
     IntStream.range(0, 100).forEach(i -> steps.add(put(i, i + 1, tags(0))));
@@ -131,7 +134,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void aLeaseWithLargeValuesEndsInChunks() {
+  void revokesALeaseWithLargeValuesInChunks() {
     driver.run(new LeaseOperation.Grant(7, 60_000));
     putLargeValues(7);
     var last = (Result.LeaseDone) driver.run(new LeaseOperation.Revoke(7));
@@ -176,7 +179,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void anOperationBehindAHeavyOneIsDeferredAndNotRecordedInItsSession() {
+  void defersAnOperationAfterAnExpensiveOneWithoutRecordingIt() {
     long session =
         ((Result.SessionOpened) driver.run(new SessionOperation.Open("test"))).sessionId();
     var second = new ProposedCommand(session, 2, 0, put(30, 60, tags(0)));
@@ -250,7 +253,7 @@ class WorkBudgetTest {
   }
 
   @Test
-  void theBudgetDoesNotDependOnWhatANodeHasCached() {
+  void budgetDoesNotDependOnCacheContents() {
     putLargeValues(0);
     long warm = overwritten(0, 20);
     reopen();
@@ -332,7 +335,8 @@ class WorkBudgetTest {
 
   private Result runAsVersion6(Command command) {
     var entry =
-        new Entry(Entry.TEXTS, driver.timeMs, driver.timeMs, List.of(ProposedCommand.of(command)));
+        new Entry(
+            Entry.TEXT_FIELDS, driver.timeMs, driver.timeMs, List.of(ProposedCommand.of(command)));
     return driver.engine.apply(1, ++driver.index, entry).getFirst().result();
   }
 
@@ -365,7 +369,9 @@ class WorkBudgetTest {
     return IntStream.range(from, to).mapToObj(i -> "id-" + i).toList();
   }
 
-  /** The most values that a document may have in indexed fields. */
+  /**
+   * Returns metadata with the maximum number of values that a document may have in indexed fields.
+   */
   private static Fields tags(int first) {
     return lists(1, 256, first);
   }

@@ -24,88 +24,88 @@ class KvCacheTest {
   }
 
   @Test
-  void whatItFindsIsWhatItLearnt() {
+  void returnsTheRecordsThatWereAdmitted() {
     Seeds.check(
         5,
         random -> {
           var cache = new KvCache(1 << 20);
-          Map<Bytes, Bytes> learnt = new HashMap<>();
-          int found = 0;
+          Map<Bytes, Bytes> admitted = new HashMap<>();
+          int hits = 0;
           for (int i = 0; i < 50_000; i++) {
             Bytes key = Bytes.utf8("k" + random.nextInt(5_000));
-            Bytes known = cache.find(key, 1);
-            if (known == null) {
+            Bytes cached = cache.find(key, 1);
+            if (cached == null) {
               Bytes record = record(key, random.nextInt(500), 1);
-              learnt.put(key, record);
-              cache.learn(key, record, 1);
+              admitted.put(key, record);
+              cache.admit(key, record, 1);
             } else {
-              assertEquals(learnt.get(key), known);
-              found++;
+              assertEquals(admitted.get(key), cached);
+              hits++;
             }
           }
-          assertTrue(found > 10_000, "found " + found);
+          assertTrue(hits > 10_000, "found " + hits);
         });
   }
 
   @Test
-  void itHoldsNearlyAllThatThereIsRoomFor() {
+  void retainsNearlyAllRecordsThatFit() {
     var cache = new KvCache(40 << 20);
     for (int i = 0; i < 100_000; i++) {
       Bytes key = Bytes.utf8("key/%010d".formatted(i));
-      cache.learn(key, record(key, 256, 1), 1);
+      cache.admit(key, record(key, 256, 1), 1);
     }
-    long known =
+    long cached =
         IntStream.range(0, 100_000)
             .filter(i -> cache.find(Bytes.utf8("key/%010d".formatted(i)), 1) != null)
             .count();
-    assertTrue(known > 98_000, known + " of 100000 are known");
+    assertTrue(cached > 98_000, cached + " of 100000 keys are cached");
   }
 
   @Test
-  void aRecordIsNotForViewsBeforeIt() {
+  void hidesARecordFromOlderViews() {
     var cache = new KvCache(1 << 20);
     Bytes key = Bytes.utf8("k");
-    cache.learn(key, record(key, 1, 7), 9);
+    cache.admit(key, record(key, 1, 7), 9);
     assertNull(cache.find(key, 6));
     assertEquals(record(key, 1, 7), cache.find(key, 7));
   }
 
   @Test
-  void withoutRoomItKnowsNothing() {
-    var none = new KvCache(0);
+  void cachesNothingWithZeroCapacity() {
+    var disabled = new KvCache(0);
     Bytes key = Bytes.utf8("k");
-    none.learn(key, record(key, 1, 1), 1);
-    assertNull(none.find(key, 1));
+    disabled.admit(key, record(key, 1, 1), 1);
+    assertNull(disabled.find(key, 1));
   }
 
-  /** A read must not fail because it cannot be remembered. */
+  /** A read must not fail just because there is no memory to cache its result. */
   @Test
-  void whenTheMemoryIsUsedUpItKeepsWhatItHas() {
-    var asked = new AtomicInteger();
+  void keepsWorkingWhenDirectMemoryIsExhausted() {
+    var allocations = new AtomicInteger();
     var cache =
         new KvCache(
             1 << 20,
             size -> {
-              if (asked.incrementAndGet() > 3) {
+              if (allocations.incrementAndGet() > 3) {
                 throw new OutOfMemoryError("direct buffer memory");
               }
               return ByteBuffer.allocate(size);
             });
     for (int i = 0; i < 1_000; i++) {
       Bytes key = Bytes.utf8("k" + i);
-      cache.learn(key, record(key, 1, 1), 1);
+      cache.admit(key, record(key, 1, 1), 1);
     }
-    long known =
+    long cached =
         IntStream.range(0, 1_000).filter(i -> cache.find(Bytes.utf8("k" + i), 1) != null).count();
-    assertTrue(known > 10 && known < 200, known + " of 1000 are known");
-    assertEquals(4, asked.get());
+    assertTrue(cached > 10 && cached < 200, cached + " of 1000 keys are cached");
+    assertEquals(4, allocations.get());
   }
 
   @Test
   void oneLargeRecordDoesNotEvictManySmallOnes() {
     var cache = new KvCache(1 << 20);
     Bytes key = Bytes.utf8("k");
-    cache.learn(key, record(key, 1_000, 1), 1);
+    cache.admit(key, record(key, 1_000, 1), 1);
     assertNull(cache.find(key, 1));
   }
 }

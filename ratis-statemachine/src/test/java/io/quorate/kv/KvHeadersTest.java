@@ -25,43 +25,44 @@ import org.junit.jupiter.api.io.TempDir;
 class KvHeadersTest {
   private static final int KEYS = 3_000;
   private final RecordHasher hasher = new RecordHasher();
-  @TempDir Path folder;
+  @TempDir Path directory;
   private int stores;
 
   @Test
-  void whatItKnowsIsWhatWasWritten() {
+  void returnsTheLastWrittenHeaders() {
     Seeds.check(
         3,
         random -> {
           try (RocksStore store =
-              new StateDirectory(folder.resolve("s" + stores++)).open(StoreOptions.SMALL)) {
+              new StateDirectory(directory.resolve("s" + stores++)).open(StoreOptions.SMALL)) {
             check(store, random);
           }
         });
   }
 
   @Test
-  void itKeepsNoMoreThanItPromises() {
-    long known = known(300_000);
-    assertTrue(known > 100_000 && known <= 131_072, known + " keys are known");
+  void staysWithinItsCapacity() {
+    long cached = countCached(300_000);
+    assertTrue(cached > 100_000 && cached <= 131_072, cached + " keys are cached");
   }
 
   @Test
-  void threeQuartersFullItKnowsNearlyAll() {
-    long known = known(98_000);
-    assertTrue(known > 96_000, known + " of 98000 keys are known");
+  void retainsNearlyAllKeysWhenThreeQuartersFull() {
+    long cached = countCached(98_000);
+    assertTrue(cached > 96_000, cached + " of 98000 keys are cached");
   }
 
-  private long known(int keys) {
+  private long countCached(int keys) {
     var headers = new KvHeaders();
-    try (RocksStore store = new StateDirectory(folder.resolve("many")).open(StoreOptions.SMALL)) {
+    try (RocksStore store =
+        new StateDirectory(directory.resolve("many")).open(StoreOptions.SMALL)) {
       for (int from = 0; from < keys; from += 1_000) {
         var batch = new Batch(store, 1, 1 + from, 0, 0, hasher);
         for (int i = from; i < from + 1_000; i++) {
           var record = new KeyValue(Bytes.utf8("k" + i), Bytes.EMPTY, 1, 1, 1, 0);
           batch.putNew(ColumnFamily.KV, record.key(), KvRecord.encode(record, hasher));
         }
-        headers.learn(batch);
+        headers.update(batch);
       }
     }
     return IntStream.range(0, keys).filter(i -> headers.find(Bytes.utf8("k" + i)) != null).count();
@@ -87,22 +88,22 @@ class KvHeadersTest {
                   Bytes.wrap(Arrays.copyOf(record.array(), KvRecord.HEADER)), record.size()));
         }
       }
-      headers.learn(batch);
+      headers.update(batch);
     }
-    int known = 0;
+    int cached = 0;
     for (int i = 0; i < KEYS; i++) {
       KvHeaders.Cached found = headers.find(key(i));
       if (found != null) {
         assertEquals(written.get(key(i)), found);
-        known++;
+        cached++;
       }
     }
-    // Most keys are short enough.
-    assertTrue(known > written.size() / 2, known + " of " + written.size());
+    // Most of the keys are short enough to be cached.
+    assertTrue(cached > written.size() / 2, cached + " of " + written.size());
     assertNull(headers.find(Bytes.utf8("never written")));
   }
 
-  /** Of 1 to 80 bytes. */
+  /** Returns a key of 1 to 80 bytes. */
   private static Bytes key(int number) {
     return Bytes.utf8("k".repeat(number % 76) + number);
   }

@@ -28,37 +28,37 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class QuorateStateMachineTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void aLeaderThatAsksWhileACheckpointIsOpenedIsToldToAskAgain() throws IOException {
-    List<CompletableFuture<?>> answers = new ArrayList<>();
+  void defersInstallSnapshotWhileACheckpointIsBeingOpened() throws IOException {
+    List<CompletableFuture<?>> responses = new ArrayList<>();
     var host = new Host();
     var machine = new QuorateStateMachine(host);
-    Runnable ask =
+    Runnable notifyInstall =
         () ->
-            answers.add(
+            responses.add(
                 machine.notifyInstallSnapshotFromLeader(
                     RoleInfoProto.getDefaultInstance(),
                     org.apache.ratis.server.protocol.TermIndex.valueOf(1, 9)));
     machine.getLifeCycle().startAndTransition(() -> {});
 
     machine.pause();
-    ask.run();
-    host.whileOpening = ask;
+    notifyInstall.run();
+    host.whileOpening = notifyInstall;
     machine.reinitialize();
 
     assertEquals(LifeCycle.State.RUNNING, machine.getLifeCycleState());
-    assertEquals(2, answers.size());
-    for (var answer : answers) {
-      assertNull(answer.join());
+    assertEquals(2, responses.size());
+    for (var response : responses) {
+      assertNull(response.join());
     }
     machine.close();
   }
 
-  /** Ratis would go on, and so lose what is between. */
+  /** Ratis would continue with the next entry, silently skipping the one that failed. */
   @Test
-  void nothingThatFollowsAnEntryThatCouldNotBeAppliedIs() throws IOException {
+  void stopsApplyingAfterAnEntryFails() throws IOException {
     var host = new Host();
     var machine = new QuorateStateMachine(host);
     machine.reinitialize();
@@ -77,7 +77,9 @@ class QuorateStateMachineTest {
   }
 
   /**
-   * @param entry null = bytes that are none
+   * Applies an entry as a follower.
+   *
+   * @param entry the entry, or null to apply bytes that cannot be decoded
    */
   private static void apply(QuorateStateMachine machine, long index, @Nullable Entry entry) {
     var data = entry == null ? ByteString.EMPTY : RatisBytes.wrap(EntryCodec.encode(entry));
@@ -98,7 +100,7 @@ class QuorateStateMachineTest {
     @Override
     public Engine open() {
       whileOpening.run();
-      var engine = Engine.open(folder.resolve("state"), StoreOptions.SMALL);
+      var engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
       opened = engine;
       return engine;
     }
@@ -111,7 +113,7 @@ class QuorateStateMachineTest {
     @Override
     public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
         String leader, TermIndex firstAvailable) {
-      throw new AssertionError("one was just fetched");
+      throw new AssertionError("unexpected checkpoint fetch: a checkpoint was just installed");
     }
 
     @Override

@@ -14,7 +14,7 @@ class RatisBytesTest {
   }
 
   @Test
-  void readsWhereTheBytesLie() {
+  void readsContiguousBytesWithoutCopying() {
     byte[] bytes = "one two three".getBytes(java.nio.charset.StandardCharsets.US_ASCII);
     assertSame(bytes, RatisBytes.read(RatisBytes.wrap(bytes), (array, offset, length) -> array));
     assertArrayEquals(
@@ -24,7 +24,7 @@ class RatisBytesTest {
   }
 
   @Test
-  void readsWhatLiesInSeveralPlaces() {
+  void readsNonContiguousBytes() {
     byte[] parts = new byte[3000];
     new java.util.Random(1).nextBytes(parts);
     ByteString rope =

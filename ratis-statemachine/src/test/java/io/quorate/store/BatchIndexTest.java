@@ -8,14 +8,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BatchIndexTest {
-  /** An entry that ends a thousand leases scans for the keys of each. */
+  /**
+   * This matters because an entry that expires a thousand leases scans once for the keys of each
+   * lease.
+   */
   @Test
-  void keysThatAreAddedBetweenScansAreNotSortedAnew() {
+  void reusesTheSortedViewWhenKeysAreAddedBetweenScans() {
     var slots = new BatchIndex();
-    slots.of(Bytes.utf8("b"));
-    var order = slots.inOrder();
-    slots.of(Bytes.utf8("a"));
-    assertSame(order, slots.inOrder());
+    slots.getOrCreate(Bytes.utf8("b"));
+    var order = slots.sorted();
+    slots.getOrCreate(Bytes.utf8("a"));
+    assertSame(order, slots.sorted());
     assertEquals(List.of(Bytes.utf8("a"), Bytes.utf8("b")), List.copyOf(order.keySet()));
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BatchTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private int stores;
 
   @Test
@@ -23,7 +23,7 @@ class BatchTest {
         random -> {
           var expected = new TreeMap<Bytes, Bytes>();
           try (RocksStore store =
-              new StateDirectory(folder.resolve("s" + stores++)).open(StoreOptions.SMALL)) {
+              new StateDirectory(directory.resolve("s" + stores++)).open(StoreOptions.SMALL)) {
             for (int entry = 1; entry < 60; entry++) {
               var batch = new Batch(store, 1, entry, 0, 0, new RecordHasher());
               for (int i = random.nextInt(20); i > 0; i--) {
@@ -32,7 +32,7 @@ class BatchTest {
               getAll(batch, expected);
               store.write(batch);
               getAll(store, expected);
-              switch (random.nextInt(12)) { // else the next entry finds this one not written yet
+              switch (random.nextInt(12)) { // by default, the batch stays buffered
                 case 0 -> compare(store, expected);
                 case 1 -> compare(new Batch(store, 1, entry, 0, 0, new RecordHasher()), expected);
                 case 2 -> store.flush();
@@ -49,10 +49,10 @@ class BatchTest {
   }
 
   private static void step(Random random, Batch batch, NavigableMap<Bytes, Bytes> expected) {
-    boolean scope = random.nextInt(4) == 0;
+    boolean useSavepoint = random.nextInt(4) == 0;
     var before = new TreeMap<>(expected);
-    if (scope) {
-      batch.begin();
+    if (useSavepoint) {
+      batch.setSavepoint();
     }
     for (int i = random.nextInt(3); i >= 0; i--) {
       Bytes key = Bytes.utf8("k" + random.nextInt(30));
@@ -65,23 +65,23 @@ class BatchTest {
         expected.put(key, value);
       }
     }
-    if (scope && random.nextBoolean()) {
+    if (useSavepoint && random.nextBoolean()) {
       batch.rollBack();
       expected.clear();
       expected.putAll(before);
-    } else if (scope) {
-      batch.keep();
+    } else if (useSavepoint) {
+      batch.releaseSavepoint();
     }
   }
 
   private static void compare(StateReader state, NavigableMap<Bytes, Bytes> expected) {
-    assertEquals(expected, all(state, Bytes.EMPTY, Bytes.EMPTY, 1000));
+    assertEquals(expected, scanToMap(state, Bytes.EMPTY, Bytes.EMPTY, 1000));
     Bytes from = Bytes.utf8("k15");
     Bytes to = Bytes.utf8("k25");
-    assertEquals(expected.subMap(from, true, to, false), all(state, from, to, 1000));
+    assertEquals(expected.subMap(from, true, to, false), scanToMap(state, from, to, 1000));
     assertEquals(
         expected.keySet().stream().limit(3).toList(),
-        new ArrayList<>(all(state, Bytes.EMPTY, Bytes.EMPTY, 3).keySet()));
+        new ArrayList<>(scanToMap(state, Bytes.EMPTY, Bytes.EMPTY, 3).keySet()));
     getAll(state, expected);
   }
 
@@ -92,7 +92,7 @@ class BatchTest {
     }
   }
 
-  private static NavigableMap<Bytes, Bytes> all(
+  private static NavigableMap<Bytes, Bytes> scanToMap(
       StateReader state, Bytes start, Bytes end, int limit) {
     var found = new TreeMap<Bytes, Bytes>();
     state.scan(
@@ -100,7 +100,7 @@ class BatchTest {
         start,
         end,
         (key, value) -> {
-          assertEquals(null, found.put(key, value.bytes()), "seen once");
+          assertEquals(null, found.put(key, value.bytes()), "each key is visited once");
           return found.size() < limit;
         });
     return found;

@@ -19,61 +19,67 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 class RocksLibraryTest {
-  /** The whole one: Maven hides it in the manifest of a jar. */
+  /**
+   * The full test class path. Surefire hides it in a jar manifest, so {@code java.class.path} is
+   * only a fallback.
+   */
   private static final String CLASS_PATH =
       System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
 
   @Test
-  void whatIsExtractedStaysAndWhatIsNotIntactIsMadeAgain(@TempDir Path folder) throws IOException {
-    Files.createDirectories(folder.resolve("version before").resolve("x"));
-    Path home = RocksLibrary.Packed.find().extractTo(folder);
-    try (var entries = Files.list(folder)) {
-      assertEquals(List.of(home), entries.toList());
+  void reusesAnIntactLibraryAndReplacesACorruptOne(@TempDir Path directory) throws IOException {
+    Files.createDirectories(directory.resolve("previous version").resolve("x"));
+    Path versionDirectory = RocksLibrary.PackagedLibrary.find().extractTo(directory);
+    try (var entries = Files.list(directory)) {
+      assertEquals(List.of(versionDirectory), entries.toList());
     }
     Path file;
-    try (var files = Files.list(home)) {
+    try (var files = Files.list(versionDirectory)) {
       file = files.toList().getFirst();
     }
     byte[] intact = Files.readAllBytes(file);
     Object sameFile = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
-    assertEquals(home, RocksLibrary.Packed.find().extractTo(folder));
+    assertEquals(versionDirectory, RocksLibrary.PackagedLibrary.find().extractTo(directory));
     assertEquals(sameFile, Files.readAttributes(file, BasicFileAttributes.class).fileKey());
 
     byte[] damaged = intact.clone();
     damaged[damaged.length / 2] ^= 1;
     Files.write(file, damaged);
-    RocksLibrary.Packed.find().extractTo(folder);
+    RocksLibrary.PackagedLibrary.find().extractTo(directory);
     assertArrayEquals(intact, Files.readAllBytes(file));
   }
 
   @Test
-  void aServerThatIsKilledLeavesNothingInTheTemporaryFolder(
-      @TempDir Path folder, @TempDir Path temporary) throws Exception {
-    assertLoads(CLASS_PATH, temporary, folder.toString());
-    assertEquals(1, entries(folder).size());
+  void killedServerLeavesNothingInTheTemporaryDirectory(
+      @TempDir Path directory, @TempDir Path temporary) throws Exception {
+    assertLoads(CLASS_PATH, temporary, directory.toString());
+    assertEquals(1, entries(directory).size());
     assertEquals(List.of(), entries(temporary));
   }
 
   @Test
-  void whatTheBuildLeftBesideTheJarServesAllNodes(
-      @TempDir Path folder, @TempDir Path temporary, @TempDir Path lib) throws Exception {
-    Files.createDirectories(folder.resolve("of a start before"));
+  void prefersTheSharedLibraryNextToTheJar(
+      @TempDir Path directory, @TempDir Path temporary, @TempDir Path lib) throws Exception {
+    Files.createDirectories(directory.resolve("left by an earlier start"));
     Path jar = Path.of(RocksDB.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     Path copy = Files.copy(jar, lib.resolve("rocksdb.jar"));
     String classPath = CLASS_PATH.replace(jar.toString(), copy.toString());
-    assertLoads(classPath, temporary, folder.toString(), "unpack it beside the jar first");
-    assertTrue(Files.notExists(folder));
+    assertLoads(classPath, temporary, directory.toString(), "extract next to the jar first");
+    assertTrue(Files.notExists(directory));
     assertEquals(List.of(lib.resolve("native"), copy), entries(lib));
     assertEquals(List.of(), entries(temporary));
   }
 
-  private static List<Path> entries(Path folder) throws IOException {
-    try (var entries = Files.list(folder)) {
+  private static List<Path> entries(Path directory) throws IOException {
+    try (var entries = Files.list(directory)) {
       return entries.sorted().toList();
     }
   }
 
-  /** A process of its own, because a library is loaded once in each. */
+  /**
+   * Asserts that the library loads in a child process. A separate process is needed because a JVM
+   * loads a native library only once.
+   */
   private static void assertLoads(String classPath, Path temporary, String... arguments)
       throws Exception {
     List<String> command = new ArrayList<>();
@@ -85,31 +91,31 @@ class RocksLibraryTest {
     command.addAll(List.of(arguments));
     Process server =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-    String said = new String(server.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertEquals("loaded from a folder", said.strip());
+    String output = new String(server.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals("loaded from a directory", output.strip());
     assertEquals(KILLED, server.waitFor());
   }
 
   private static final int KILLED = 9;
 
-  /** Loads and uses the library, and ends without a word to the JVM. */
+  /** Loads and uses the library, then halts the JVM without running shutdown hooks. */
   public static void main(String[] arguments) throws IOException {
     if (arguments.length > 1) {
-      RocksLibrary.unpackBesideJar();
+      RocksLibrary.extractNextToJar();
     }
-    Optional<String> whyNot = RocksLibrary.loadFrom(Path.of(arguments[0]));
+    Optional<String> fallbackReason = RocksLibrary.loadFrom(Path.of(arguments[0]));
     try (var options = new Options()) {
       options.setCreateIfMissing(true);
     }
-    System.out.println(whyNot.orElse("loaded from a folder"));
+    System.out.println(fallbackReason.orElse("loaded from a directory"));
     System.out.flush();
     Runtime.getRuntime().halt(KILLED);
   }
 
   @Test
-  void nativeLibraryLoadsOnThisPlatform(@TempDir Path folder) throws RocksDBException {
+  void nativeLibraryLoadsOnThisPlatform(@TempDir Path directory) throws RocksDBException {
     try (var options = new Options().setCreateIfMissing(true);
-        var db = RocksDB.open(options, folder.toString())) {
+        var db = RocksDB.open(options, directory.toString())) {
       db.put(new byte[] {1}, new byte[] {2});
       assertArrayEquals(new byte[] {2}, db.get(new byte[] {1}));
     }

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotTest {
   private static final int KEYS = 500;
 
-  /** Of a record in the file, at least. */
-  private static final int BYTES = 180;
+  /** A lower bound on the size of one record in an SST file. */
+  private static final int MIN_RECORD_BYTES = 180;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static Bytes key(int number) {
     return Bytes.utf8("key" + number);
@@ -30,7 +30,7 @@ class SnapshotTest {
   }
 
   private RocksStore open() {
-    return new StateDirectory(folder).open(StoreOptions.SMALL);
+    return new StateDirectory(directory).open(StoreOptions.SMALL);
   }
 
   private static void write(RocksStore store, int from, int to) {
@@ -42,7 +42,7 @@ class SnapshotTest {
   }
 
   @Test
-  void manyAreReadAtOnceFromFilesAndFromMemory() {
+  void batchedReadCombinesFilesAndMemtables() {
     try (RocksStore store = open()) {
       write(store, 0, KEYS / 2);
       store.flush();
@@ -59,33 +59,33 @@ class SnapshotTest {
     }
   }
 
-  /** And not as keys that do not exist. */
+  /** Corruption must cause an exception, and must not look like missing keys. */
   @Test
-  void damageIsReportedAsSuchWhereverItIs() throws IOException {
+  void reportsCorruptionInAnyBlock() throws IOException {
     try (RocksStore store = open()) {
       write(store, 0, KEYS);
       store.flush();
     }
     List<Bytes> keys = IntStream.range(0, KEYS).mapToObj(SnapshotTest::key).toList();
     Path file = dataFile();
-    byte[] whole = Files.readAllBytes(file);
-    for (int at = 100; at < KEYS * BYTES; at += 4096) {
-      byte[] damaged = whole.clone();
-      damaged[at] ^= 1;
+    byte[] intact = Files.readAllBytes(file);
+    for (int offset = 100; offset < KEYS * MIN_RECORD_BYTES; offset += 4096) {
+      byte[] damaged = intact.clone();
+      damaged[offset] ^= 1;
       Files.write(file, damaged);
       try (RocksStore store = open();
           Snapshot snapshot = store.snapshot()) {
         assertThrows(
             CorruptStateException.class,
             () -> snapshot.getAll(ColumnFamily.KV, keys),
-            "byte " + at);
+            "byte " + offset);
       }
     }
   }
 
-  /** The one with the keys: the largest. */
+  /** Returns the largest SST file, which is the one that contains the keys. */
   private Path dataFile() throws IOException {
-    try (var files = Files.walk(folder)) {
+    try (var files = Files.walk(directory)) {
       return files
           .filter(file -> file.toString().endsWith(".sst"))
           .max((a, b) -> Long.compare(a.toFile().length(), b.toFile().length()))
@@ -93,9 +93,12 @@ class SnapshotTest {
     }
   }
 
-  /** Views come and go with every read: their end must not have the whole state written again. */
+  /**
+   * Every read opens and closes a snapshot, so closing one must not cause the entire state to be
+   * rewritten.
+   */
   @Test
-  void itsEndLeavesFilesAlone() throws IOException {
+  void closingASnapshotDoesNotRewriteFiles() throws IOException {
     try (RocksStore store = open()) {
       write(store, 0, KEYS);
       store.flush();
@@ -109,17 +112,17 @@ class SnapshotTest {
     }
   }
 
-  /** What is due, and what runs. */
+  /** Returns the compaction-pending flag followed by the number of running compactions. */
   private static String compactions(RocksStore store) {
     return store.use(
-        "asking for compactions",
+        "reading compaction properties",
         db ->
             db.getProperty(store.family(ColumnFamily.KV), "rocksdb.compaction-pending")
                 + db.getProperty("rocksdb.num-running-compactions"));
   }
 
   @Test
-  void aClosedOneRefuses() {
+  void closedSnapshotRejectsReads() {
     try (RocksStore store = open()) {
       write(store, 0, 1);
       Snapshot snapshot = store.snapshot();

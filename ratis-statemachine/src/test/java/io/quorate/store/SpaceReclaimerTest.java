@@ -17,37 +17,39 @@ import org.rocksdb.SstFileMetaData;
 
 class SpaceReclaimerTest {
   private static final int KEYS = 6000;
-  private static final int VALUE = 4096;
-  private static final long ALL = (long) KEYS * VALUE;
+  private static final int VALUE_BYTES = 4096;
+  private static final long TOTAL_BYTES = (long) KEYS * VALUE_BYTES;
 
-  /** A third of what is left when half is deleted. */
-  private static final long SPARE = ALL / 6;
+  /**
+   * The spare disk space: one third of the data that remains after half of the keys are deleted.
+   */
+  private static final long SPARE_BYTES = TOTAL_BYTES / 6;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static Bytes key(int number) {
     return Bytes.utf8("key%05d".formatted(number));
   }
 
   @Test
-  void spaceOfARangeComesBackThoughTheRestIsLargerThanWhatIsFree() {
-    assertClears(number -> number < KEYS / 2);
+  void reclaimsADeletedRangeWhenLiveDataExceedsFreeSpace() {
+    assertReclaimsSpace(number -> number < KEYS / 2);
   }
 
   @Test
-  void spaceOfSingleKeysComesBackThoughTheRestIsLargerThanWhatIsFree() {
-    assertClears(number -> number % 2 == 0);
+  void reclaimsScatteredDeletesWhenLiveDataExceedsFreeSpace() {
+    assertReclaimsSpace(number -> number % 2 == 0);
   }
 
   @Test
-  void filesOfGrowingKeysAreMovedDownAsTheyAre() {
-    try (var store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
+  void movesFilesWithIncreasingKeysWithoutRewritingThem() {
+    try (var store = new StateDirectory(directory).open(StoreOptions.SMALL)) {
       for (int number = 0; number < 4; number++) {
         int at = number;
         write(store, ColumnFamily.CHANGE, each -> each / 1000 == at, true);
       }
       List<String> before = files(store);
-      store.moveDown(ColumnFamily.CHANGE, key(KEYS));
+      store.moveOutOfLevel0(ColumnFamily.CHANGE, key(KEYS));
       assertEquals(before, files(store));
       store.dropFiles(ColumnFamily.CHANGE, key(KEYS));
       assertEquals(List.of(), files(store));
@@ -65,16 +67,16 @@ class SpaceReclaimerTest {
                 .toList());
   }
 
-  private void assertClears(IntPredicate deleted) {
-    try (var store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
-      mergeNothingUnasked(store);
+  private void assertReclaimsSpace(IntPredicate deleted) {
+    try (var store = new StateDirectory(directory).open(StoreOptions.SMALL)) {
+      disableAutoCompactions(store);
       write(store, _ -> true, true);
-      settle(store);
+      compactToLastLevel(store);
       write(store, deleted, false);
       long full = store.diskBytes();
-      store.compact(ColumnFamily.KV, () -> SPARE);
+      store.compact(ColumnFamily.KV, () -> SPARE_BYTES);
       long left = store.diskBytes();
-      assertTrue(left < full - ALL / 3, left + " bytes are left of " + full);
+      assertTrue(left < full - TOTAL_BYTES / 3, left + " bytes are left of " + full);
       for (int i = 0; i < KEYS; i++) {
         assertEquals(
             deleted.test(i), store.get(ColumnFamily.KV, key(i)) == null, key(i).toString());
@@ -82,24 +84,27 @@ class SpaceReclaimerTest {
     }
   }
 
-  /** Into small files of the last level, where most of a large state is. */
-  private static void settle(RocksStore store) {
+  /** Compacts all data into small files in the last level, where most of a large state resides. */
+  private static void compactToLastLevel(RocksStore store) {
     var family = store.family(ColumnFamily.KV);
     store.use(
-        "settling",
+        "compacting to the last level",
         db -> {
           var files = new ArrayList<String>();
           db.getColumnFamilyMetaData(family)
               .levels()
               .forEach(level -> level.files().forEach(file -> files.add(file.fileName())));
-          try (var options = new CompactionOptions().setOutputFileSizeLimit(SPARE / 16)) {
+          try (var options = new CompactionOptions().setOutputFileSizeLimit(SPARE_BYTES / 16)) {
             return db.compactFiles(options, family, files, db.numberLevels(family) - 1, -1, null);
           }
         });
   }
 
-  /** Else RocksDB may hold the very files that are to be merged. */
-  private static void mergeNothingUnasked(RocksStore store) {
+  /**
+   * Disables automatic compactions, which could otherwise claim the files that the test needs to
+   * compact.
+   */
+  private static void disableAutoCompactions(RocksStore store) {
     var family = store.family(ColumnFamily.KV);
     store.use(
         "setting options",
@@ -110,22 +115,22 @@ class SpaceReclaimerTest {
         });
   }
 
-  private static void write(RocksStore store, IntPredicate which, boolean puts) {
-    write(store, ColumnFamily.KV, which, puts);
+  private static void write(RocksStore store, IntPredicate selected, boolean puts) {
+    write(store, ColumnFamily.KV, selected, puts);
   }
 
   private static void write(
-      RocksStore store, ColumnFamily space, IntPredicate which, boolean puts) {
-    var random = new Random(7); // else it would be compressed away
+      RocksStore store, ColumnFamily columnFamily, IntPredicate selected, boolean puts) {
+    var random = new Random(7); // random values do not compress
     for (int i = 0; i < KEYS; i++) {
-      if (which.test(i)) {
+      if (selected.test(i)) {
         var batch = new Batch(store, 1, i + 1, 0, 0, new RecordHasher());
         if (puts) {
-          byte[] value = new byte[VALUE];
+          byte[] value = new byte[VALUE_BYTES];
           random.nextBytes(value);
-          batch.put(space, key(i), Bytes.wrap(value));
+          batch.put(columnFamily, key(i), Bytes.wrap(value));
         } else {
-          batch.delete(space, key(i));
+          batch.delete(columnFamily, key(i));
         }
         store.write(batch);
       }

@@ -19,17 +19,17 @@ import org.junit.jupiter.api.io.TempDir;
 class StateDirectoryTest {
   private static final Bytes KEY = Bytes.utf8("key");
 
-  @TempDir Path folder;
+  @TempDir Path stateDirectory;
 
   @Test
-  void whatWasFlushedIsThereAgain() {
+  void flushedWritesSurviveReopening() {
     write("1");
     assertEquals(Bytes.utf8("1"), read());
   }
 
   @Test
-  void whatAnOlderProgramDidNotKnowIsEmptyAndMade() {
-    Path directory = folder.resolve("old");
+  void treatsAMissingColumnFamilyAsEmptyAndCreatesIt() {
+    Path directory = stateDirectory.resolve("old");
     try (var store = RocksStore.create(directory, StoreOptions.SMALL)) {
       store.use(
           "dropping a column family",
@@ -49,54 +49,54 @@ class StateDirectoryTest {
   @Test
   void unfinishedAndOldGenerationsAreRemoved() throws IOException {
     write("1");
-    Files.createDirectories(folder.resolve("gen-2.new"));
-    Files.writeString(folder.resolve("gen-2.new/000001.sst"), "half");
-    Files.createDirectories(folder.resolve("gen-3"));
+    Files.createDirectories(stateDirectory.resolve("gen-2.new"));
+    Files.writeString(stateDirectory.resolve("gen-2.new/000001.sst"), "half");
+    Files.createDirectories(stateDirectory.resolve("gen-3"));
     assertEquals(Bytes.utf8("1"), read());
-    assertFalse(Files.exists(folder.resolve("gen-2.new")));
-    assertFalse(Files.exists(folder.resolve("gen-3")));
+    assertFalse(Files.exists(stateDirectory.resolve("gen-2.new")));
+    assertFalse(Files.exists(stateDirectory.resolve("gen-3")));
   }
 
   @Test
-  void whatACrashLeavesOfTheFirstGenerationIsMadeAnew() throws IOException {
-    Files.createDirectories(folder.resolve("gen-1"));
-    Files.writeString(folder.resolve("gen-1/MANIFEST-000001"), "half");
-    Files.createFile(folder.resolve("gen-1.new"));
+  void recreatesAnIncompleteFirstGeneration() throws IOException {
+    Files.createDirectories(stateDirectory.resolve("gen-1"));
+    Files.writeString(stateDirectory.resolve("gen-1/MANIFEST-000001"), "half");
+    Files.createFile(stateDirectory.resolve("gen-1.new"));
     write("1");
-    assertFalse(Files.exists(folder.resolve("gen-1.new")));
-    assertEquals(Bytes.utf8("1"), read());
-  }
-
-  @Test
-  void aLostPointerToTheOnlyGenerationLosesNothing() throws IOException {
-    write("1");
-    Files.delete(folder.resolve("CURRENT"));
+    assertFalse(Files.exists(stateDirectory.resolve("gen-1.new")));
     assertEquals(Bytes.utf8("1"), read());
   }
 
   @Test
-  void aLostPointerIsNotGuessed() throws IOException {
+  void opensTheOnlyGenerationIfCurrentIsMissing() throws IOException {
     write("1");
-    Files.delete(folder.resolve("CURRENT"));
-    Files.createDirectories(folder.resolve("gen-2"));
-    var refused = assertThrows(CorruptStateException.class, this::read);
-    assertTrue(refused.toString().contains("CURRENT is missing"), refused.toString());
+    Files.delete(stateDirectory.resolve("CURRENT"));
+    assertEquals(Bytes.utf8("1"), read());
   }
 
   @Test
-  void aPointerToNothingIsCorruptNotEmpty() throws IOException {
+  void failsIfCurrentIsMissingAndSeveralGenerationsExist() throws IOException {
     write("1");
-    Files.writeString(folder.resolve("CURRENT"), "gen-9\n");
+    Files.delete(stateDirectory.resolve("CURRENT"));
+    Files.createDirectories(stateDirectory.resolve("gen-2"));
+    var error = assertThrows(CorruptStateException.class, this::read);
+    assertTrue(error.toString().contains("CURRENT is missing"), error.toString());
+  }
+
+  @Test
+  void reportsCorruptionIfCurrentNamesNoGeneration() throws IOException {
+    write("1");
+    Files.writeString(stateDirectory.resolve("CURRENT"), "gen-9\n");
     assertThrows(CorruptStateException.class, this::read);
-    Files.writeString(folder.resolve("CURRENT"), "../elsewhere\n");
+    Files.writeString(stateDirectory.resolve("CURRENT"), "../elsewhere\n");
     assertThrows(CorruptStateException.class, this::read);
   }
 
   @Test
-  void aMissingFileIsDamageNotANewDatabase() throws IOException {
+  void reportsAMissingFileAsCorruption() throws IOException {
     write("1");
     List<Path> files;
-    try (var listed = Files.list(folder.resolve("gen-1"))) {
+    try (var listed = Files.list(stateDirectory.resolve("gen-1"))) {
       files =
           listed
               .filter(file -> file.getFileName().toString().matches("CURRENT|MANIFEST.*|.*\\.sst"))
@@ -104,7 +104,7 @@ class StateDirectoryTest {
     }
     assertTrue(files.size() >= 3, files::toString);
     for (Path file : files) {
-      Path aside = folder.resolve("aside");
+      Path aside = stateDirectory.resolve("aside");
       Files.move(file, aside);
       assertThrows(CorruptStateException.class, this::read, file::toString);
       Files.move(aside, file);
@@ -113,26 +113,26 @@ class StateDirectoryTest {
   }
 
   @Test
-  void aNewerFormatIsRefused() {
+  void rejectsANewerFormat() {
     writeFormat(Keyspace.FORMAT + 1);
-    var refused = assertThrows(UnknownFormatException.class, this::read);
+    var error = assertThrows(UnknownFormatException.class, this::read);
     String expected =
-        "format " + (Keyspace.FORMAT + 1) + "; this program knows formats up to " + Keyspace.FORMAT;
-    assertTrue(refused.toString().contains(expected), refused.toString());
+        "format " + (Keyspace.FORMAT + 1) + "; this version knows formats up to " + Keyspace.FORMAT;
+    assertTrue(error.toString().contains(expected), error.toString());
   }
 
   @Test
-  void anOlderFormatIsRaisedBeforeAnythingIsWritten() {
+  void upgradesAnOlderFormatBeforeWriting() {
     writeFormat(1);
-    new StateDirectory(folder).open(StoreOptions.SMALL).close();
-    // Closing loses what is not flushed.
-    try (RocksStore store = RocksStore.openReadOnly(folder.resolve("gen-1"))) {
+    new StateDirectory(stateDirectory).open(StoreOptions.SMALL).close();
+    // Closing discards unflushed writes, so this shows that the new version was flushed.
+    try (RocksStore store = RocksStore.openReadOnly(stateDirectory.resolve("gen-1"))) {
       assertEquals(format(Keyspace.FORMAT), store.get(ColumnFamily.META, Keyspace.FORMAT_KEY));
     }
   }
 
   private void writeFormat(int version) {
-    try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
+    try (RocksStore store = new StateDirectory(stateDirectory).open(StoreOptions.SMALL)) {
       var batch = batch(store);
       batch.put(ColumnFamily.META, Keyspace.FORMAT_KEY, format(version));
       store.write(batch);
@@ -145,22 +145,22 @@ class StateDirectoryTest {
   }
 
   @Test
-  void whatWasNotFlushedIsGoneInAllFamilies() {
+  void losesUnflushedWritesInAllColumnFamilies() {
     write("1");
-    try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
+    try (RocksStore store = new StateDirectory(stateDirectory).open(StoreOptions.SMALL)) {
       var batch = batch(store);
       batch.put(ColumnFamily.CLUSTER, KEY, Bytes.utf8("2"));
       batch.put(ColumnFamily.META, KEY, Bytes.utf8("2"));
       store.write(batch);
     }
-    try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
+    try (RocksStore store = new StateDirectory(stateDirectory).open(StoreOptions.SMALL)) {
       assertEquals(Bytes.utf8("1"), store.get(ColumnFamily.CLUSTER, KEY));
       assertEquals(null, store.get(ColumnFamily.META, KEY));
     }
   }
 
   private void write(String value) {
-    try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
+    try (RocksStore store = new StateDirectory(stateDirectory).open(StoreOptions.SMALL)) {
       var batch = batch(store);
       batch.put(ColumnFamily.CLUSTER, KEY, Bytes.utf8(value));
       store.write(batch);
@@ -169,7 +169,7 @@ class StateDirectoryTest {
   }
 
   private Bytes read() {
-    try (RocksStore store = new StateDirectory(folder).open(StoreOptions.SMALL)) {
+    try (RocksStore store = new StateDirectory(stateDirectory).open(StoreOptions.SMALL)) {
       return Objects.requireNonNull(store.get(ColumnFamily.CLUSTER, KEY));
     }
   }

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 class UncachedCopyTest {
   @Test
-  void aCopyIsTheSameWhereverTheFileEnds(@TempDir Path folder) throws IOException {
+  void copiesFilesOfAlignedAndUnalignedSizes(@TempDir Path directory) throws IOException {
     for (int size : new int[] {0, 1, 4096, 4097, 2 << 20, (4 << 20) + 17}) {
       byte[] content = new byte[size];
       new Random(size).nextBytes(content);
-      Path from = Files.write(folder.resolve("from"), content);
-      Path to = folder.resolve("to" + size);
+      Path from = Files.write(directory.resolve("from"), content);
+      Path to = directory.resolve("to" + size);
       assertEquals(Checkpoint.crc32c(from), UncachedCopy.copy(from, to));
       assertArrayEquals(content, Files.readAllBytes(to));
     }

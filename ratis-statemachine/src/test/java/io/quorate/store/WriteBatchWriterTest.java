@@ -19,30 +19,31 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 class WriteBatchWriterTest {
-  private static final List<ColumnFamily> SPACES = List.of(ColumnFamily.values());
+  private static final List<ColumnFamily> COLUMN_FAMILIES = List.of(ColumnFamily.values());
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void writesWhatTheLibraryWrites() {
-    try (RocksStore store = new StateDirectory(folder.resolve("state")).open(StoreOptions.SMALL)) {
+  void producesTheSameBytesAsRocksDb() {
+    try (RocksStore store =
+        new StateDirectory(directory.resolve("state")).open(StoreOptions.SMALL)) {
       Map<ColumnFamily, Integer> ids = new EnumMap<>(ColumnFamily.class);
-      for (ColumnFamily space : SPACES) {
-        ids.put(space, store.family(space).getID());
+      for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
+        ids.put(columnFamily, store.family(columnFamily).getID());
       }
-      var ours = new WriteBatchWriter(ids);
+      var writer = new WriteBatchWriter(ids);
       Seeds.check(
           50,
           random -> {
-            ours.clear();
-            try (var theirs = new WriteBatch()) {
-              long[] places = new long[random.nextInt(30)];
-              for (int i = 0; i < places.length; i++) {
-                places[i] = step(random, ours, theirs, store);
+            writer.clear();
+            try (var nativeBatch = new WriteBatch()) {
+              long[] handles = new long[random.nextInt(30)];
+              for (int i = 0; i < handles.length; i++) {
+                handles[i] = step(random, writer, nativeBatch, store);
               }
-              byte[] batch = ours.toByteArray(places);
-              assertArrayEquals(theirs.data(), batch);
-              assertEquals(theirs.getDataSize(), batch.length);
+              byte[] batch = writer.toByteArray(handles);
+              assertArrayEquals(nativeBatch.data(), batch);
+              assertEquals(nativeBatch.getDataSize(), batch.length);
             } catch (RocksDBException e) {
               throw new AssertionError(e);
             }
@@ -50,31 +51,36 @@ class WriteBatchWriterTest {
     }
   }
 
-  /** Returns the place of an operation that both were told. */
+  /**
+   * Adds the same random operation to both batches, and returns its handle in the {@link
+   * WriteBatchWriter}.
+   */
   private static long step(
-      Random random, WriteBatchWriter ours, WriteBatch theirs, RocksStore store)
+      Random random, WriteBatchWriter writer, WriteBatch nativeBatch, RocksStore store)
       throws RocksDBException {
-    ColumnFamily space = SPACES.get(random.nextInt(SPACES.size()));
-    var family = store.family(space);
+    ColumnFamily columnFamily = COLUMN_FAMILIES.get(random.nextInt(COLUMN_FAMILIES.size()));
+    var family = store.family(columnFamily);
     Bytes key = bytes(random, 200);
     Bytes value = random.nextBoolean() ? null : bytes(random, random.nextBoolean() ? 20 : 20_000);
-    long place;
+    long handle;
     if (value == null) {
-      place = ours.delete(space, key);
-      theirs.delete(family, key.array());
+      handle = writer.delete(columnFamily, key);
+      nativeBatch.delete(family, key.array());
     } else {
-      place = ours.put(space, key, value);
-      theirs.put(family, key.array(), value.array());
+      handle = writer.put(columnFamily, key, value);
+      nativeBatch.put(family, key.array(), value.array());
     }
-    assertEquals(space, ours.space(place));
-    assertTrue(ours.isOf(place, space, key));
-    assertFalse(ours.isOf(place, space, Bytes.wrap(Arrays.copyOf(key.array(), key.size() + 1))));
-    assertEquals(value, ours.value(place));
-    return place;
+    assertEquals(columnFamily, writer.columnFamily(handle));
+    assertTrue(writer.hasKey(handle, columnFamily, key));
+    assertFalse(
+        writer.hasKey(
+            handle, columnFamily, Bytes.wrap(Arrays.copyOf(key.array(), key.size() + 1))));
+    assertEquals(value, writer.value(handle));
+    return handle;
   }
 
-  private static Bytes bytes(Random random, int most) {
-    byte[] bytes = new byte[random.nextInt(most)];
+  private static Bytes bytes(Random random, int maxLength) {
+    byte[] bytes = new byte[random.nextInt(maxLength)];
     random.nextBytes(bytes);
     return Bytes.wrap(bytes);
   }

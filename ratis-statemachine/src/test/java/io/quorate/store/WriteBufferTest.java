@@ -20,32 +20,36 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 class WriteBufferTest {
-  private static final List<ColumnFamily> SPACES = List.of(ColumnFamily.values());
+  private static final List<ColumnFamily> COLUMN_FAMILIES = List.of(ColumnFamily.values());
   private static final Bytes VALUE = Bytes.utf8("value");
 
-  private final WriteBuffer backlog = new WriteBuffer(families());
+  private final WriteBuffer buffer = new WriteBuffer(families());
 
-  /** As RocksDB numbers them. */
+  /** Returns column family IDs in the order in which RocksDB assigns them. */
   private static Map<ColumnFamily, Integer> families() {
     var families = new EnumMap<ColumnFamily, Integer>(ColumnFamily.class);
-    for (ColumnFamily space : SPACES) {
-      families.put(space, 1 + families.size());
+    for (ColumnFamily columnFamily : COLUMN_FAMILIES) {
+      families.put(columnFamily, 1 + families.size());
     }
     return families;
   }
 
-  private record Written(ColumnFamily space, Bytes key, Optional<Bytes> value) {}
+  private record Written(ColumnFamily columnFamily, Bytes key, Optional<Bytes> value) {}
 
-  /** What is in the batch, which {@link WriteBatchWriterTest} compares with RocksDB's own. */
+  /**
+   * Decodes the buffer's serialized batch. {@link WriteBatchWriterTest} checks the format against
+   * RocksDB's.
+   */
   private List<Written> batch() {
-    ByteBuffer batch = ByteBuffer.wrap(backlog.toWriteBatch()).order(ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer batch = ByteBuffer.wrap(buffer.toWriteBatch()).order(ByteOrder.LITTLE_ENDIAN);
     int count = batch.position(8).getInt();
     var written = new ArrayList<Written>();
     while (batch.hasRemaining()) {
       boolean deleted = batch.get() == 0x4;
-      ColumnFamily space = SPACES.get(batch.get() - 1);
+      ColumnFamily columnFamily = COLUMN_FAMILIES.get(batch.get() - 1);
       Bytes key = string(batch);
-      written.add(new Written(space, key, deleted ? Optional.empty() : Optional.of(string(batch))));
+      written.add(
+          new Written(columnFamily, key, deleted ? Optional.empty() : Optional.of(string(batch))));
     }
     assertEquals(count, written.size());
     return written;
@@ -66,45 +70,45 @@ class WriteBufferTest {
   }
 
   @Test
-  void holdsTheLastThatWasWrittenOfEachRecord() {
+  void keepsTheLastWriteOfEachKey() {
     Seeds.check(
         200,
         random -> {
-          backlog.clear();
+          buffer.clear();
           var expected = new LinkedHashMap<List<Object>, Written>();
           int keys = 1 + random.nextInt(random.nextBoolean() ? 20 : 10_000);
           for (int i = random.nextInt(2 * keys); i > 0; i--) {
-            ColumnFamily space = SPACES.get(random.nextInt(SPACES.size()));
+            ColumnFamily columnFamily = COLUMN_FAMILIES.get(random.nextInt(COLUMN_FAMILIES.size()));
             Bytes key = key(random.nextInt(keys));
-            Optional<Bytes> value = write(random, space, key);
-            expected.put(List.of(space, key), new Written(space, key, value));
+            Optional<Bytes> value = write(random, columnFamily, key);
+            expected.put(List.of(columnFamily, key), new Written(columnFamily, key, value));
           }
-          assertEquals(expected.isEmpty(), backlog.isEmpty());
-          for (Written each : expected.values()) {
-            WriteBuffer.Found found = backlog.find(each.space(), each.key());
-            assertTrue(found != null && each.value().equals(Optional.ofNullable(found.value())));
+          assertEquals(expected.isEmpty(), buffer.isEmpty());
+          for (Written record : expected.values()) {
+            WriteBuffer.Found found = buffer.find(record.columnFamily(), record.key());
+            assertTrue(found != null && record.value().equals(Optional.ofNullable(found.value())));
           }
-          assertNull(backlog.find(ColumnFamily.KV, Bytes.utf8("nobody's")));
+          assertNull(buffer.find(ColumnFamily.KV, Bytes.utf8("absent")));
           List<Written> written = batch();
           assertEquals(expected.size(), written.size());
-          for (Written each : written) {
-            assertEquals(expected.get(List.of(each.space(), each.key())), each);
+          for (Written record : written) {
+            assertEquals(expected.get(List.of(record.columnFamily(), record.key())), record);
           }
         });
   }
 
-  private Optional<Bytes> write(Random random, ColumnFamily space, Bytes key) {
+  private Optional<Bytes> write(Random random, ColumnFamily columnFamily, Bytes key) {
     if (random.nextInt(4) == 0) {
-      backlog.delete(space, key);
+      buffer.delete(columnFamily, key);
       return Optional.empty();
     }
     byte[] value = new byte[random.nextInt(300)];
     random.nextBytes(value);
-    backlog.put(space, key, Bytes.wrap(value));
+    buffer.put(columnFamily, key, Bytes.wrap(value));
     return Optional.of(Bytes.wrap(value));
   }
 
-  /** Of many lengths, most of which begin alike. */
+  /** Returns a key for the given number. The keys vary in length, and most share a prefix. */
   private static Bytes key(int number) {
     return switch (number % 3) {
       case 0 -> Bytes.utf8("a key that begins as others do " + number);
@@ -114,46 +118,49 @@ class WriteBufferTest {
   }
 
   @Test
-  void givesTheKeysOfASpaceInTheirOrder() {
+  void sortsTheKeysOfEachColumnFamily() {
     Seeds.check(
         20,
         random -> {
-          backlog.clear();
-          for (int i = 0; i < 2 * WriteBuffer.MOST_RECORDS; i++) {
-            ColumnFamily space = random.nextBoolean() ? ColumnFamily.KV : ColumnFamily.SESSION;
-            backlog.put(space, Bytes.utf8("user:%08d".formatted(random.nextInt(100_000))), VALUE);
+          buffer.clear();
+          for (int i = 0; i < 2 * WriteBuffer.MAX_RECORDS; i++) {
+            ColumnFamily columnFamily =
+                random.nextBoolean() ? ColumnFamily.KV : ColumnFamily.SESSION;
+            buffer.put(
+                columnFamily, Bytes.utf8("user:%08d".formatted(random.nextInt(100_000))), VALUE);
           }
           List<Written> written = batch();
           for (int i = 1; i < written.size(); i++) {
-            Written one = written.get(i - 1);
+            Written previous = written.get(i - 1);
             Written next = written.get(i);
-            assertTrue(one.space().compareTo(next.space()) <= 0);
+            assertTrue(previous.columnFamily().compareTo(next.columnFamily()) <= 0);
             assertTrue(
-                one.space() != next.space() || one.key().compareTo(next.key()) < 0,
-                () -> one + " before " + next);
+                previous.columnFamily() != next.columnFamily()
+                    || previous.key().compareTo(next.key()) < 0,
+                () -> previous + " before " + next);
           }
         });
   }
 
-  /** Keys are the clients' choice, who may want to make a node slow. */
+  /** Clients choose the keys, and could use hash collisions to slow a node down. */
   @Test
   @Timeout(30)
-  void findsKeysOfTheSameHashCode() {
+  void handlesKeysWithCollidingHashCodes() {
     for (int i = 0; i < 1 << 17; i++) {
       StringBuilder key = new StringBuilder();
       for (int bit = 0; bit < 17; bit++) {
         key.append((i >> bit & 1) == 0 ? "Aa" : "BB");
       }
-      backlog.put(ColumnFamily.KV, Bytes.utf8(key.toString()), VALUE);
+      buffer.put(ColumnFamily.KV, Bytes.utf8(key.toString()), VALUE);
     }
     assertEquals(1 << 17, batch().size());
   }
 
   @Test
-  void whatWasAppendedCanBeDeletedLater() {
+  void appendedRecordCanBeDeletedLater() {
     Bytes key = Bytes.utf8("a change");
-    backlog.append(ColumnFamily.CHANGE, key, VALUE);
-    backlog.delete(ColumnFamily.CHANGE, key);
+    buffer.append(ColumnFamily.CHANGE, key, VALUE);
+    buffer.delete(ColumnFamily.CHANGE, key);
     assertEquals(
         List.of(
             new Written(ColumnFamily.CHANGE, key, Optional.of(VALUE)),
@@ -162,23 +169,23 @@ class WriteBufferTest {
   }
 
   @Test
-  void countsWhatComes() {
-    assertTrue(backlog.isEmpty());
-    backlog.put(ColumnFamily.KV, Bytes.utf8("one"), VALUE);
-    backlog.put(ColumnFamily.KV, Bytes.utf8("one"), VALUE);
-    backlog.put(ColumnFamily.KV, Bytes.utf8("two"), VALUE);
-    backlog.delete(ColumnFamily.KV, Bytes.utf8("three"));
-    assertEquals(3 * (3 + 5) + 5, backlog.bytes());
-    assertEquals(1, backlog.newRecords(ColumnFamily.KV));
-    assertEquals(0, backlog.newRecords(ColumnFamily.LEASE));
-    assertFalse(backlog.isFull());
-    for (int i = 0; i < WriteBuffer.MOST_RECORDS; i++) {
-      backlog.put(ColumnFamily.META, Bytes.utf8("the same"), VALUE);
+  void countsRecordsAndBytes() {
+    assertTrue(buffer.isEmpty());
+    buffer.put(ColumnFamily.KV, Bytes.utf8("one"), VALUE);
+    buffer.put(ColumnFamily.KV, Bytes.utf8("one"), VALUE);
+    buffer.put(ColumnFamily.KV, Bytes.utf8("two"), VALUE);
+    buffer.delete(ColumnFamily.KV, Bytes.utf8("three"));
+    assertEquals(3 * (3 + 5) + 5, buffer.bytes());
+    assertEquals(1, buffer.newRecords(ColumnFamily.KV));
+    assertEquals(0, buffer.newRecords(ColumnFamily.LEASE));
+    assertFalse(buffer.isFull());
+    for (int i = 0; i < WriteBuffer.MAX_RECORDS; i++) {
+      buffer.put(ColumnFamily.META, Bytes.utf8("the same"), VALUE);
     }
-    assertTrue(backlog.isFull());
-    backlog.clear();
-    assertTrue(backlog.isEmpty());
-    assertFalse(backlog.isFull());
-    assertNull(backlog.find(ColumnFamily.KV, Bytes.utf8("one")));
+    assertTrue(buffer.isFull());
+    buffer.clear();
+    assertTrue(buffer.isEmpty());
+    assertFalse(buffer.isFull());
+    assertNull(buffer.find(ColumnFamily.KV, Bytes.utf8("one")));
   }
 }

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one node in the foreground. Status: 0 stopped by a signal, 1 could not start or halted after
- * a fatal error, 2 wrong configuration.
+ * Runs one node in the foreground. The exit status is 0 if a signal stopped the node, 1 if the node
+ * could not start or halted after a fatal error, and 2 if the configuration is invalid.
  */
 public final class Main {
   static {
@@ -28,18 +28,25 @@ public final class Main {
 
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
 
-  /** How long a halted node may take to hand over leadership and close its files. */
+  /** How long a halted node may take to transfer leadership and close its files. */
   private static final Duration FATAL_EXIT_TIMEOUT = Duration.ofSeconds(10);
 
   private Main() {}
 
-  /** {@code --config FILE [--set key=value]…}: {@code quorate server} without its parser. */
+  /**
+   * Runs a node like {@code quorate server}, but without the CLI's argument parser. The arguments
+   * are {@code --config FILE [--set key=value]…}.
+   */
   public static void main(String[] arguments) {
     System.exit(run(arguments, UnaryOperator.identity()));
   }
 
-  /** As {@link #main}, and answers the status; {@code kv} may wrap what clients' calls come to. */
-  public static int run(String[] arguments, UnaryOperator<KvApi> kv) {
+  /**
+   * Runs a node like {@link #main}, but returns the exit status instead of exiting.
+   *
+   * @param kvDecorator a decorator for the API that serves client reads and writes
+   */
+  public static int run(String[] arguments, UnaryOperator<KvApi> kvDecorator) {
     Path file = null;
     Map<String, String> overrides = new HashMap<>();
     for (int i = 0; i < arguments.length; i += 2) {
@@ -51,23 +58,23 @@ public final class Main {
         overrides.put(value.substring(0, equals), value.substring(equals + 1));
       } else {
         System.err.println(
-            "wrong argument: " + arguments[i] + "; usage: [--config FILE] [--set key=value]...");
+            "invalid argument: " + arguments[i] + "; usage: [--config FILE] [--set key=value]...");
         return 2;
       }
     }
-    return run(file, overrides, kv);
+    return run(file, overrides, kvDecorator);
   }
 
   /**
-   * Blocks until the process is told to stop. {@code overrides} win over the environment, that over
-   * the file.
+   * Runs a node until the process is asked to stop, and returns the exit status. {@code overrides}
+   * take precedence over environment variables, which take precedence over the configuration file.
    */
   public static int run(@Nullable Path file, Map<String, String> overrides) {
     return run(file, overrides, UnaryOperator.identity());
   }
 
   private static int run(
-      @Nullable Path file, Map<String, String> overrides, UnaryOperator<KvApi> kv) {
+      @Nullable Path file, Map<String, String> overrides, UnaryOperator<KvApi> kvDecorator) {
     NodeConfig config;
     try {
       config = NodeConfig.load(file, System.getenv(), overrides);
@@ -75,24 +82,25 @@ public final class Main {
       System.err.println(e.getMessage());
       return 2;
     }
-    if (!config.ineffective().isEmpty()) {
-      LOG.warn("{}", String.join("; ", config.ineffective()));
+    if (!config.warnings().isEmpty()) {
+      LOG.warn("{}", String.join("; ", config.warnings()));
     }
-    if (config.isAdvertisedInVain()) {
+    if (config.advertisesUnreachableAddress()) {
       LOG.warn(
           "other machines cannot reach this node at {}: set advertise_host, or start it once the"
               + " network is up",
           config.advertiseHost());
     }
 
-    // gRPC logs there, with a stack trace for every peer that is away; ours say it in a line.
+    // gRPC uses java.util.logging and prints a stack trace for every unreachable peer. Quorate
+    // reports the same event in a single line.
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.SEVERE);
     CountDownLatch stopped = new CountDownLatch(1);
     Node node;
     try {
-      node = new Node(config, kv);
+      node = new Node(config, kvDecorator);
     } catch (StartupException | IOException e) {
-      return refuse(e);
+      return reportStartupFailure(e);
     }
     node.ownProcess(Main::exitAfterFatalError);
     Runtime.getRuntime()
@@ -108,23 +116,27 @@ public final class Main {
       stopped.await();
       return 0;
     } catch (StartupException | IOException e) {
-      int status = node.isStopping() ? 0 : refuse(e);
+      int status = node.isStopping() ? 0 : reportStartupFailure(e);
       node.close();
       return status;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return 0;
-    } catch (RuntimeException | Error e) { // or threads that were started would go on without it
-      if (node.isStopping()) { // what it was about to open is closed already
+    } catch (RuntimeException | Error e) {
+      if (node.isStopping()) { // startup was interrupted by shutdown
         return 0;
       }
-      LOG.error("cannot start: a failure that nobody foresaw; please report it", e);
+      // Close the node, or the threads that have already started would keep running.
+      LOG.error("cannot start: unexpected error; please report this as a bug", e);
       node.close();
       return 1;
     }
   }
 
-  /** A removed or halted node stays up to report why; its supervisor would only restart it. */
+  /**
+   * Starts the node. A removed or halted node keeps running so that it can report the reason. If it
+   * exited, its process supervisor would only restart it.
+   */
   private static void start(Node node) throws IOException, InterruptedException {
     try {
       node.start();
@@ -140,7 +152,7 @@ public final class Main {
     try {
       Thread.ofPlatform().name("quorate-exit-timeout").start(Main::haltAfterTimeout);
       Thread.ofPlatform().name("quorate-exit").start(() -> System.exit(1));
-    } catch (OutOfMemoryError noMoreThreads) {
+    } catch (OutOfMemoryError e) {
       Runtime.getRuntime().halt(1);
     }
   }
@@ -154,9 +166,9 @@ public final class Main {
     Runtime.getRuntime().halt(1);
   }
 
-  private static int refuse(Exception reason) {
+  private static int reportStartupFailure(Exception reason) {
     LOG.error("cannot start: {}", reason.getMessage());
     System.err.println("cannot start: " + reason.getMessage());
-    return reason instanceof StartupException known && known.isMisconfigured() ? 2 : 1;
+    return reason instanceof StartupException startup && startup.isMisconfigured() ? 2 : 1;
   }
 }

@@ -1,4 +1,7 @@
-/** A node: parses its configuration, wires the parts, starts and stops them. */
+/**
+ * The entry point of the standalone server. {@link io.quorate.server.Main} loads the configuration
+ * and runs one node until the process is stopped.
+ */
 @NullMarked
 package io.quorate.server;
 

@@ -8,9 +8,12 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** Holds the borders between packages. A failure means "discuss", not "add an exclusion". */
+/**
+ * Enforces the dependency rules between packages. If a rule fails, discuss the design instead of
+ * adding an exclusion.
+ */
 class ArchitectureTest {
-  /** Of the engine and the server, without tests and generated messages. */
+  /** The classes of the engine and the server, excluding tests and generated protobuf messages. */
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -18,12 +21,12 @@ class ArchitectureTest {
           .importPackages("io.quorate");
 
   @Test
-  void packagesHaveAnOrder() {
+  void packagesAreFreeOfCycles() {
     slices().matching("io.quorate.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
   @Test
-  void raftStaysBehindItsAdapters() {
+  void onlyTheRatisAdaptersDependOnRatis() {
     noClasses()
         .that()
         .resideOutsideOfPackages("io.quorate.ratis..", "io.quorate.server.raft.ratis..")
@@ -34,7 +37,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void grpcStaysBehindItsAdapters() {
+  void onlyTheTransportAndWarmupDependOnGrpc() {
     noClasses()
         .that()
         .resideOutsideOfPackages(
@@ -49,7 +52,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void luceneStaysBehindTheIndexesOfVectors() {
+  void onlyTheIndexPackageDependsOnLucene() {
     noClasses()
         .that()
         .resideOutsideOfPackage("io.quorate.server.storage.index..")
@@ -60,7 +63,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void jettyStaysBehindTheHttpPort() {
+  void onlyTheHttpPackageDependsOnJetty() {
     noClasses()
         .that()
         .resideOutsideOfPackage("io.quorate.server.transport.http..")

@@ -13,27 +13,36 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Whoever is woken up by an error finds it in docs/errors.md. */
+/**
+ * Checks that every message that a node logs at ERROR level is explained in docs/errors.md, where
+ * an on-call operator will look it up.
+ */
 class ErrorsDocumentedTest {
   private static final Path ROOT = Path.of("..");
 
-  /** The message is a literal, or at least begins with one; otherwise the group is missing. */
+  /**
+   * Matches a {@code LOG.error} call. Group 1 is the string literal that starts the message, or
+   * null if the message does not start with one.
+   */
   private static final Pattern CALL = Pattern.compile("LOG\\s*\\.error\\(\\s*(?:\"([^\"]*)\")?");
 
   @Test
-  void everyErrorThatANodeLogsIsExplained() throws IOException {
-    String explained = Files.readString(ROOT.resolve("docs").resolve("errors.md"));
+  void everyLoggedErrorIsDocumented() throws IOException {
+    String documentation = Files.readString(ROOT.resolve("docs").resolve("errors.md"));
     List<String> messages = new ArrayList<>();
     for (String module : List.of("server", "ratis-statemachine")) {
       messages.addAll(errors(ROOT.resolve(module).resolve("src").resolve("main")));
     }
-    assertFalse(messages.isEmpty(), "errors are logged in another way now");
-    List<String> unexplained =
-        messages.stream().filter(message -> !explained.contains("`" + message)).toList();
-    assertEquals(List.of(), unexplained);
+    assertFalse(messages.isEmpty(), "found no LOG.error calls; update the pattern");
+    List<String> undocumented =
+        messages.stream().filter(message -> !documentation.contains("`" + message)).toList();
+    assertEquals(List.of(), undocumented);
   }
 
-  /** As they are written there: … stands for a value. */
+  /**
+   * Returns the logged error messages in the form used by docs/errors.md, with … in place of each
+   * value.
+   */
   private static List<String> errors(Path sources) throws IOException {
     List<Path> files;
     try (Stream<Path> paths = Files.walk(sources)) {

@@ -81,7 +81,7 @@ class FatalErrorTest {
     }
   }
 
-  /** A server in which a thread that it did not start, such as a library's, throws an error. */
+  /** A server in which a foreign thread, such as one started by a library, throws an error. */
   static final class FailingServer {
     private FailingServer() {}
 
@@ -89,19 +89,19 @@ class FatalErrorTest {
       System.exit(
           Main.run(
               arguments,
-              ports -> {
+              api -> {
                 Thread.startVirtualThread(
                     () -> {
                       throw new AssertionError("injected");
                     });
-                return ports;
+                return api;
               }));
     }
   }
 
   /** Starts a periodic task while the node opens its group, as the node's own components do. */
   private static UnaryOperator<KvApi> failingTask(BooleanSupplier fail) {
-    return ports -> {
+    return api -> {
       var _ =
           new PeriodicTask(
               "failing-task",
@@ -111,7 +111,7 @@ class FatalErrorTest {
                   throw new AssertionError("injected");
                 }
               });
-      return ports;
+      return api;
     };
   }
 

@@ -163,7 +163,7 @@ public final class WorstEntries {
 
   /** Applies a command without a budget. */
   private void store(Command command) {
-    var _ = engine.apply(1, ++index, entry(Entry.TEXTS, command));
+    var _ = engine.apply(1, ++index, entry(Entry.TEXT_FIELDS, command));
   }
 
   private void create(Collection.Builder collection) {

@@ -52,7 +52,7 @@ public final class Main {
     if (machine.isInMemory()) Say.loudly("%s is in memory: an fsync costs nothing there", folder);
     var results = new ArrayList<Result>();
     for (var mode : options.modes()) {
-      results.addAll(compare(mode, folder.resolve(mode.word())));
+      results.addAll(compare(mode, folder.resolve(mode.configName())));
     }
     results.sort(Comparator.comparing(Result::row));
     output.printf("%s%n%s, %s%n%s%n%n", command, machine, began, versions);

@@ -69,7 +69,7 @@ record Options(
   private static ReplicationMode mode(String word) {
     var modes = List.of(ReplicationMode.values());
     return modes.stream()
-        .filter(mode -> mode.word().equals(word))
+        .filter(mode -> mode.configName().equals(word))
         .findFirst()
         .orElseThrow(
             () ->
@@ -77,7 +77,8 @@ record Options(
                     "there is no mode \"%s\"; there are %s"
                         .formatted(
                             word,
-                            String.join(",", modes.stream().map(ReplicationMode::word).toList()))));
+                            String.join(
+                                ",", modes.stream().map(ReplicationMode::configName).toList()))));
   }
 
   private static Compilers compilers(String value) {

@@ -47,7 +47,7 @@ final class QuoratePeer implements Peer {
             .set("disk.ballast_bytes", "64MiB")
             .jvm(compilers.flags())
             .in(folder);
-    if (mode != ReplicationMode.CONSENSUS) builder.primary(mode.word());
+    if (mode != ReplicationMode.CONSENSUS) builder.primary(mode.configName());
     cluster = builder.start();
   }
 

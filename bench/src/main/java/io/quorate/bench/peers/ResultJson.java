@@ -15,7 +15,7 @@ final class ResultJson {
     var fields =
         Json.fields()
             .add("row", result.row().toString())
-            .add("mode", result.mode().word())
+            .add("mode", result.mode().configName())
             .add("peer", result.peer());
     return switch (result) {
       case Compared it ->

@@ -57,7 +57,8 @@ final class ResultText {
   }
 
   private static void row(Table table, Result result, String why) {
-    table.row(result.row(), result.mode().word(), result.peer(), "-", why, "-", "-", "-", "-");
+    table.row(
+        result.row(), result.mode().configName(), result.peer(), "-", why, "-", "-", "-", "-");
   }
 
   private static void row(Table table, Compared it) {
@@ -65,7 +66,7 @@ final class ResultText {
     var their = Spread.of(it.theirs(), Round::opsPerSecond);
     table.row(
         it.row(),
-        it.mode().word(),
+        it.mode().configName(),
         it.peer(),
         RoundsText.rate(it.quorate()),
         RoundsText.rate(it.theirs()),
@@ -113,7 +114,7 @@ final class ResultText {
                   medians.add(
                       "%s %s ms (%.2fx)"
                           .formatted(
-                              mode.word(),
+                              mode.configName(),
                               RoundsText.millis(rounds, Round::p50),
                               Spread.of(rounds, Round::p50).median() / least)));
           text.append("Quorate's P50 in %s: %s.\n".formatted(row, medians));
@@ -139,7 +140,7 @@ final class ResultText {
   }
 
   private static String opponent(Result result) {
-    return "%s (%s)".formatted(result.peer(), result.mode().word());
+    return "%s (%s)".formatted(result.peer(), result.mode().configName());
   }
 
   private static void elections(List<Result> results, StringBuilder text) {

@@ -179,7 +179,8 @@ final class EngineAlone {
   private int search(IndexSearcher lucene, float[] question) throws IOException {
     var found =
         lucene.search(
-            new KnnFloatVectorQuery("vector", question, SearchIndex.Vectors.candidates(dimension)),
+            new KnnFloatVectorQuery(
+                "vector", question, SearchIndex.VectorSnapshot.candidates(dimension)),
             Corpus.K);
     var keys = MultiDocValues.getBinaryValues(lucene.getIndexReader(), "key");
     var documents = Arrays.stream(found.scoreDocs).mapToInt(each -> each.doc).sorted().toArray();

@@ -116,7 +116,7 @@ final class QuorateVectors implements Vectors {
     var count = 0L;
     for (var node : cluster.nodes()) {
       var log = Files.readAllLines(node.data().resolveSibling("node.log"));
-      count += log.stream().filter(line -> line.contains("all documents are looked at")).count();
+      count += log.stream().filter(line -> line.contains("scanning all documents")).count();
     }
     return count;
   }

@@ -22,7 +22,9 @@ final class Disks {
           "ERROR SegmentedRaftLogOutputStream Failed to flush ");
 
   private static final List<String> NO_SPACE =
-      and(NO_WRITES, "ERROR DivisionKeeper no space left \\(.*\\): this node leaves its group");
+      and(
+          NO_WRITES,
+          "ERROR DivisionSupervisor no space left \\(.*\\); stopping the local Raft member");
 
   /** Between the cut and the kill a node may try to vote, or to open its part of the group anew. */
   private static final List<String> NO_POWER =

@@ -23,7 +23,7 @@ final class Installation {
   /** So long a node that does not end by itself must go on taking no writes. */
   private static final Duration WAITS = Duration.ofSeconds(3);
 
-  private static final Pattern DECIDED = Pattern.compile("does not serve yet|is up: ");
+  private static final Pattern DECIDED = Pattern.compile("is not serving yet|is up: ");
 
   private final Path folder;
   private final List<Deployment> deployments;
@@ -130,7 +130,7 @@ final class Installation {
   private static Refusal refusal(String who, List<String> lines) {
     var from = 0;
     for (var i = 0; i < lines.size(); i++) {
-      if (lines.get(i).matches(".*(cannot start|does not serve yet|configuration).*")) {
+      if (lines.get(i).matches(".*(cannot start|is not serving yet|configuration).*")) {
         from = i;
       }
     }

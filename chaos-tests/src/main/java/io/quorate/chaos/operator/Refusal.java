@@ -14,7 +14,7 @@ record Refusal(String who, List<String> lines) {
   /** What to do, or what was expected instead. */
   private static final Pattern NEXT_STEP =
       Pattern.compile(
-          "\\b(add|choose|correct|delete|did you mean|expected|free|give|is there twice|mount|must"
+          "\\b(add|choose|correct|delete|did you mean|expected|free|give|is listed twice|mount|must"
               + "|needs|put back|remove|restore|set|start|stop|use|waiting for|waits)\\b",
           Pattern.CASE_INSENSITIVE);
 

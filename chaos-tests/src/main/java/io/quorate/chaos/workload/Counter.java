@@ -178,7 +178,7 @@ public final class Counter implements Workload {
       var found = kv.get(key);
       read.ok(
           found.valueString().map(Long::valueOf).orElse(0L),
-          Recording.read(found.kv(), found.evidence(), "linearizable"));
+          Recording.read(found.kv(), found.header(), "linearizable"));
     } catch (QuorateException e) {
       read.fail();
       throw e;

@@ -139,15 +139,14 @@ public final class Outcomes implements Workload {
       var preference = PREFERENCES.get(random.nextInt(PREFERENCES.size()));
       var read = recorder.invoke(OperationKind.READ, key, null);
       try {
-        var found = client.kv().withConsistency(level).withPreference(preference).get(key);
+        var found = client.kv().withConsistency(level).withReadPreference(preference).get(key);
         // The token is the session's: so is the promise.
         var promise =
             level instanceof Consistency.AtLeast ? "session" : level.toString().split(":", 2)[0];
         read.ok(
-            found.valueString().orElse(null),
-            Recording.read(found.kv(), found.evidence(), promise));
+            found.valueString().orElse(null), Recording.read(found.kv(), found.header(), promise));
         seen.put(key, found.kv().map(kv -> kv.version()).orElse(0L));
-        var shown = found.evidence().token();
+        var shown = found.header().token();
         if (token != null) {
           token = token.max(shown);
         } else if (level.equals(Consistency.LINEARIZABLE)) {
@@ -180,7 +179,7 @@ public final class Outcomes implements Workload {
       var kv =
           client
               .kv()
-              .withConcern(CONCERNS.get(random.nextInt(CONCERNS.size())))
+              .withWriteConcern(CONCERNS.get(random.nextInt(CONCERNS.size())))
               .withTimeout(Duration.ofMillis(random.nextInt(SHORTEST_MS, LONGEST_MS)));
       var write = invoke(key, value, expected);
       try {

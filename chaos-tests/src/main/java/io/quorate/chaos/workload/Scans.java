@@ -89,7 +89,7 @@ public final class Scans implements Workload {
         var page = call.get();
         recorded.ok(
             page.kvs().stream().map(KeyValue::keyString).toList(),
-            Completion.page(scan, page.evidence().appliedIndex(), page.evidence().node()));
+            Completion.page(scan, page.header().appliedIndex(), page.header().node()));
         return page;
       } catch (QuorateException e) {
         recorded.fail();

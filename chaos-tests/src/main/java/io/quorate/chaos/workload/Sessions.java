@@ -90,8 +90,8 @@ public final class Sessions implements Workload {
         var found = asking.get(key);
         read.ok(
             found.valueString().orElse(null),
-            Recording.read(found.kv(), found.evidence(), "session"));
-        saw(found.evidence().token());
+            Recording.read(found.kv(), found.header(), "session"));
+        saw(found.header().token());
       } catch (QuorateException e) {
         read.fail();
         throw e;

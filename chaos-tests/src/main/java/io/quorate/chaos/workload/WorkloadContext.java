@@ -94,7 +94,7 @@ public final class WorkloadContext implements AutoCloseable {
   }
 
   private QuorateClientBuilder builder() {
-    return cluster.clientBuilder().timeout(TIMEOUT).concern(WriteConcern.COMMITTED);
+    return cluster.clientBuilder().timeout(TIMEOUT).writeConcern(WriteConcern.COMMITTED);
   }
 
   private static QuorateClientBuilder builder(ClusterNode only) {
@@ -102,7 +102,7 @@ public final class WorkloadContext implements AutoCloseable {
         .endpoints(only.address())
         .discover(false)
         .timeout(TIMEOUT)
-        .concern(WriteConcern.COMMITTED);
+        .writeConcern(WriteConcern.COMMITTED);
   }
 
   /** A part of the history, of the session {@code name}; {@code name} is used once. */

@@ -81,6 +81,6 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> f
   }
 
   private static Completion refused(long found) {
-    return Completion.refused(new Version(0, found));
+    return Completion.rejected(new Version(0, found));
   }
 }

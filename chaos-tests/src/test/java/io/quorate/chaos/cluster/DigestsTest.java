@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** That states which differ are told, and that only equal ones pass for equal. */
+/** Tests that {@link Digests} reports diverged states and treats only identical states as equal. */
 class DigestsTest {
   private static final String ONE = "3b1f0c52a9e84d7760c2f1de95a7b38c";
   private static final String OTHER = "d4a86f0be1937c25580e6b9c7712fa03";
 
   @Test
-  void differentStatesOfTheSameEntriesAreToldWithTheirNodes() {
+  void reportsNodesWithDifferentDigestsAtTheSameIndex() {
     var digests = of(status("n1", 40, ONE), status("n2", 40, ONE), status("n3", 40, OTHER));
     var failure = assertThrows(AssertionError.class, digests::areEqual);
     assertEquals(
@@ -26,7 +26,7 @@ class DigestsTest {
   }
 
   @Test
-  void statesThatDifferAreToldWhileAnotherNodeIsBehind() {
+  void reportsAMismatchEvenIfAnotherNodeIsBehind() {
     var digests = of(status("n1", 40, ONE), status("n2", 39, ONE), status("n3", 40, OTHER));
     assertThrows(AssertionError.class, digests::areEqual);
   }
@@ -37,17 +37,17 @@ class DigestsTest {
   }
 
   @Test
-  void aNodeThatIsBehindOrSilentOrHasNoDigestIsWaitedFor() {
+  void notEqualWhileANodeIsBehindUnresponsiveOrWithoutADigest() {
     assertFalse(of(status("n1", 40, ONE), status("n2", 40, ONE), status("n3", 39, ONE)).areEqual());
     assertFalse(of(status("n1", 40, ONE), status("n2", 40, ONE)).areEqual());
     assertFalse(of(status("n1", 0, ""), status("n2", 0, ""), status("n3", 0, "")).areEqual());
     assertFalse(of().areEqual());
   }
 
-  private static Digests<String> of(NodeStatus... answers) {
+  private static Digests<String> of(NodeStatus... responses) {
     var status = new LinkedHashMap<String, NodeStatus>();
-    for (var answer : answers) {
-      status.put(answer.id(), answer);
+    for (var response : responses) {
+      status.put(response.id(), response);
     }
     return new Digests<>(status, List.of("n1", "n2", "n3"));
   }

@@ -10,9 +10,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** That what a node is left with is found in its metrics, as the server itself writes them. */
+/**
+ * Tests that {@link Leaks} detects leaked resources in metrics produced by the server's own metrics
+ * code.
+ */
 class LeaksTest {
-  private static final Duration BRIEF = Duration.ofMillis(50);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
 
   private final Metrics metrics = new Metrics("quorate", "n1", "id-1");
   private int views;
@@ -29,23 +32,23 @@ class LeaksTest {
   }
 
   @Test
-  void aNodeAtRestIsLeftWithNothing() {
-    Leaks.awaitNone("n1", () -> withThreads(200), BRIEF);
+  void idleNodeHasNoLeaks() {
+    Leaks.awaitNone("n1", () -> withThreads(200), SHORT_TIMEOUT);
   }
 
   @Test
-  void aViewThatStaysOpenIsFound() {
+  void detectsAViewThatStaysOpen() {
     views = 1;
     assertFound("views 1, of which pinned by scans 0;", () -> withThreads(200));
   }
 
   @Test
-  void aThreadTooManyIsFound() {
+  void detectsTooManyThreads() {
     assertFound("threads 201", () -> withThreads(201));
   }
 
   @Test
-  void metricsThatDoNotTellAreNoProof() {
+  void failsIfAMetricIsMissing() {
     assertFound("no metric quorate_state_views", () -> "");
   }
 
@@ -55,9 +58,10 @@ class LeaksTest {
         .replaceFirst("(?m)^(jvm_threads_live_threads\\{.*}) .*$", "$1 " + count + ".0");
   }
 
-  private static void assertFound(String left, Await.Question<String> metrics) {
-    var failure = assertThrows(AssertionError.class, () -> Leaks.awaitNone("n1", metrics, BRIEF));
+  private static void assertFound(String expectedLeak, Await.Question<String> metrics) {
+    var failure =
+        assertThrows(AssertionError.class, () -> Leaks.awaitNone("n1", metrics, SHORT_TIMEOUT));
     var message = String.valueOf(failure.getMessage());
-    assertTrue(message.contains("n1 holds no view") && message.contains(left), message);
+    assertTrue(message.contains("n1 holds no view") && message.contains(expectedLeak), message);
   }
 }

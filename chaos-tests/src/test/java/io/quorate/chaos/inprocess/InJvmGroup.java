@@ -14,22 +14,22 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three servers in this JVM. The first leads whenever it can, is slow to notice that it has lost
- * the others, and can be cut off from them: then they elect another while it still believes to
- * lead.
+ * A Raft group of three Ratis servers in this JVM. The first server has the highest election
+ * priority and is slow to detect a lost quorum. When it is partitioned, the other two elect a new
+ * leader while it still considers itself the leader.
  */
 final class InJvmGroup implements AutoCloseable {
-  private static final Duration SLOW_TO_NOTICE = Duration.ofSeconds(3);
-  private static final Duration QUICK_TO_ELECT = Duration.ofMillis(300);
+  private static final Duration LEADER_MAX_ELECTION_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration FOLLOWER_MAX_ELECTION_TIMEOUT = Duration.ofMillis(300);
 
-  private static final Duration QUIET = Duration.ofMillis(200);
+  private static final Duration QUIET_PERIOD = Duration.ofMillis(200);
 
   private final List<InJvmServer> servers = new ArrayList<>();
-  private volatile @Nullable String cut;
+  private volatile @Nullable String isolatedId;
 
   private InJvmGroup() {}
 
-  static InJvmGroup start(Path folder) throws IOException {
+  static InJvmGroup start(Path directory) throws IOException {
     var peers = new ArrayList<RaftPeer>();
     for (var i = 1; i <= 3; i++) {
       peers.add(
@@ -42,36 +42,39 @@ final class InJvmGroup implements AutoCloseable {
     var all = RaftGroup.valueOf(RaftGroupId.randomId(), peers);
     var group = new InJvmGroup();
     for (var point : List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote")) {
-      CodeInjectionForTesting.put(point, group::refuseWhenCut);
+      CodeInjectionForTesting.put(point, group::rejectIfPartitioned);
     }
     for (var peer : peers) {
-      var patience = peer.getPriority() == 1 ? SLOW_TO_NOTICE : QUICK_TO_ELECT;
-      var server = InJvmServer.start(peer, all, folder.resolve(peer.getId().toString()), patience);
+      var maxElectionTimeout =
+          peer.getPriority() == 1 ? LEADER_MAX_ELECTION_TIMEOUT : FOLLOWER_MAX_ELECTION_TIMEOUT;
+      var server =
+          InJvmServer.start(
+              peer, all, directory.resolve(peer.getId().toString()), maxElectionTimeout);
       group.servers.add(server);
     }
     return group;
   }
 
-  private boolean refuseWhenCut(
+  private boolean rejectIfPartitioned(
       @Nullable Object local, @Nullable Object remote, Object... arguments) {
-    if (isCut(String.valueOf(local), String.valueOf(remote))) {
-      throw new IllegalStateException("cut");
+    if (isPartitioned(String.valueOf(local), String.valueOf(remote))) {
+      throw new IllegalStateException("partitioned");
     }
     return false;
   }
 
-  /** Whether nothing passes between the two. */
-  boolean isCut(String one, String other) {
-    var current = cut;
+  /** Returns whether the two servers are partitioned from each other. */
+  boolean isPartitioned(String one, String other) {
+    var current = isolatedId;
     return current != null && (current.equals(one) || current.equals(other));
   }
 
   void isolateLeader() {
-    cut = servers.getFirst().id();
+    isolatedId = servers.getFirst().id();
   }
 
   void heal() {
-    cut = null;
+    isolatedId = null;
   }
 
   List<InJvmServer> servers() {
@@ -86,20 +89,24 @@ final class InJvmGroup implements AutoCloseable {
     return servers.stream().filter(other -> other != server).toList();
   }
 
-  /** The first server, once all follow it. */
+  /** Waits until the first server is a ready leader that all servers follow, and returns it. */
   InJvmServer leader() {
     var leader = servers.getFirst();
     Await.until(
-        leader.id() + " leads",
+        leader.id() + " is the leader",
         Duration.ofSeconds(60),
-        () -> leader.leadsReady() && isFollowed(leader),
-        () -> servers.stream().map(each -> each.id() + " term " + each.term()).toList().toString());
+        () -> leader.isReadyLeader() && isFollowed(leader),
+        () ->
+            servers.stream()
+                .map(server -> server.id() + " term " + server.term())
+                .toList()
+                .toString());
     return leader;
   }
 
   /**
-   * Waits until nothing more is appended or committed: Ratis writes entries of its own after each
-   * commit.
+   * Waits until the log stops growing and is fully committed. Ratis appends metadata entries of its
+   * own after each commit.
    */
   void awaitQuiet(InJvmServer leader) {
     var quietSince = new long[] {System.nanoTime(), -1};
@@ -112,7 +119,7 @@ final class InJvmGroup implements AutoCloseable {
             quietSince[0] = System.nanoTime();
             quietSince[1] = last;
           }
-          return System.nanoTime() - quietSince[0] > QUIET.toNanos();
+          return System.nanoTime() - quietSince[0] > QUIET_PERIOD.toNanos();
         },
         () -> "last " + leader.lastIndex() + ", committed " + leader.commitIndex());
   }
@@ -120,9 +127,9 @@ final class InJvmGroup implements AutoCloseable {
   private boolean isFollowed(InJvmServer leader) {
     return servers.stream()
         .allMatch(
-            each ->
-                each.term() == leader.term()
-                    && Optional.ofNullable(each.division().getInfo().getLeaderId())
+            server ->
+                server.term() == leader.term()
+                    && Optional.ofNullable(server.division().getInfo().getLeaderId())
                         .filter(id -> id.toString().equals(leader.id()))
                         .isPresent());
   }

@@ -22,7 +22,10 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.Read;
 import org.apache.ratis.util.TimeDuration;
 
-/** One Ratis server of the register, with Ratis' linearizable reads switched on. */
+/**
+ * A Ratis server that replicates a single register and has Ratis' built-in linearizable reads
+ * enabled.
+ */
 final class InJvmServer implements AutoCloseable {
   static final long ELECTION_TIMEOUT_MIN_MS = 150;
 
@@ -32,7 +35,7 @@ final class InJvmServer implements AutoCloseable {
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
 
-  private InJvmServer(RaftPeer self, RaftGroup group, Path folder, Duration longestElectionTimeout)
+  private InJvmServer(RaftPeer self, RaftGroup group, Path directory, Duration maxElectionTimeout)
       throws IOException {
     this.group = group;
     this.server =
@@ -40,14 +43,14 @@ final class InJvmServer implements AutoCloseable {
             .setServerId(self.getId())
             .setGroup(group)
             .setStateMachine(register)
-            .setProperties(properties(self, folder, longestElectionTimeout))
+            .setProperties(properties(self, directory, maxElectionTimeout))
             .build();
   }
 
   static InJvmServer start(
-      RaftPeer self, RaftGroup group, Path folder, Duration longestElectionTimeout)
+      RaftPeer self, RaftGroup group, Path directory, Duration maxElectionTimeout)
       throws IOException {
-    var started = new InJvmServer(self, group, folder, longestElectionTimeout);
+    var started = new InJvmServer(self, group, directory, maxElectionTimeout);
     started.server.start();
     return started;
   }
@@ -59,14 +62,14 @@ final class InJvmServer implements AutoCloseable {
   }
 
   private static RaftProperties properties(
-      RaftPeer self, Path folder, Duration longestElectionTimeout) {
+      RaftPeer self, Path directory, Duration maxElectionTimeout) {
     var port = Integer.parseInt(self.getAddress().substring(self.getAddress().indexOf(':') + 1));
     var properties = new RaftProperties();
-    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
+    RaftServerConfigKeys.setStorageDir(properties, List.of(directory.toFile()));
     GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
     GrpcConfigKeys.Server.setPort(properties, port);
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ms(ELECTION_TIMEOUT_MIN_MS));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ms(longestElectionTimeout.toMillis()));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ms(maxElectionTimeout.toMillis()));
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, ms(1_000));
     Read.setOption(properties, Read.Option.LINEARIZABLE);
     Read.setTimeout(properties, ms(1_000));
@@ -89,11 +92,11 @@ final class InJvmServer implements AutoCloseable {
     }
   }
 
-  boolean leads() {
+  boolean isLeader() {
     return division().getInfo().isLeader();
   }
 
-  boolean leadsReady() {
+  boolean isReadyLeader() {
     return division().getInfo().isLeaderReady();
   }
 
@@ -113,8 +116,8 @@ final class InJvmServer implements AutoCloseable {
     return division().getRaftLog().getLastEntryTermIndex().getIndex();
   }
 
-  /** What this server has applied, fresh or not. */
-  String local() {
+  /** Returns the value that this server has applied, which may be stale. */
+  String localValue() {
     return register.value();
   }
 
@@ -122,7 +125,7 @@ final class InJvmServer implements AutoCloseable {
     return submit(value, RaftClientRequest.writeRequestType());
   }
 
-  /** Ratis' own linearizable read. */
+  /** Reads the register with Ratis' built-in linearizable read. */
   CompletableFuture<RaftClientReply> ratisRead() {
     return submit("read", RaftClientRequest.readRequestType());
   }

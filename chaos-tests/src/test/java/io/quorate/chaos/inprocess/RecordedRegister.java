@@ -22,34 +22,42 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.protocol.RaftClientReply;
 
 /**
- * The register as its clients see it, recorded: the writes, Ratis' own linearizable reads, and
- * ours. The checker judges each way to read together with all writes.
+ * Records the client history of the register in three parts: writes, Ratis' built-in linearizable
+ * reads, and reads through Quorate's read index. Each kind of read is checked separately against
+ * all writes.
  */
 final class RecordedRegister implements AutoCloseable {
   private static final String KEY = "register";
 
-  /** Reads come as fast as one thread can ask: none may be lost because the disk is slower. */
-  private static final RecorderOptions PATIENT = RecorderOptions.DEFAULTS.withCapacity(1 << 20);
+  /**
+   * Recorder options with a large buffer, so that no event is dropped when reads arrive faster than
+   * the disk can record them.
+   */
+  private static final RecorderOptions LARGE_BUFFER =
+      RecorderOptions.DEFAULTS.withCapacity(1 << 20);
 
-  private final Path folder;
+  private final Path directory;
   private final Recorder writes;
   private final Recorder ratisReads;
-  private final Recorder ourReads;
-  private final AtomicInteger open = new AtomicInteger();
+  private final Recorder readIndexReads;
+  private final AtomicInteger inFlight = new AtomicInteger();
 
-  /** Records to three new files in {@code folder}. */
-  RecordedRegister(Path folder) throws IOException {
-    this.folder = folder;
-    this.writes = Recorder.open(file("writes"), "", PATIENT);
-    this.ratisReads = Recorder.open(file("ratis-reads"), "", PATIENT);
-    this.ourReads = Recorder.open(file("our-reads"), "", PATIENT);
+  /** Records to three new files in {@code directory}. */
+  RecordedRegister(Path directory) throws IOException {
+    this.directory = directory;
+    this.writes = Recorder.open(file("writes"), "", LARGE_BUFFER);
+    this.ratisReads = Recorder.open(file("ratis-reads"), "", LARGE_BUFFER);
+    this.readIndexReads = Recorder.open(file("our-reads"), "", LARGE_BUFFER);
   }
 
   private Path file(String part) {
-    return folder.resolve(part + ".jsonl");
+    return directory.resolve(part + ".jsonl");
   }
 
-  /** Whether it was acknowledged; otherwise it may take effect all the same. */
+  /**
+   * Writes the value and returns whether the write was acknowledged. An unacknowledged write may
+   * still take effect.
+   */
   boolean write(InJvmServer server, String value, Duration timeout) throws InterruptedException {
     var write = writes.invoke(OperationKind.WRITE, KEY, value);
     var acknowledged = reply(server.write(value), timeout).isPresent();
@@ -61,33 +69,39 @@ final class RecordedRegister implements AutoCloseable {
     return acknowledged;
   }
 
-  /** By Ratis itself; not to be answered is right as well. */
+  /**
+   * Performs and records a read with Ratis' built-in linearizable read. A read without a response
+   * is recorded as failed, which is not a violation.
+   */
   void ratisRead(InJvmServer server, Duration timeout) throws InterruptedException {
     var read = ratisReads.invoke(OperationKind.READ, KEY, null);
     reply(server.ratisRead(), timeout)
         .map(reply -> reply.getMessage().getContent().toStringUtf8())
-        .ifPresentOrElse(value -> answered(read, value), read::fail);
+        .ifPresentOrElse(value -> recordResult(read, value), read::fail);
   }
 
-  /** By our read index; fails as the reader does. */
-  CompletableFuture<String> ourRead(OurReader reader) {
-    var read = ourReads.invoke(OperationKind.READ, KEY, null);
-    open.incrementAndGet();
+  /**
+   * Performs and records a read through Quorate's read index. The future fails if the read fails.
+   */
+  CompletableFuture<String> readIndexRead(ReadIndexReader reader) {
+    var read = readIndexReads.invoke(OperationKind.READ, KEY, null);
+    inFlight.incrementAndGet();
     return reader
         .read()
         .whenComplete(
             (value, failure) -> {
               if (failure == null) {
-                answered(read, value);
+                recordResult(read, value);
               } else {
                 read.fail();
               }
-              open.decrementAndGet();
+              inFlight.decrementAndGet();
             });
   }
 
-  private static void answered(RecordedOperation read, String value) {
-    // The state machine begins with an empty text, a history with an absent key.
+  private static void recordResult(RecordedOperation read, String value) {
+    // The state machine's initial value is the empty string, which the history represents as an
+    // absent key.
     read.ok(value.isEmpty() ? null : value, Completion.NONE);
   }
 
@@ -101,31 +115,37 @@ final class RecordedRegister implements AutoCloseable {
     }
   }
 
-  /** What the checker says of Ratis' reads, once this is closed. */
-  CheckResult judgeRatisReads() throws IOException {
-    return judge("ratis-reads");
+  /** Checks Ratis' reads for linearizability. Call this only after {@link #close}. */
+  CheckResult checkRatisReads() throws IOException {
+    return check("ratis-reads");
   }
 
-  /** What it says of ours. */
-  CheckResult judgeOurReads() throws IOException {
-    return judge("our-reads");
+  /**
+   * Checks the reads through Quorate's read index for linearizability. Call this only after {@link
+   * #close}.
+   */
+  CheckResult checkReadIndexReads() throws IOException {
+    return check("our-reads");
   }
 
-  private CheckResult judge(String reads) throws IOException {
+  private CheckResult check(String reads) throws IOException {
     var history = History.read(file("writes"), file(reads));
     return new LinearizableRegisters(InitialState.ABSENT).check(history);
   }
 
-  /** Waits for our reads, which end with their rounds at the latest. */
+  /**
+   * Closes the recorders after waiting for in-flight reads, each of which completes no later than
+   * its read index round.
+   */
   @Override
   public void close() throws IOException {
     Await.until(
-        "all reads have ended",
+        "all reads have completed",
         Duration.ofSeconds(10),
-        () -> open.get() == 0,
-        () -> open.get() + " are open");
+        () -> inFlight.get() == 0,
+        () -> inFlight.get() + " are in flight");
     writes.close();
     ratisReads.close();
-    ourReads.close();
+    readIndexReads.close();
   }
 }

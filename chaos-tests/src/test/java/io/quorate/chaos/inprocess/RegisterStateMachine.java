@@ -5,7 +5,10 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 
-/** One register: an entry is its new value, any query answers it. */
+/**
+ * A state machine with a single register. Each log entry replaces the value, and every query
+ * returns it.
+ */
 final class RegisterStateMachine extends BaseStateMachine {
   private volatile String value = "";
 

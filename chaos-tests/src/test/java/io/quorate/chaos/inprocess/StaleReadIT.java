@@ -18,38 +18,42 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A leader is cut off while it answers reads, and the others elect another and write. The checker
- * finds a stale read where there is one: among Ratis' own.
+ * Partitions a leader that is serving reads while the other servers elect a new leader and accept a
+ * write. The checker must find a stale read among Ratis' built-in reads, and none among the reads
+ * through Quorate's read index.
  */
 class StaleReadIT {
   private static final int TRIALS = Scale.of(2, 25);
 
-  /** How often both are read once the new value is acknowledged. */
+  /** The number of reads of each kind to perform after the new value is acknowledged. */
   private static final int READS = 50;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
-  private static final Duration BRIEF = Duration.ofMillis(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(5);
 
   @Test
-  void theCheckerFindsRatisStaleWhereOurReadIndexRefuses(
-      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
-    var register = new RecordedRegister(folder);
-    try (var group = InJvmGroup.start(folder);
+  void ratisServesStaleReadsWhereTheReadIndexRejectsThem(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path tempDir) throws Exception {
+    var register = new RecordedRegister(tempDir);
+    try (var group = InJvmGroup.start(tempDir);
         register) {
       for (var trial = 1; trial <= TRIALS; trial++) {
         trial(group, register, trial);
       }
     }
-    var ratis = register.judgeRatisReads();
-    var ours = register.judgeOurReads();
+    var ratis = register.checkRatisReads();
+    var ours = register.checkReadIndexReads();
     Report.line(
-        "%d trials: of Ratis' linearizable reads the checker says %s; of ours %s",
+        "%d trials: violations in Ratis' linearizable reads: %s; in read index reads: %s",
         TRIALS,
         ratis.violations().stream().map(Violation::why).toList(),
         ours.violations().stream().map(Violation::why).toList());
     assertEquals(
-        1, ratis.violations().size(), "the checker found no stale read: it proves nothing");
-    // The write of a new value, and a read of the old one that began when that was acknowledged.
+        1,
+        ratis.violations().size(),
+        "inconclusive: expected the checker to find one stale read by Ratis");
+    // The violation consists of a write and a read of the old value that started after the write
+    // was acknowledged.
     var shown = ratis.violations().getFirst().operations();
     assertTrue(shown.getFirst().precedes(shown.getLast()), ratis::toString);
     assertTrue(ours.holds(), ours::toString);
@@ -58,31 +62,35 @@ class StaleReadIT {
   private static void trial(InJvmGroup group, RecordedRegister register, int number)
       throws Exception {
     var old = group.leader();
-    try (var reader = new OurReader(group, old)) {
-      // What was written elsewhere in the trial before: ours must have it now.
-      awaitOurRead(register, reader);
-      assertTrue(register.write(old, "old" + number, PATIENCE), "the leader refused a write");
+    try (var reader = new ReadIndexReader(group, old)) {
+      // This read must see the value that the other leader wrote in the previous trial.
+      awaitReadIndexRead(register, reader);
+      assertTrue(
+          register.write(old, "old" + number, TIMEOUT), "the leader did not acknowledge a write");
       group.awaitQuiet(old);
-      // From here on Ratis takes the commit index as confirmed, whatever happens.
-      register.ratisRead(old, PATIENCE);
-      awaitOurRead(register, reader);
+      // After this read, Ratis treats the commit index as confirmed and never checks it again.
+      register.ratisRead(old, TIMEOUT);
+      awaitReadIndexRead(register, reader);
       group.isolateLeader();
       var written = writeElsewhere(group, register, old, "new" + number);
-      readMeanwhile(register, old, reader, written);
+      readDuringFailover(register, old, reader, written);
     } finally {
       group.heal();
     }
   }
 
-  private static void awaitOurRead(RecordedRegister register, OurReader reader) {
+  private static void awaitReadIndexRead(RecordedRegister register, ReadIndexReader reader) {
     Await.value(
-        "our read is answered",
-        PATIENCE,
-        () -> Optional.of(register.ourRead(reader).get(1, TimeUnit.SECONDS)),
-        () -> "it was refused");
+        "a read through the read index succeeds",
+        TIMEOUT,
+        () -> Optional.of(register.readIndexRead(reader).get(1, TimeUnit.SECONDS)),
+        () -> "the read was rejected");
   }
 
-  /** Done once another leader has acknowledged {@code value}. */
+  /**
+   * Writes {@code value} to another server in the background. The future completes once a new
+   * leader has acknowledged the write.
+   */
   private static Future<String> writeElsewhere(
       InJvmGroup group, RecordedRegister register, InJvmServer old, String value) {
     var written =
@@ -90,7 +98,8 @@ class StaleReadIT {
             () -> {
               while (true) {
                 for (var other : group.othersThan(old)) {
-                  if (other.leadsReady() && register.write(other, value, Duration.ofSeconds(1))) {
+                  if (other.isReadyLeader()
+                      && register.write(other, value, Duration.ofSeconds(1))) {
                     return value;
                   }
                   Thread.onSpinWait();
@@ -101,17 +110,18 @@ class StaleReadIT {
     return written;
   }
 
-  // Reads before the new value is acknowledged may see either; they keep both paths under load.
-  private static void readMeanwhile(
-      RecordedRegister register, InJvmServer old, OurReader reader, Future<String> written)
+  // Reads before the new value is acknowledged may see either value. They keep both read paths
+  // under load.
+  private static void readDuringFailover(
+      RecordedRegister register, InJvmServer old, ReadIndexReader reader, Future<String> written)
       throws Exception {
     var readsAfter = 0;
     while (readsAfter < READS) {
       readsAfter += written.isDone() ? 1 : 0;
-      var _ = register.ourRead(reader);
-      register.ratisRead(old, BRIEF);
+      var _ = register.readIndexRead(reader);
+      register.ratisRead(old, SHORT_TIMEOUT);
     }
-    // Fails if the write did.
+    // Rethrows any failure of the write.
     written.get();
   }
 }

@@ -1,8 +1,10 @@
 /**
- * The proof that a test of linearizable reads can fail: three Ratis servers in this JVM, whose
- * leader is cut off in the middle of reads. Ratis' own linearizable read, which Quorate does not
- * use, answers stale there, and the checker of recorded histories finds it; the read index of the
- * server does not, and the checker finds nothing.
+ * Shows that the linearizability tests can detect a real stale read.
+ *
+ * <p>Three Ratis servers run in this JVM, and the leader is partitioned while it serves reads.
+ * Ratis' built-in linearizable read, which Quorate does not use, returns stale values in this
+ * situation, and the history checker reports them. Quorate's read index does not, and the checker
+ * reports no violation.
  */
 @NullMarked
 package io.quorate.chaos.inprocess;

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FaultImpactTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
-  void besideAMinorityNobodyElseMayBeSilenced(int nodes) {
+  void minorityFaultCannotBeCombinedWithAnotherOutage(int nodes) {
     assertTrue(FaultImpact.MINORITY.leavesMajority(nodes));
     assertTrue(FaultImpact.MINORITY.plus(FaultImpact.NONE).leavesMajority(nodes));
     assertFalse(FaultImpact.MINORITY.plus(FaultImpact.ONE).leavesMajority(nodes));
@@ -20,7 +20,7 @@ class FaultImpactTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
-  void soManyMayBeSilencedThatAMajorityIsLeft(int nodes) {
+  void outagesAreAllowedWhileAMajorityRemains(int nodes) {
     assertTrue(FaultImpact.ONE.leavesMajority(nodes));
     assertEquals(nodes == 5, FaultImpact.ONE.plus(FaultImpact.ONE).leavesMajority(nodes));
     assertFalse(FaultImpact.ALL.leavesMajority(nodes));
@@ -28,7 +28,7 @@ class FaultImpactTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
-  void aMinorityMayLoseItsData(int nodes) {
+  void onlyAMinorityMayLoseItsData(int nodes) {
     assertTrue(FaultImpact.DATA_OF_ONE.leavesData(nodes));
     assertEquals(
         nodes == 5, FaultImpact.DATA_OF_ONE.plus(FaultImpact.DATA_OF_ONE).leavesData(nodes));

@@ -2,51 +2,56 @@ package io.quorate.chaos.planted;
 
 import io.quorate.server.api.KvApi;
 
-/** What is wrong with a {@link PlantedServer}. */
+/** The bugs that can be injected into a {@link InjectedBugServer}. */
 public enum Bug {
-  /** Every read is answered from whatever the node has. */
+  /** Every read is served from local state, without the read barrier. */
   READS_WITHOUT_BARRIER,
-  /** A leader's reads rest on a lease whose time stands still while the process does. */
+  /** The leader serves reads under a lease whose clock stops while the process is paused. */
   SLEEPING_LEASE,
-  /** A put is acknowledged as soon as it came, before anybody else has it. */
+  /** A put is acknowledged on arrival, before it is replicated. */
   EARLY_ACKNOWLEDGEMENT,
-  /** Writes are carried out as often as they are sent. */
+  /** Writes are not deduplicated, so every retry is applied again. */
   FORGOTTEN_SESSIONS,
-  /** Each page of a scan shows the state that there is then. */
+  /** Each page of a scan reads the current state instead of the scan's snapshot. */
   UNPINNED_PAGES,
-  /** A read of several keys shows them as of different states. */
+  /** A multi-key read returns values from different snapshots. */
   TORN_READS,
-  /** A read that shall see at least what a token stands for sees whatever the node has. */
+  /** A read ignores its consistency token and is served from local state. */
   IGNORED_TOKENS,
-  /** A bounded read is answered from whatever the node has, which is said to be the newest. */
+  /** A bounded-staleness read is served from local state and reports a staleness of zero. */
   CLAIMED_FRESHNESS,
-  /** A transaction is carried out whatever its compares say. */
+  /** A transaction is applied without evaluating its comparisons. */
   DROPPED_COMPARES,
-  /** A put is carried out whatever its precondition says. */
+  /** A put is applied without evaluating its precondition. */
   DROPPED_PRECONDITIONS,
-  /** It fails while it starts, in a way that nobody foresaw. */
+  /** The server throws an unexpected exception during startup. */
   FAILED_START;
 
-  KvApi plant(KvApi sound) {
+  KvApi inject(KvApi delegate) {
     return switch (this) {
       case READS_WITHOUT_BARRIER ->
-          new KvApi(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::weakened));
-      case SLEEPING_LEASE -> new KvApi(sound.writes(), new SleepingLease(sound.reads()));
+          new KvApi(delegate.writes(), new ChangedReads(delegate.reads(), ChangedReads::weakened));
+      case SLEEPING_LEASE -> new KvApi(delegate.writes(), new SleepingLease(delegate.reads()));
       case EARLY_ACKNOWLEDGEMENT ->
-          new KvApi(new EarlyAcknowledgement(sound.writes()), sound.reads());
-      case FORGOTTEN_SESSIONS -> new KvApi(new ForgottenSessions(sound.writes()), sound.reads());
+          new KvApi(new EarlyAcknowledgement(delegate.writes()), delegate.reads());
+      case FORGOTTEN_SESSIONS ->
+          new KvApi(new ForgottenSessions(delegate.writes()), delegate.reads());
       case UNPINNED_PAGES ->
-          new KvApi(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::unpinned));
-      case TORN_READS -> new KvApi(sound.writes(), new TornReads(sound.reads()));
+          new KvApi(delegate.writes(), new ChangedReads(delegate.reads(), ChangedReads::unpinned));
+      case TORN_READS -> new KvApi(delegate.writes(), new TornReads(delegate.reads()));
       case IGNORED_TOKENS ->
-          new KvApi(sound.writes(), new ChangedReads(sound.reads(), ChangedReads::withoutToken));
-      case CLAIMED_FRESHNESS -> new KvApi(sound.writes(), new ClaimedFreshness(sound.reads()));
+          new KvApi(
+              delegate.writes(), new ChangedReads(delegate.reads(), ChangedReads::withoutToken));
+      case CLAIMED_FRESHNESS ->
+          new KvApi(delegate.writes(), new ClaimedFreshness(delegate.reads()));
       case DROPPED_COMPARES ->
           new KvApi(
-              new ChangedWrites(sound.writes(), ChangedWrites::withoutCompares), sound.reads());
+              new ChangedWrites(delegate.writes(), ChangedWrites::withoutCompares),
+              delegate.reads());
       case DROPPED_PRECONDITIONS ->
           new KvApi(
-              new ChangedWrites(sound.writes(), ChangedWrites::withoutPrecondition), sound.reads());
+              new ChangedWrites(delegate.writes(), ChangedWrites::withoutPrecondition),
+              delegate.reads());
       case FAILED_START -> throw new IllegalStateException("planted");
     };
   }

@@ -9,16 +9,16 @@ import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
-/** Does not read what was asked, but something similar. */
-record ChangedReads(ReadApi sound, UnaryOperator<ReadRequest> change) implements ReadApi {
+/** Rewrites each read request before passing it to the real implementation. */
+record ChangedReads(ReadApi delegate, UnaryOperator<ReadRequest> change) implements ReadApi {
   static ReadRequest weakened(ReadRequest request) {
     var options = request.getOptions().toBuilder().setConsistency(Consistency.EVENTUAL);
     return request.toBuilder().setOptions(options).build();
   }
 
   static ReadRequest withoutToken(ReadRequest request) {
-    var asked = request.getOptions().getConsistency();
-    return asked == Consistency.SESSION || asked == Consistency.AT_LEAST
+    var requested = request.getOptions().getConsistency();
+    return requested == Consistency.SESSION || requested == Consistency.AT_LEAST
         ? weakened(request)
         : request;
   }
@@ -30,12 +30,12 @@ record ChangedReads(ReadApi sound, UnaryOperator<ReadRequest> change) implements
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-    return sound.read(change.apply(request), call);
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+    return delegate.read(change.apply(request), context);
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
-    return sound.scan(request, call);
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
+    return delegate.scan(request, context);
   }
 }

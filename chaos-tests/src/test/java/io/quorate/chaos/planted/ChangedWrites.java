@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
-/** Does not carry out what was asked, but something similar. */
-record ChangedWrites(WriteApi sound, UnaryOperator<Operation> change) implements WriteApi {
+/** Rewrites each write operation before passing it to the real implementation. */
+record ChangedWrites(WriteApi delegate, UnaryOperator<Operation> change) implements WriteApi {
   static Operation withoutCompares(Operation operation) {
     var unconditional = operation.getTransaction().toBuilder().clearCompares();
     return operation.hasTransaction()
@@ -26,8 +26,9 @@ record ChangedWrites(WriteApi sound, UnaryOperator<Operation> change) implements
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, RequestContext call, Executor answering) {
-    return sound.writeAll(writes.stream().map(this::changed).toList(), call, answering);
+      List<WriteRequest> writes, RequestContext context, Executor responseExecutor) {
+    return delegate.writeAll(
+        writes.stream().map(this::changed).toList(), context, responseExecutor);
   }
 
   private WriteRequest changed(WriteRequest write) {

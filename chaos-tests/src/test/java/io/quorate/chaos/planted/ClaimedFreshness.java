@@ -8,22 +8,22 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 
-/** Answers a bounded read from whatever the node has, and claims that there is nothing newer. */
-record ClaimedFreshness(ReadApi sound) implements ReadApi {
+/** Serves bounded-staleness reads from local state and falsely reports a staleness of zero. */
+record ClaimedFreshness(ReadApi delegate) implements ReadApi {
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
     return request.getOptions().getConsistency() == Consistency.BOUNDED
-        ? sound.read(ChangedReads.weakened(request), call).thenApply(ClaimedFreshness::fresh)
-        : sound.read(request, call);
+        ? delegate.read(ChangedReads.weakened(request), context).thenApply(ClaimedFreshness::fresh)
+        : delegate.read(request, context);
   }
 
   private static ReadReply fresh(ReadReply reply) {
-    var evidence = reply.getEvidence().toBuilder().setStalenessMs(0);
-    return reply.toBuilder().setEvidence(evidence).build();
+    var header = reply.getEvidence().toBuilder().setStalenessMs(0);
+    return reply.toBuilder().setEvidence(header).build();
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
-    return sound.scan(request, call);
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
+    return delegate.scan(request, context);
   }
 }

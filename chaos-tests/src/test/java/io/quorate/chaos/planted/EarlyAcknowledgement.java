@@ -13,12 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
-/** Answers a put without condition at once, and has it carried out meanwhile. */
-record EarlyAcknowledgement(WriteApi sound) implements WriteApi {
+/** Acknowledges unconditional puts immediately and applies them in the background. */
+record EarlyAcknowledgement(WriteApi delegate) implements WriteApi {
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, RequestContext call, Executor answering) {
-    var real = sound.writeAll(writes, call, answering);
+      List<WriteRequest> writes, RequestContext context, Executor responseExecutor) {
+    var real = delegate.writeAll(writes, context, responseExecutor);
     return IntStream.range(0, real.size())
         .mapToObj(i -> early(writes.get(i), real.get(i)))
         .toList();

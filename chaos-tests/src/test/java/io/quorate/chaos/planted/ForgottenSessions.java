@@ -14,47 +14,50 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Carries writes of keys out without their session, which would tell a retry from a new write. And
- * loses some replies on their way, as a network may, so that there are retries of what was done.
+ * Strips the session from key writes, so that the server cannot distinguish a retry from a new
+ * write. Also drops some responses, as a network might, so that clients retry writes that were
+ * already applied.
  */
 final class ForgottenSessions implements WriteApi {
-  private static final Set<Operation.KindCase> OF_KEYS =
+  private static final Set<Operation.KindCase> KEY_OPERATIONS =
       Set.of(Operation.KindCase.PUT, Operation.KindCase.DELETE, Operation.KindCase.TRANSACTION);
 
-  private static final int ONE_REPLY_LOST_OF = 50;
+  private static final int DROP_EVERY_NTH_REPLY = 50;
 
-  private final WriteApi sound;
+  private final WriteApi delegate;
   private final AtomicInteger replies = new AtomicInteger();
 
-  ForgottenSessions(WriteApi sound) {
-    this.sound = sound;
+  ForgottenSessions(WriteApi delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, RequestContext call, Executor answering) {
-    var replies = sound.writeAll(writes.stream().map(this::forgotten).toList(), call, answering);
+      List<WriteRequest> writes, RequestContext context, Executor responseExecutor) {
+    var replies =
+        delegate.writeAll(
+            writes.stream().map(this::withoutSession).toList(), context, responseExecutor);
     return IntStream.range(0, replies.size())
         .mapToObj(
             i ->
-                isOfKeys(writes.get(i))
-                    ? replies.get(i).thenApply(this::delivered)
+                isKeyWrite(writes.get(i))
+                    ? replies.get(i).thenApply(this::deliverOrDrop)
                     : replies.get(i))
         .toList();
   }
 
-  private static boolean isOfKeys(WriteRequest write) {
-    return OF_KEYS.contains(write.getOperation().getKindCase());
+  private static boolean isKeyWrite(WriteRequest write) {
+    return KEY_OPERATIONS.contains(write.getOperation().getKindCase());
   }
 
-  private WriteRequest forgotten(WriteRequest write) {
-    return isOfKeys(write)
+  private WriteRequest withoutSession(WriteRequest write) {
+    return isKeyWrite(write)
         ? write.toBuilder().clearSessionId().clearSequence().clearAcknowledged().build()
         : write;
   }
 
-  private WriteReply delivered(WriteReply reply) {
-    if (replies.incrementAndGet() % ONE_REPLY_LOST_OF == 0) {
+  private WriteReply deliverOrDrop(WriteReply reply) {
+    if (replies.incrementAndGet() % DROP_EVERY_NTH_REPLY == 0) {
       throw RequestException.leadershipLost("the reply was lost");
     }
     return reply;

@@ -12,19 +12,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A leader that was confirmed answers reads from what it has for a second and a half, less than an
- * election takes; but it counts the time in ticks of a timer, which rests with the process.
+ * Implements a faulty leader lease. After a confirmed read, the leader serves reads from local
+ * state for 1.5 s, which is less than an election takes. The bug is that the lease is measured in
+ * timer ticks, which stop while the process is paused.
  */
 final class SleepingLease implements ReadApi {
   private static final int TICK_MS = 100;
-  private static final int LEASE = 15;
-  private static final int RENEWED_AT = 8;
+  private static final int LEASE_TICKS = 15;
+  private static final int RENEW_AT_TICKS_LEFT = 8;
 
-  private final ReadApi sound;
+  private final ReadApi delegate;
   private final AtomicInteger ticksLeft = new AtomicInteger();
 
-  SleepingLease(ReadApi sound) {
-    this.sound = sound;
+  SleepingLease(ReadApi delegate) {
+    this.delegate = delegate;
     var timer =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("ticks").factory());
@@ -37,32 +38,32 @@ final class SleepingLease implements ReadApi {
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
     var linearizable = request.getOptions().getConsistency() == Consistency.LINEARIZABLE;
     var left = ticksLeft.get();
     if (linearizable && left > 0) {
-      if (left <= RENEWED_AT) {
-        var _ = renew(request, call);
+      if (left <= RENEW_AT_TICKS_LEFT) {
+        var _ = renew(request, context);
       }
-      return sound.read(ChangedReads.weakened(request), call);
+      return delegate.read(ChangedReads.weakened(request), context);
     }
-    return linearizable ? renew(request, call) : sound.read(request, call);
+    return linearizable ? renew(request, context) : delegate.read(request, context);
   }
 
-  private CompletableFuture<ReadReply> renew(ReadRequest request, RequestContext call) {
-    return sound
-        .read(request, call)
+  private CompletableFuture<ReadReply> renew(ReadRequest request, RequestContext context) {
+    return delegate
+        .read(request, context)
         .thenApply(
             confirmed -> {
               if (confirmed.getEvidence().getRole().equals("leader")) {
-                ticksLeft.set(LEASE);
+                ticksLeft.set(LEASE_TICKS);
               }
               return confirmed;
             });
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
-    return sound.scan(request, call);
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
+    return delegate.scan(request, context);
   }
 }

@@ -10,32 +10,35 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Answers a read of several keys with the last of them as the read before has found it. */
+/**
+ * Corrupts multi-key reads by replacing the result for the last key with the result from the
+ * previous read.
+ */
 final class TornReads implements ReadApi {
-  private final ReadApi sound;
-  private final AtomicReference<@Nullable GetResult> before = new AtomicReference<>();
+  private final ReadApi delegate;
+  private final AtomicReference<@Nullable GetResult> previous = new AtomicReference<>();
 
-  TornReads(ReadApi sound) {
-    this.sound = sound;
+  TornReads(ReadApi delegate) {
+    this.delegate = delegate;
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-    var reply = sound.read(request, call);
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+    var reply = delegate.read(request, context);
     return request.hasMultiGet() ? reply.thenApply(this::torn) : reply;
   }
 
   private ReadReply torn(ReadReply reply) {
     var results = reply.getMultiGet().toBuilder();
     int last = results.getResultsCount() - 1;
-    var old = before.getAndSet(results.getResults(last));
+    var old = previous.getAndSet(results.getResults(last));
     return old == null
         ? reply
         : reply.toBuilder().setMultiGet(results.setResults(last, old)).build();
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
-    return sound.scan(request, call);
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
+    return delegate.scan(request, context);
   }
 }

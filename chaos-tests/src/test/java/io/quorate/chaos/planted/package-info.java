@@ -1,7 +1,9 @@
 /**
- * Servers with one bug each, which the checkers must find: that a run passes means something only
- * if it could have failed. A bug is a wrapper round what a node answers clients with; nothing of it
- * is in the server.
+ * Servers with one injected bug each, used to test the history checkers. A passing chaos run is
+ * meaningful only if the checkers are able to fail it.
+ *
+ * <p>Each bug is a wrapper around the node's client API, so the production server contains none of
+ * this code.
  */
 @NullMarked
 package io.quorate.chaos.planted;

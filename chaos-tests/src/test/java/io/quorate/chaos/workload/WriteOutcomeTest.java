@@ -20,28 +20,30 @@ class WriteOutcomeTest {
   private static final OpResult FIRST = new OpResult.Put(1, 7, Optional.empty());
   private static final OpResult SECOND = new OpResult.Put(2, 7, Optional.empty());
   private static final WriteOutcome ABANDONED = resolved(Optional.empty(), Optional.empty());
-  private static final WriteOutcome REFUSED_BY_3 =
-      resolved(Optional.empty(), Optional.of(refused(3)));
+  private static final WriteOutcome REJECTED_AT_VERSION_3 =
+      resolved(Optional.empty(), Optional.of(preconditionFailure(3)));
 
   @Test
-  void anAppliedWriteDidWhatItsCallerWasTold() {
+  void appliedWriteMustMatchTheResultItsCallerReceived() {
     assertFalse(WriteOutcome.of(FIRST).contradicts(applied(FIRST)));
     assertTrue(WriteOutcome.of(FIRST).contradicts(applied(SECOND)));
     assertTrue(WriteOutcome.of(FIRST).contradicts(ABANDONED));
   }
 
   @Test
-  void aRefusedWriteToldAsAppliedIsAContradiction() {
-    assertTrue(unmet(Optional.of(FIRST)).contradicts(REFUSED_BY_3));
-    assertFalse(unmet(Optional.of(FIRST)).contradicts(applied(FIRST)));
-    assertTrue(unmet(Optional.empty()).contradicts(applied(FIRST)), "the result is owed");
+  void rejectedWriteReportedAsAppliedIsAContradiction() {
+    assertTrue(concernNotMet(Optional.of(FIRST)).contradicts(REJECTED_AT_VERSION_3));
+    assertFalse(concernNotMet(Optional.of(FIRST)).contradicts(applied(FIRST)));
+    assertTrue(
+        concernNotMet(Optional.empty()).contradicts(applied(FIRST)),
+        "an applied write must report its result");
   }
 
   @Test
-  void aRefusalNamesTheVersionThatWasMet() {
-    assertFalse(WriteOutcome.of(refused(3)).contradicts(REFUSED_BY_3));
-    assertTrue(WriteOutcome.of(refused(2)).contradicts(REFUSED_BY_3));
-    assertTrue(WriteOutcome.of(refused(3)).contradicts(applied(FIRST)));
+  void rejectionMustReportTheVersionItFound() {
+    assertFalse(WriteOutcome.of(preconditionFailure(3)).contradicts(REJECTED_AT_VERSION_3));
+    assertTrue(WriteOutcome.of(preconditionFailure(2)).contradicts(REJECTED_AT_VERSION_3));
+    assertTrue(WriteOutcome.of(preconditionFailure(3)).contradicts(applied(FIRST)));
   }
 
   private static WriteOutcome applied(OpResult result) {
@@ -55,12 +57,12 @@ class WriteOutcomeTest {
         new OperationOutcome(new OperationId(1, 1), outcome, 9, result, rejection));
   }
 
-  private static QuorateException refused(long found) {
+  private static QuorateException preconditionFailure(long found) {
     var failure = ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, "refused");
     return new PreconditionFailedException(failure, found);
   }
 
-  private static WriteOutcome unmet(Optional<OpResult> result) {
+  private static WriteOutcome concernNotMet(Optional<OpResult> result) {
     var failure = ErrorDetails.of(ErrorCode.CONCERN_NOT_MET, Outcome.APPLIED, "not met");
     return WriteOutcome.of(
         new ConcernNotMetException(failure, 9, List.of(), 3, result, Optional.empty()));

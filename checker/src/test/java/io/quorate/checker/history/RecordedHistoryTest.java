@@ -37,13 +37,13 @@ class RecordedHistoryTest {
           .invoke(OperationKind.WRITE, "a\"é", "1")
           .ok(new Completion(new Version(7, 1), "n1", "3-4", null, null));
       recorder.invoke(OperationKind.WRITE, "b", "2").fail();
-      recorder.invoke(OperationKind.WRITE, "c", "3").info(Completion.NONE.sent(4));
+      recorder.invoke(OperationKind.WRITE, "c", "3").info(Completion.NONE.withAttempts(4));
       recorder
           .invoke(OperationKind.READ, "a\"é", null)
           .ok("1", new Completion(null, "n2", null, "session", 12L));
       recorder
           .invoke(OperationKind.WRITE, "d", "4", new Version(7, 1))
-          .fail(Completion.refused(new Version(0, 2)));
+          .fail(Completion.rejected(new Version(0, 2)));
     }
     var operations = History.read(file()).operations();
     assertEquals(5, operations.size());

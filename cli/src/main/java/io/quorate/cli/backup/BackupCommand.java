@@ -3,10 +3,10 @@ package io.quorate.cli.backup;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code quorate backup}. */
+/** Groups the {@code quorate backup} subcommands. */
 @Command(
     name = "backup",
-    description = "Backups that are proved to restore: make, check, restore, and delete them.",
+    description = "Creates, verifies, restores and prunes backups.",
     subcommands = {
       BackupCreate.class,
       BackupList.class,

@@ -19,34 +19,34 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate backup create}. */
+/** Implements {@code quorate backup create}. */
 @Command(
     name = "create",
     description = {
-      "Copies the state of a node to a place, while the cluster goes on.",
-      "Files that are there from earlier backups are not copied again. The backup counts only"
-          + " after",
-      "it was opened again and its records were found to add up to the digest that the nodes have."
+      "Backs up a node's data to a repository while the cluster stays online.",
+      "Backups are incremental: files that are already in the repository are not copied again. A"
+          + " backup is complete only after it has been reopened and the digest of its records"
+          + " matches the cluster's digest."
     },
     footer = {"", "Example:", "  quorate backup create /mnt/backups"})
 final class BackupCreate extends ClientCommand {
   private static final String REPLICA = "replica";
 
-  @Mixin private RepositoryOptions place = new RepositoryOptions();
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
 
   @Option(
       names = "--from",
       paramLabel = "NODE",
       description =
-          "The node to copy from. Default: replica, the one of the last backup if it is well, since"
-              + " most of its files are there already.")
+          "Node to back up. The default, replica, prefers the replica used for the previous backup"
+              + " if it is healthy, because most of its files are already in the repository.")
   private String from = REPLICA;
 
   @Option(
       names = "--change-key",
       description =
           "Makes the given --key-file, or no encryption, the repository's new setting. Without this"
-              + " option a key mismatch is refused. Existing backups keep their keys.")
+              + " option a key mismatch is rejected. Existing backups keep their keys.")
   private boolean changeKey;
 
   @Option(
@@ -64,9 +64,9 @@ final class BackupCreate extends ClientCommand {
     var status = client.admin().status();
     try (var progress = new BackupProgress(terminal());
         var source = new BackupSource()) {
-      var backups = place.open(progress);
-      var node = node(status, backups);
-      var made =
+      var backups = repository.open(progress);
+      var node = selectNode(status, backups);
+      var result =
           new BackupJob(
                   backups, source, new BackupJob.Options(false, changeKey, (long) maxRate << 20))
               .run(
@@ -75,15 +75,15 @@ final class BackupCreate extends ClientCommand {
                       status.groupId(),
                       node.id(),
                       node.address(),
-                      // With this it has all that was acknowledged until now.
+                      // A backup at the commit index contains every write acknowledged so far.
                       node.servesReads() ? status.commitIndex() : node.appliedIndex()));
       progress.clear();
-      report(made, Duration.ofNanos(System.nanoTime() - startedAt));
-      return ExitCode.DONE;
+      report(result, Duration.ofNanos(System.nanoTime() - startedAt));
+      return ExitCode.OK;
     }
   }
 
-  private NodeStatus node(ClusterStatus status, BackupStore backups) throws Exception {
+  private NodeStatus selectNode(ClusterStatus status, BackupStore backups) throws Exception {
     if (!from.equals(REPLICA)) {
       return status.nodes().stream()
           .filter(node -> node.id().equals(from))
@@ -91,52 +91,52 @@ final class BackupCreate extends ClientCommand {
           .orElseThrow(
               () ->
                   CommandFailure.failed(
-                      "there is no node '%s'; there are %s"
+                      "node '%s' not found; the nodes are %s"
                           .formatted(from, status.nodes().stream().map(NodeStatus::id).toList())));
     }
     var last = backups.list().reversed().stream().findFirst().map(BackupStore.Listed::backup);
-    var before = last.map(BackupManifest::node).orElse("");
+    var previousNode = last.map(BackupManifest::node).orElse("");
     return status.nodes().stream()
         .filter(node -> node.reachable() && node.state().equals("running"))
-        .filter(node -> !node.role().equals("witness")) // which has no data
+        .filter(node -> !node.role().equals("witness")) // a witness stores no data
         .min(
             Comparator.comparing((NodeStatus node) -> node.id().equals(status.leader()))
                 .thenComparing(node -> !node.servesReads())
-                .thenComparing(node -> !node.id().equals(before))
+                .thenComparing(node -> !node.id().equals(previousNode))
                 .thenComparingLong(NodeStatus::lagEntries)
                 .thenComparing(NodeStatus::id))
         .orElseThrow(
             () ->
                 CommandFailure.of(
-                    ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node can be backed up"));
+                    ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node is available to back up"));
   }
 
-  private void report(BackupJob.Made made, Duration took) {
-    var backup = made.backup();
+  private void report(BackupJob.Result result, Duration elapsed) {
+    var backup = result.backup();
     if (output().json()) {
       output()
           .document(
               BackupJson.of(backup)
-                  .add("copied_bytes", made.copiedBytes())
-                  .add("took_ms", took.toMillis()));
+                  .add("copied_bytes", result.copiedBytes())
+                  .add("took_ms", elapsed.toMillis()));
       return;
     }
     output()
         .line(
-            "Backup %s of %s, proved in %s: %s and %s at index %d, digest %s."
+            "Backup %s of %s created and verified in %s: %s and %s at index %d, digest %s."
                 .formatted(
                     backup.id(),
                     backup.node(),
-                    Durations.text(took),
+                    Durations.format(elapsed),
                     Plural.of(backup.keys(), "key"),
                     Plural.of(backup.documents(), "document"),
                     backup.index(),
                     backup.digest()));
     output()
         .line(
-            "%s, of which %s are new there."
+            "Total size %s, of which %s was newly copied."
                 .formatted(
-                    BackupProgress.size(backup.sizeBytes()),
-                    BackupProgress.size(made.copiedBytes())));
+                    BackupProgress.formatSize(backup.sizeBytes()),
+                    BackupProgress.formatSize(result.copiedBytes())));
   }
 }

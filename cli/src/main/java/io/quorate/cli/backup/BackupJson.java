@@ -3,7 +3,7 @@ package io.quorate.cli.backup;
 import io.quorate.json.Json;
 import io.quorate.server.backup.BackupManifest;
 
-/** A backup as scripts see it. */
+/** Converts a backup manifest to its JSON output. */
 final class BackupJson {
   private BackupJson() {}
 

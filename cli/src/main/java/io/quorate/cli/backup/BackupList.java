@@ -13,34 +13,34 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code quorate backup list}. */
+/** Implements {@code quorate backup list}. */
 @Command(
     name = "list",
     description = {
       "Lists the backups in a repository, newest first, and checks that their files exist.",
       "A backup is abandoned if a restore or a forced promotion left it off the current timeline.",
       "Backups from before a key change have the state 'other key' and are not checked.",
-      "Exit code 3 when any other backup cannot be restored."
+      "Exits with 3 if any other backup cannot be restored."
     },
     footer = {"", "Example:", "  quorate backup list /mnt/backups"})
 final class BackupList extends Subcommand {
-  @Mixin private RepositoryOptions place = new RepositoryOptions();
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
 
   @Override
   public Integer call() throws IOException {
-    var all = place.open(ProgressListener.NONE).list().reversed();
+    var all = repository.open(ProgressListener.NONE).list().reversed();
     if (output().json()) {
       output().document(all.stream().map(BackupList::json).toList());
     } else if (all.isEmpty()) {
-      output().note("There is no backup in " + place + ".");
+      output().note("No backups found in " + repository + ".");
     } else {
       var table =
           new Table("ID", "CREATED", "BY", "INDEX", "KEYS", "DOCUMENTS", "SIZE", "FROM", "STATE");
       all.forEach(each -> addRow(table, each));
       output().text(table.toString());
     }
-    var healthy = all.stream().allMatch(each -> each.isWhole() || each.formerKey());
-    return healthy ? ExitCode.DONE : ExitCode.UNHEALTHY;
+    var healthy = all.stream().allMatch(each -> each.isRestorable() || each.formerKey());
+    return healthy ? ExitCode.OK : ExitCode.UNHEALTHY;
   }
 
   private static void addRow(Table table, BackupStore.Listed listed) {
@@ -49,7 +49,7 @@ final class BackupList extends Subcommand {
     var created = entry == null ? "" : entry.time().truncatedTo(ChronoUnit.SECONDS).toString();
     var state = listed.abandoned() ? "abandoned" : "complete";
     var problem = listed.formerKey() ? "other key" : listed.problem();
-    if (!listed.isWhole()) state = (listed.abandoned() ? "abandoned; " : "") + problem;
+    if (!listed.isRestorable()) state = (listed.abandoned() ? "abandoned; " : "") + problem;
     if (backup == null) {
       table.row(listed.id(), created, kind(listed), "", "", "", "", "", state);
       return;
@@ -61,7 +61,7 @@ final class BackupList extends Subcommand {
         backup.index(),
         backup.keys(),
         backup.documents(),
-        BackupProgress.size(backup.sizeBytes()),
+        BackupProgress.formatSize(backup.sizeBytes()),
         backup.node(),
         state);
   }
@@ -79,8 +79,8 @@ final class BackupList extends Subcommand {
         .add("kind", kind(listed))
         .add("user", backup == null ? null : backup.user())
         .add("abandoned", listed.abandoned())
-        .add("complete", listed.isWhole())
+        .add("complete", listed.isRestorable())
         .add("other_key", listed.formerKey())
-        .add("problem", listed.isWhole() ? null : listed.problem());
+        .add("problem", listed.isRestorable() ? null : listed.problem());
   }
 }

@@ -7,46 +7,48 @@ import io.quorate.server.backup.ProgressListener;
 import java.time.Duration;
 import java.util.Locale;
 
-/** What a long backup or restore does, and how long that will still take. */
+/** Shows the current phase of a backup or restore, with the estimated time remaining. */
 public final class BackupProgress implements ProgressListener, AutoCloseable {
   private static final double MIB = 1 << 20;
 
   private final ProgressLine line;
-  private String doing = "";
+  private String currentPhase = "";
   private long total;
-  private long from;
-  private long since;
+  private long doneAtPhaseStart;
+  private long phaseStartNanos;
 
   public BackupProgress(Terminal terminal) {
     line = new ProgressLine(terminal, this::text);
   }
 
   @Override
-  public void at(String what, long done, long of) {
-    if (!what.equals(doing)) {
-      doing = what;
-      from = done;
-      since = System.nanoTime();
+  public void onProgress(String phase, long done, long newTotal) {
+    if (!phase.equals(currentPhase)) {
+      currentPhase = phase;
+      doneAtPhaseStart = done;
+      phaseStartNanos = System.nanoTime();
     }
-    total = of;
+    total = newTotal;
     line.show(done);
   }
 
   private String text(long done) {
-    if (total == 0) return done == 0 ? doing : "%,d %s".formatted(done, doing);
-    var text = "%s: %s of %s".formatted(doing, size(done), size(total));
-    if (done <= from) return text;
-    var left = (double) (System.nanoTime() - since) / (done - from) * (total - done);
+    if (total == 0) return done == 0 ? currentPhase : "%,d %s".formatted(done, currentPhase);
+    var text = "%s: %s of %s".formatted(currentPhase, formatSize(done), formatSize(total));
+    if (done <= doneAtPhaseStart) return text;
+    var remainingNanos =
+        (double) (System.nanoTime() - phaseStartNanos) / (done - doneAtPhaseStart) * (total - done);
     return text
-        + ", %s left".formatted(Durations.text(Duration.ofSeconds((long) (left / 1e9) + 1)));
+        + ", %s left"
+            .formatted(Durations.format(Duration.ofSeconds((long) (remainingNanos / 1e9) + 1)));
   }
 
-  /** As people read it. */
-  static String size(long bytes) {
+  /** Formats a size in MiB. */
+  static String formatSize(long bytes) {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / MIB);
   }
 
-  /** For the result, which takes its place. */
+  /** Erases the progress line so that the result can be printed in its place. */
   void clear() {
     line.close();
   }

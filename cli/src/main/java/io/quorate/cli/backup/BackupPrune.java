@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate backup prune}. */
+/** Implements {@code quorate backup prune}. */
 @Command(
     name = "prune",
     description = {
@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     },
     footer = {"", "Example:", "  quorate backup prune /mnt/backups --keep 7"})
 final class BackupPrune extends Subcommand {
-  @Mixin private RepositoryOptions place = new RepositoryOptions();
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
 
   @Option(
       names = "--keep",
@@ -31,15 +31,16 @@ final class BackupPrune extends Subcommand {
   @Option(
       names = "--unreadable",
       description = {
-        "Also delete older ones that cannot be read, with a former key for example.",
-        "They may be another cluster's."
+        "Also deletes older backups that cannot be read, such as those encrypted with a previous"
+            + " key.",
+        "Such backups may belong to another cluster."
       })
   private boolean unreadable;
 
   @Override
   public Integer call() throws IOException {
-    if (keep < 1) throw usage("--keep is at least 1; found " + keep);
-    var pruned = place.open(ProgressListener.NONE).prune(keep, unreadable);
+    if (keep < 1) throw usage("--keep must be at least 1; found " + keep);
+    var pruned = repository.open(ProgressListener.NONE).prune(keep, unreadable);
     if (output().json()) {
       output()
           .document(
@@ -55,7 +56,7 @@ final class BackupPrune extends Subcommand {
                   .formatted(
                       Plural.of(pruned.backups().size(), "backup"),
                       Plural.of(pruned.files(), "file"),
-                      BackupProgress.size(pruned.bytes())));
+                      BackupProgress.formatSize(pruned.bytes())));
       if (!pruned.unreadable().isEmpty()) {
         output()
             .note(
@@ -63,6 +64,6 @@ final class BackupPrune extends Subcommand {
                     .formatted(String.join(", ", pruned.unreadable())));
       }
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

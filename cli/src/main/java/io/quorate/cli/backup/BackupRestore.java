@@ -19,95 +19,101 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate backup restore}. */
+/** Implements {@code quorate backup restore}. */
 @Command(
     name = "restore",
     description = {
-      "Begins a new cluster with the state of a backup, in the empty data folder of one node.",
-      "Start that node, and the others with empty folders: they join it and copy the state.",
-      "The cluster that the backup is of is not touched. For a cluster on this machine alone see"
-          + " `quorate up --restore`.",
-      "With --in-place the running cluster goes back to one of its own backups instead. Its nodes"
-          + " must see PLACE under the same name."
+      "Restores a backup into a new cluster, or into the running cluster with --in-place.",
+      "By default, restores into the empty data directory of one node. Start that node, then start"
+          + " the other nodes with empty data directories; they join the new cluster and copy its"
+          + " data.",
+      "The original cluster is not affected. To restore into a local cluster, use `quorate up"
+          + " --restore`.",
+      "With --in-place, rolls the running cluster back to one of its own backups. Every node must"
+          + " be able to access REPOSITORY at the same path or URL."
     },
     footer = {
       "",
       "Examples:",
       "  quorate backup restore /mnt/backups --config /etc/quorate/node.yaml",
-      "  quorate backup restore /mnt/backups --in-place --plan   says what would be lost"
+      "  quorate backup restore /mnt/backups --in-place --plan   # show what would be lost"
     })
 final class BackupRestore extends Subcommand {
-  /** For the nodes to go over once they have copied the backup. */
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  /** How long to wait for the nodes to switch to the backup after they have copied it. */
+  private static final Duration IN_PLACE_TIMEOUT = Duration.ofMinutes(10);
 
-  @Mixin private RepositoryOptions place = new RepositoryOptions();
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
 
-  @Mixin private BackupSelector choice = new BackupSelector();
+  @Mixin private BackupSelector selector = new BackupSelector();
 
-  @Option(names = "--config", paramLabel = "FILE", description = "The node's configuration.")
+  @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the node.")
   private @Nullable Path config;
 
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description = "Overrides a key of the file; may be repeated.")
+      description = "Overrides a setting in the configuration file. May be repeated.")
   private Map<String, String> settings = new TreeMap<>();
 
   @Option(
       names = "--plan",
-      description = "Proves the backup, says what would be restored, and changes nothing.")
+      description =
+          "Verifies the backup and shows what would be restored, without changing anything.")
   private boolean plan;
 
   @Option(
       names = "--in-place",
-      description = "Take the running cluster back to the backup. What was written later is lost.")
+      description = "Rolls the running cluster back to the backup. Later writes are lost.")
   private boolean inPlace;
 
   @Option(
       names = "--accept-loss",
-      description = "With --in-place: go on, though later writes are lost.")
+      description = "With --in-place, confirms that writes made after the backup will be lost.")
   private boolean acceptLoss;
 
   @Option(
       names = "--detached",
       description =
-          "For restore tests: does not make the new cluster's timeline the repository's current"
-              + " one.")
+          "Leaves the repository's current timeline unchanged. Use this option for restore tests.")
   private boolean detached;
 
   @Override
   public Integer call() throws IOException {
     if (inPlace && detached) throw usage("--detached cannot be combined with --in-place");
-    return inPlace ? goBack() : begin();
+    return inPlace ? restoreInPlace() : restoreNewCluster();
   }
 
-  private int goBack() throws IOException {
+  private int restoreInPlace() throws IOException {
     try (var client = connect();
         var progress = new BackupProgress(terminal())) {
-      var admin = client.admin().withTimeout(root().timeoutOr(PATIENCE));
-      var restore = new InPlaceRestore(admin, place.absolute(), progress, terminal(), output());
-      var backups = place.open(progress);
-      var backup = restore.choose(backups, choice);
+      var admin = client.admin().withTimeout(root().timeoutOr(IN_PLACE_TIMEOUT));
+      var restore =
+          new InPlaceRestore(admin, repository.absoluteLocation(), progress, terminal(), output());
+      var backups = repository.open(progress);
+      var backup = restore.select(backups, selector);
       if (plan) restore.plan(backups, backup);
       else restore.run(backups, backup, acceptLoss);
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
-  private void record(RestoreJob restore, String groupId) {
+  private void recordRestore(RestoreJob restore, String groupId) {
     try {
       if (restore.recordNewCluster(groupId)) {
         output()
             .note(
                 "This backup is now the latest in %s, and later ones are marked abandoned. If this was only a test, create a backup of the original cluster to undo that, and use --detached next time."
-                    .formatted(place));
+                    .formatted(repository));
       }
     } catch (IOException e) {
-      warnUnrecorded(terminal(), place.toString(), e);
+      warnUnrecorded(terminal(), repository.toString(), e);
     }
   }
 
-  /** Warns in JSON mode too, because the repository's default choice is now wrong. */
+  /**
+   * Warns that a restore could not be recorded in the repository. Prints in JSON mode too, because
+   * the repository may now select the wrong backup by default.
+   */
   static void warnUnrecorded(Terminal terminal, String repository, IOException cause) {
     terminal
         .err()
@@ -116,30 +122,30 @@ final class BackupRestore extends Subcommand {
                 .formatted(repository, cause));
   }
 
-  private int begin() throws IOException {
+  private int restoreNewCluster() throws IOException {
     var node = NodeConfig.load(config, terminal().environment(), settings);
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgress(terminal())) {
-      var backups = place.open(progress);
-      var backup = choice.from(backups, output());
+      var backups = repository.open(progress);
+      var backup = selector.select(backups, output());
       var restore = new RestoreJob(backups, backup);
-      if (plan) restore.plan(node);
+      if (plan) restore.dryRun(node);
       else {
         var groupId = restore.into(List.of(node));
         progress.clear();
-        if (!detached) record(restore, groupId);
+        if (!detached) recordRestore(restore, groupId);
       }
       progress.clear();
-      var took = Duration.ofNanos(System.nanoTime() - startedAt);
-      var folder = node.node().dataDir();
+      var elapsed = Duration.ofNanos(System.nanoTime() - startedAt);
+      var directory = node.node().dataDir();
       if (output().json()) {
         output()
             .document(
                 BackupJson.of(backup)
-                    .add("data_dir", folder.toString())
+                    .add("data_dir", directory.toString())
                     .add("restored", !plan)
-                    .add("took_ms", took.toMillis()));
-        return ExitCode.DONE;
+                    .add("took_ms", elapsed.toMillis()));
+        return ExitCode.OK;
       }
       output()
           .line(
@@ -151,16 +157,16 @@ final class BackupRestore extends Subcommand {
                       backup.index(),
                       Plural.of(backup.keys(), "key"),
                       Plural.of(backup.documents(), "document"),
-                      BackupProgress.size(backup.sizeBytes()),
+                      BackupProgress.formatSize(backup.sizeBytes()),
                       backup.digest()));
       output()
           .line(
               plan
-                  ? "It would go to %s. It is whole; to read and prove it took %s, and a restore takes about as long."
-                      .formatted(folder, Durations.text(took))
-                  : "It is in %s, after %s. Start this node with `%s`, then the others with empty data directories."
-                      .formatted(folder, Durations.text(took), serverCommand()));
-      return ExitCode.DONE;
+                  ? "The target directory is %s. The backup is intact; reading and verifying it took %s, and a restore takes about as long."
+                      .formatted(directory, Durations.format(elapsed))
+                  : "The data was written to %s in %s. Start this node with `%s`, then start the other nodes with empty data directories."
+                      .formatted(directory, Durations.format(elapsed), serverCommand()));
+      return ExitCode.OK;
     }
   }
 

@@ -21,13 +21,13 @@ public final class BackupSelector {
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "The backup with this id, even if it is abandoned.")
+      description = "Selects the backup with this ID, even if it is abandoned.")
   private @Nullable String id;
 
   @Option(
       names = "--index",
       paramLabel = "N",
-      description = "The backup on the current timeline whose last log entry is N.")
+      description = "Selects the backup on the current timeline whose last log entry is N.")
   private @Nullable Long index;
 
   @Option(
@@ -35,8 +35,9 @@ public final class BackupSelector {
       paramLabel = "TIME",
       converter = Time.class,
       description =
-          "The latest backup on the current timeline that was created at or before TIME, such as"
-              + " 2026-12-31T18:00Z or 2026-12-31T19:00:00+01:00. Without a zone, TIME is local.")
+          "Selects the latest backup on the current timeline that was created at or before TIME,"
+              + " such as 2026-12-31T18:00Z or 2026-12-31T19:00:00+01:00. Without a zone, TIME is"
+              + " local.")
   private @Nullable Instant at;
 
   static final class Time implements ITypeConverter<Instant> {
@@ -52,23 +53,27 @@ public final class BackupSelector {
         throw new TypeConversionException(
             "'"
                 + text
-                + "' is not a time: write it as 2026-12-31T18:00Z or 2026-12-31T19:00:00+01:00");
+                + "' is not a valid time; use a format such as 2026-12-31T18:00Z or"
+                + " 2026-12-31T19:00:00+01:00");
       }
     }
   }
 
-  /** Chooses from the timeline that the repository regards as current. */
-  BackupManifest from(BackupStore backups, Output output) throws IOException {
+  /** Selects a backup from the repository's current timeline. */
+  BackupManifest select(BackupStore backups, Output output) throws IOException {
     noteTime(output);
     if (id != null) return backups.newest(toString(), this::matches);
     if (index != null || at != null) return backups.newestOnTimeline(toString(), this::matches);
     return latest(backups, output);
   }
 
-  /** Chooses from the timeline of a running cluster, which is more current than the repository. */
-  BackupManifest from(BackupStore backups, Output output, Predicate<CatalogEntry> onTimeline)
+  /**
+   * Selects a backup from the timeline of a running cluster, which may be more recent than the
+   * timeline recorded in the repository.
+   */
+  BackupManifest select(BackupStore backups, Output output, Predicate<CatalogEntry> onTimeline)
       throws IOException {
-    if (id != null) return from(backups, output);
+    if (id != null) return select(backups, output);
     noteTime(output);
     return backups.newest(
         (index == null && at == null ? "" : this + " on ") + "the timeline of this cluster",
@@ -91,7 +96,10 @@ public final class BackupSelector {
     if (at != null) output.note("Looking for the latest backup created at or before " + at + ".");
   }
 
-  /** Compares whole seconds, because that is how times are displayed. */
+  /**
+   * Returns whether a backup matches the options. Times are compared in whole seconds, because that
+   * is how they are displayed.
+   */
   private boolean matches(CatalogEntry backup) {
     return (id == null || backup.id().equals(id))
         && (index == null || backup.index() == index)

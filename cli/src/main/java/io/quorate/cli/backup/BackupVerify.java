@@ -8,42 +8,43 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code quorate backup verify}. */
+/** Implements {@code quorate backup verify}. */
 @Command(
     name = "verify",
     description = {
-      "Proves again that a backup restores: reads every byte, opens it, adds its records up.",
-      "Exit code 3 when something is damaged or missing; it says which file."
+      "Verifies that a backup can be restored.",
+      "Reads every file, opens the backup, and recomputes the digest of its records.",
+      "Exits with 3 and names the file if one is corrupt or missing."
     },
     footer = {"", "Example:", "  quorate backup verify /mnt/backups"})
 final class BackupVerify extends Subcommand {
-  @Mixin private RepositoryOptions place = new RepositoryOptions();
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
 
-  @Mixin private BackupSelector choice = new BackupSelector();
+  @Mixin private BackupSelector selector = new BackupSelector();
 
   @Override
   public Integer call() throws IOException {
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgress(terminal())) {
-      var backups = place.open(progress);
-      var backup = choice.from(backups, output());
+      var backups = repository.open(progress);
+      var backup = selector.select(backups, output());
       backups.verify(backup);
       progress.clear();
-      var took = Duration.ofNanos(System.nanoTime() - startedAt);
+      var elapsed = Duration.ofNanos(System.nanoTime() - startedAt);
       if (output().json()) {
-        output().document(BackupJson.of(backup).add("took_ms", took.toMillis()));
+        output().document(BackupJson.of(backup).add("took_ms", elapsed.toMillis()));
       } else {
         output()
             .line(
-                "Backup %s is whole: %s read in %s, digest %s at index %d."
+                "Backup %s is intact: %s read in %s, digest %s at index %d."
                     .formatted(
                         backup.id(),
-                        BackupProgress.size(backup.sizeBytes()),
-                        Durations.text(took),
+                        BackupProgress.formatSize(backup.sizeBytes()),
+                        Durations.format(elapsed),
                         backup.digest(),
                         backup.index()));
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 }

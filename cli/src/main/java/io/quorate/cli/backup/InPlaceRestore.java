@@ -21,53 +21,58 @@ import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Takes a running cluster back to one of its backups. */
+/** Rolls a running cluster back to one of its own backups. */
 record InPlaceRestore(
-    Admin admin, String place, BackupProgress progress, Terminal terminal, Output output) {
-  /** The newest that the cluster's present history has, unless another one is chosen. */
-  BackupManifest choose(BackupStore backups, BackupSelector choice) throws IOException {
+    Admin admin, String repository, BackupProgress progress, Terminal terminal, Output output) {
+  /**
+   * Returns the backup that the options select; by default, the newest one on the cluster's current
+   * timeline.
+   */
+  BackupManifest select(BackupStore backups, BackupSelector selector) throws IOException {
     var groupId = admin.status().groupId();
     var backup =
-        choice.from(backups, output, each -> each.groupId().equals(groupId) && isInHistory(each));
+        selector.select(
+            backups, output, entry -> entry.groupId().equals(groupId) && isInHistory(entry));
     if (!backup.groupId().equals(groupId)) {
       throw CommandFailure.refused(
-          "backup %s is of another cluster: restore it into new folders".formatted(backup.id()));
+          "backup %s belongs to another cluster; restore it into new data directories"
+              .formatted(backup.id()));
     }
     return backup;
   }
 
   private boolean isInHistory(CatalogEntry backup) {
     try {
-      var point = new RestorePoint(place, backup.id(), backup.term(), backup.index());
+      var point = new RestorePoint(repository, backup.id(), backup.term(), backup.index());
       return admin.planRestore(point) == backup.index();
-    } catch (UnsafeOperationException unknown) {
+    } catch (UnsafeOperationException e) {
       return false;
     }
   }
 
   private RestorePoint point(BackupManifest backup) {
-    return new RestorePoint(place, backup.id(), backup.term(), backup.index());
+    return new RestorePoint(repository, backup.id(), backup.term(), backup.index());
   }
 
-  /** Reads all of the backup, and says what would happen. */
+  /** Verifies the backup and prints what a restore would do, without changing anything. */
   void plan(BackupStore backups, BackupManifest backup) throws IOException {
     var lost = describe(backup);
     var startedAt = System.nanoTime();
     backups.verify(backup);
     progress.clear();
     output.note(
-        "Each node copies it first, in about %s, while the cluster goes on. Then nobody reads or writes while they go over: some seconds, or longer if much is lost."
-            .formatted(Durations.text(Duration.ofNanos(System.nanoTime() - startedAt))));
+        "Each node first copies the backup, which takes about %s, while the cluster stays online. Reads and writes are then unavailable while the nodes switch over: a few seconds, or longer if many writes are rolled back."
+            .formatted(Durations.format(Duration.ofNanos(System.nanoTime() - startedAt))));
     report(backup, lost, false);
   }
 
-  /** Returns how many entries of the log would be lost. */
+  /** Prints the effect of the restore and returns the number of log entries that would be lost. */
   private long describe(BackupManifest backup) {
     var status = admin.status();
-    var kept = admin.planRestore(point(backup));
-    var lost = Math.max(0, status.commitIndex() - kept);
+    var retainedIndex = admin.planRestore(point(backup));
+    var lost = Math.max(0, status.commitIndex() - retainedIndex);
     output.note(
-        "%s goes back to backup %s of %s, at index %d: %s and %s, %s. %,d later entries of the log are lost; the nodes write down what they changed (quorate rollback list)."
+        "%s will be rolled back to backup %s from %s, at index %d: %s and %s, %s. %,d later log entries will be lost; the nodes save the rolled-back writes (see quorate rollback list)."
             .formatted(
                 status.cluster(),
                 backup.id(),
@@ -75,11 +80,12 @@ record InPlaceRestore(
                 backup.index(),
                 Plural.of(backup.keys(), "key"),
                 Plural.of(backup.documents(), "document"),
-                BackupProgress.size(backup.sizeBytes()),
+                BackupProgress.formatSize(backup.sizeBytes()),
                 lost));
-    if (kept < backup.index()) {
+    if (retainedIndex < backup.index()) {
       output.note(
-          "The cluster has left the history of this backup before, at index %d.".formatted(kept));
+          "The cluster's history already diverged from this backup at index %d."
+              .formatted(retainedIndex));
     }
     return lost;
   }
@@ -87,38 +93,39 @@ record InPlaceRestore(
   void run(BackupStore backups, BackupManifest backup, boolean acceptLoss) {
     var lost = describe(backup);
     if (!acceptLoss) {
-      throw CommandFailure.refused("Nothing has changed. Accept the loss with --accept-loss.");
+      throw CommandFailure.refused(
+          "nothing was changed; to restore and lose the later writes, add --accept-loss");
     }
     try {
-      var restored = admin.restore(point(backup), this::show);
+      var restored = admin.restore(point(backup), this::showProgress);
       progress.clear();
       output.note(restored.message() + ".");
       try {
         new RestoreJob(backups, backup).recordInPlace(restored.epoch());
       } catch (IOException e) {
-        BackupRestore.warnUnrecorded(terminal, place, e);
+        BackupRestore.warnUnrecorded(terminal, repository, e);
       }
       report(backup, lost, true);
     } catch (QuorateException e) {
       progress.clear();
       var failure = CommandFailure.of(e);
       throw e.outcome() == Outcome.UNKNOWN
-          ? failure.within(
+          ? failure.withContext(
               "",
-              "If quorate rollback list names what was written after the backup, the cluster has"
-                  + " gone back. In that case create a backup now, so that the repository follows"
+              "If quorate rollback list shows the writes made after the backup, the restore"
+                  + " succeeded. In that case, create a backup now so that the repository follows"
                   + " the new timeline.")
           : failure;
     }
   }
 
-  private void show(Map<String, ResyncStatus> copies) {
+  private void showProgress(Map<String, ResyncStatus> copies) {
     var running =
         copies.values().stream()
             .filter(copy -> copy.state() == ResyncStatus.State.RUNNING)
             .toList();
     if (!running.isEmpty()) {
-      progress.at(
+      progress.onProgress(
           "copying to " + copies.keySet().stream().sorted().collect(Collectors.joining(", ")),
           running.stream().mapToLong(ResyncStatus::bytesReceived).min().orElse(0),
           running.stream().mapToLong(ResyncStatus::bytesTotal).max().orElse(0));
@@ -133,7 +140,7 @@ record InPlaceRestore(
         });
   }
 
-  /** For scripts; people have been told. */
+  /** Prints the result in JSON mode. In table mode, the preceding notes already describe it. */
   private void report(BackupManifest backup, long lost, boolean restored) {
     if (output.json()) {
       output.document(BackupJson.of(backup).add("lost_entries", lost).add("restored", restored));

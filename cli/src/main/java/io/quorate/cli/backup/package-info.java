@@ -1,4 +1,7 @@
-/** {@code quorate backup}: copies of the whole state that are proved to restore. */
+/**
+ * The {@code quorate backup} commands, which create, list, verify, restore and prune backups. A
+ * backup contains a node's complete state and is verified when it is created.
+ */
 @NullMarked
 package io.quorate.cli.backup;
 

@@ -40,6 +40,6 @@ final class BenchReadOptions {
   }
 
   AsyncKv of(AsyncKv kv) {
-    return kv.withConsistency(consistency()).withPreference(preference());
+    return kv.withConsistency(consistency()).withReadPreference(preference());
   }
 }

@@ -57,7 +57,7 @@ final class BenchRun {
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
       throw CommandFailure.of(failure)
-          .within("while the keys were loaded: ", "Nothing is measured.");
+          .withContext("while the keys were loaded: ", "Nothing is measured.");
     }
   }
 
@@ -90,7 +90,7 @@ final class BenchRun {
 
   private static int exitCode(Report report) {
     return switch (report.ended()) {
-      case DONE -> ExitCode.DONE;
+      case DONE -> ExitCode.OK;
       case INTERRUPTED -> ExitCode.FAILED;
       case UNANSWERED -> ExitCode.UNKNOWN;
     };

@@ -18,6 +18,6 @@ final class BenchWriteOptions {
   }
 
   AsyncKv of(AsyncKv kv) {
-    return kv.withConcern(concern());
+    return kv.withWriteConcern(concern());
   }
 }

@@ -45,7 +45,7 @@ final class Clients implements AutoCloseable {
         .clientName("quorate-bench")
         .maxInFlight(calls)
         .maxInFlightBytes(Math.max(LEAST_BYTES, bytes))
-        .callbacks(Runnable::run)
+        .callbackExecutor(Runnable::run)
         .build();
   }
 

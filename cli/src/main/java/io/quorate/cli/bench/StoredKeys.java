@@ -74,7 +74,7 @@ final class StoredKeys implements AutoCloseable {
     } catch (QuorateException e) {
       // After an interruption there is nobody left to throw to.
       if (interruption.isAsked()) note.accept(e.getMessage() + "; " + REST);
-      else throw CommandFailure.of(e).within("not all keys could be deleted: ", REST);
+      else throw CommandFailure.of(e).withContext("not all keys could be deleted: ", REST);
     }
   }
 

@@ -15,16 +15,19 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate election}: the leader changes that were, each with its cause and its cost. */
+/**
+ * Groups the {@code quorate election} subcommands, which show past leader changes with their cause
+ * and downtime.
+ */
 @Command(
     name = "election",
-    description = "Past changes of leader, with cause and cost.",
+    description = "Shows past leader changes with their cause and downtime.",
     subcommands = ElectionCommand.ListElections.class)
 public final class ElectionCommand extends CommandGroup {
 
   @Command(
       name = "list",
-      description = "Shows the last leader changes, the newest first.",
+      description = "Lists recent leader changes, newest first.",
       footer = {"", "Example:", "  quorate election list --explain"})
   static final class ListElections extends ClientCommand {
     private static final DateTimeFormatter TIME =
@@ -33,14 +36,14 @@ public final class ElectionCommand extends CommandGroup {
     @Option(
         names = "--explain",
         description =
-            "Tells each in sentences: trigger, measured cause, votes, durations, entries in"
-                + " flight.")
+            "Describes each change in detail: trigger, measured cause, votes, durations and"
+                + " in-flight entries.")
     private boolean explain;
 
     @Option(
         names = "--limit",
         paramLabel = "N",
-        description = "Most changes to show (default: all).")
+        description = "Maximum number of changes to show (default: all).")
     private int limit;
 
     @Override
@@ -49,22 +52,22 @@ public final class ElectionCommand extends CommandGroup {
       if (output().json()) {
         output().document(elections.stream().map(ListElections::json).toList());
       } else if (explain) {
-        elections.forEach(election -> output().line(sentence(election)));
+        elections.forEach(election -> output().line(describe(election)));
       } else {
         var table = new Table("TIME", "TERM", "FROM", "TO", "TRIGGER", "CAUSE", "UNAVAILABLE");
         for (var election : elections) {
           table.row(
-              local(election.time()),
+              formatLocalTime(election.time()),
               Terms.formatCell(election.term()),
               Names.orNone(election.from()),
               Names.orNone(election.to()),
               election.trigger(),
               election.cause(),
-              ms(election.unavailableMs()));
+              formatMillis(election.unavailableMs()));
         }
         output().text(table.toString());
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
 
     private static Json.Fields json(Election election) {
@@ -85,34 +88,34 @@ public final class ElectionCommand extends CommandGroup {
           .add("reported", election.reported());
     }
 
-    private static String sentence(Election election) {
+    private static String describe(Election election) {
       return """
-      %s  %s: %s took over from %s. Trigger: %s. Cause: %s.
-          %sDetected after %s, elected after %s%s, no write was possible for %s.
+      %s  %s: %s became leader, replacing %s. Trigger: %s. Cause: %s.
+          %sDetected after %s, elected after %s%s; writes were unavailable for %s.
           In flight: %s; %s.\
       """
           .formatted(
-              local(election.time()),
+              formatLocalTime(election.time()),
               Terms.format(election.term()),
               Names.orNone(election.to()),
               Names.orNone(election.from()),
               election.trigger(),
               election.cause(),
               measured(election),
-              ms(election.detectedMs()),
-              ms(election.electedMs()),
+              formatMillis(election.detectedMs()),
+              formatMillis(election.electedMs()),
               votes(election),
-              ms(election.unavailableMs()),
+              formatMillis(election.unavailableMs()),
               election.inheritedEntries() < 0
-                  ? "what the new leader took over was not counted"
-                  : "the new leader took over and committed "
+                  ? "the entries that the new leader inherited were not counted"
+                  : "the new leader inherited and committed "
                       + election.inheritedEntries()
                       + " log entries",
               election.unknownEntries() < 0
-                  ? "the old one has not said what it left unanswered"
-                  : "the old one told the callers of "
+                  ? "the previous leader has not reported its unacknowledged entries"
+                  : "the previous leader returned an unknown outcome for "
                       + election.unknownEntries()
-                      + " that their outcome is unknown");
+                      + " entries");
     }
 
     private static String votes(Election election) {
@@ -127,15 +130,15 @@ public final class ElectionCommand extends CommandGroup {
       if (election.kind().isEmpty()) {
         return "";
       }
-      String who = election.reported() ? " (the old leader said so itself)" : "";
-      return "Measured: " + election.kind() + who + ". ";
+      String source = election.reported() ? " (reported by the previous leader)" : "";
+      return "Measured: " + election.kind() + source + ". ";
     }
 
-    private static String local(Instant time) {
+    private static String formatLocalTime(Instant time) {
       return TIME.format(time.atZone(ZoneId.systemDefault()));
     }
 
-    private static String ms(long ms) {
+    private static String formatMillis(long ms) {
       return ms < 0 ? "(not measured)" : ms + "ms";
     }
   }

@@ -3,9 +3,9 @@ package io.quorate.cli.cluster;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code quorate leader}: who orders the writes. */
+/** Groups the {@code quorate leader} subcommands. */
 @Command(
     name = "leader",
-    description = "The leader of the cluster.",
+    description = "Shows or changes the cluster's leader.",
     subcommands = {LeaderShow.class, LeaderTransfer.class, LeaderStepDown.class, LeaderElect.class})
 public final class LeaderCommand extends CommandGroup {}

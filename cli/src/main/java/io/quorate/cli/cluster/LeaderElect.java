@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate leader elect}. */
+/** Implements {@code quorate leader elect}. */
 @Command(
     name = "elect",
     description = {
-      "Holds an election now: the named voter is to win it, or else whichever is best placed.",
-      "Nothing changes when the named one leads already. --timeout is 10s by default."
+      "Starts an election in favor of NODE, or of the best candidate if NODE is omitted.",
+      "Does nothing if NODE is already the leader. --timeout defaults to 10s."
     },
     footer = {"", "Example:", "  quorate leader elect n2 --wait"})
 final class LeaderElect extends LeaderSubcommand {

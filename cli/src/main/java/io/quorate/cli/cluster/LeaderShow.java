@@ -8,12 +8,12 @@ import io.quorate.json.Json;
 import io.quorate.text.Terms;
 import picocli.CommandLine.Command;
 
-/** {@code quorate leader show}. */
+/** Implements {@code quorate leader show}. */
 @Command(
     name = "show",
     description =
-        "Shows who leads, whom it followed, and how long its election took. Exit code 3 when nobody"
-            + " leads.",
+        "Shows the leader and its term. JSON output also includes the previous leader and the"
+            + " duration of the election. Exits with 3 if there is no leader.",
     footer = {"", "Example:", "  quorate leader show"})
 final class LeaderShow extends ClientCommand {
   @Override
@@ -37,6 +37,6 @@ final class LeaderShow extends ClientCommand {
     } else {
       output().line(Names.orNone(status.leader()) + ", " + Terms.format(status.term()));
     }
-    return status.leader().isEmpty() ? ExitCode.UNHEALTHY : ExitCode.DONE;
+    return status.leader().isEmpty() ? ExitCode.UNHEALTHY : ExitCode.OK;
   }
 }

@@ -5,11 +5,11 @@ import io.quorate.client.LeaderChange;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 
-/** {@code quorate leader step-down}. */
+/** Implements {@code quorate leader step-down}. */
 @Command(
     name = "step-down",
     description =
-        "Makes the leader hand over to the best placed voter. --timeout is 10s by default.",
+        "Transfers leadership to the best candidate among the voters. --timeout defaults to 10s.",
     footer = {"", "Example:", "  quorate leader step-down --wait"})
 final class LeaderStepDown extends LeaderSubcommand {
   @Override

@@ -13,17 +13,15 @@ import io.quorate.text.Terms;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
-/** A verb after which another node leads. */
+/** Base class for commands that change the leader. */
 abstract class LeaderSubcommand extends ClientCommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
-  private static final long PAUSE_MS = 20;
+  private static final long POLL_INTERVAL_MS = 20;
 
-  @Option(
-      names = "--wait",
-      description = "Returns only when the cluster takes writes under the new leader.")
+  @Option(names = "--wait", description = "Waits until the new leader accepts writes.")
   private boolean wait;
 
-  /** Makes the change. */
+  /** Requests the leader change and returns its result. */
   abstract LeaderChange change(Admin admin, Duration timeout) throws InterruptedException;
 
   @Override
@@ -43,38 +41,39 @@ abstract class LeaderSubcommand extends ClientCommand {
     } else if (change.leader().equals(change.previous()) && change.took().isZero()) {
       output()
           .line(
-              "%s already leads in %s; no election was held"
+              "%s is already the leader in %s; no election was held"
                   .formatted(change.leader(), Terms.format(change.term())));
     } else {
       output()
           .line(
-              "%s leads in %s, after %s, within %d ms"
+              "%s is the leader in %s (previous leader: %s; took %d ms)"
                   .formatted(
                       change.leader(),
                       Terms.format(change.term()),
                       Names.orNone(change.previous()),
                       change.took().toMillis()));
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private static void awaitWritable(
       Admin admin, LeaderChange change, long deadline, Duration timeout)
       throws InterruptedException {
-    while (!writable(admin, change)) {
+    while (!isWritable(admin, change)) {
       if (System.nanoTime() >= deadline) {
         throw CommandFailure.of(
             ExitCode.UNKNOWN,
             "TIMEOUT",
-            "%s was elected in %s, but the cluster takes no writes yet after %s"
-                .formatted(change.leader(), Terms.format(change.term()), Durations.text(timeout)));
+            "%s was elected in %s, but the cluster is still not accepting writes after %s"
+                .formatted(
+                    change.leader(), Terms.format(change.term()), Durations.format(timeout)));
       }
-      Thread.sleep(PAUSE_MS);
+      Thread.sleep(POLL_INTERVAL_MS);
     }
   }
 
-  // A later term counts too: the change has been made, and then another.
-  private static boolean writable(Admin admin, LeaderChange change) {
+  // A later term also counts: the requested change succeeded and another one followed.
+  private static boolean isWritable(Admin admin, LeaderChange change) {
     try {
       var status = admin.status();
       return status.writable() && status.term() >= change.term();

@@ -6,13 +6,13 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate leader transfer}. */
+/** Implements {@code quorate leader transfer}. */
 @Command(
     name = "transfer",
-    description = "Hands leadership to a named voter. --timeout is 10s by default.",
+    description = "Transfers leadership to the given voter. --timeout defaults to 10s.",
     footer = {"", "Example:", "  quorate leader transfer n2 --wait"})
 final class LeaderTransfer extends LeaderSubcommand {
-  @Parameters(paramLabel = "NODE", description = "Node to elect.")
+  @Parameters(paramLabel = "NODE", description = "Voter to transfer leadership to.")
   private String node = "";
 
   @Override

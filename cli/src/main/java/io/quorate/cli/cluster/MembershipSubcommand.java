@@ -8,9 +8,9 @@ import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
 import java.time.Duration;
 
-/** A verb that changes who belongs to the cluster, or as what. */
+/** Base class for commands that change the cluster's membership or a member's role. */
 abstract class MembershipSubcommand extends ClientCommand {
-  // A new node may have to fetch all data first.
+  // A new node may need a full sync before the change can complete.
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   abstract MembershipChange change(Admin admin);
@@ -34,9 +34,9 @@ abstract class MembershipSubcommand extends ClientCommand {
               "voters: %s; learners: %s; took %d ms"
                   .formatted(
                       names(change.voters()), names(change.learners()), change.took().toMillis()));
-      if (change.voters().size() < 3) output().line("No voter may fail now.");
+      if (change.voters().size() < 3) output().line("The cluster cannot tolerate a voter failure.");
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private static String names(java.util.List<String> names) {

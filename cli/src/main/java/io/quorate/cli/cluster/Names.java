@@ -4,7 +4,9 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import org.jspecify.annotations.Nullable;
 
-/** Node names of the client, where empty means none. */
+/**
+ * Formats node names and roles for output. The client library uses an empty name to mean no node.
+ */
 final class Names {
   private Names() {}
 
@@ -12,7 +14,10 @@ final class Names {
     return name.isEmpty() ? null : name;
   }
 
-  /** What the node is, as its cluster calls it. */
+  /**
+   * Returns the node's role, using the terms primary and replica unless the cluster is in consensus
+   * mode.
+   */
   static String role(ClusterStatus cluster, NodeStatus node) {
     if (cluster.mode().equals("consensus")) return node.role();
     return switch (node.role()) {

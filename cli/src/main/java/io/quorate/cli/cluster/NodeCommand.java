@@ -8,10 +8,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate node}: who belongs to the cluster. */
+/** Groups the {@code quorate node} subcommands, which manage cluster membership. */
 @Command(
     name = "node",
-    description = "Members of the cluster.",
+    description = "Manages cluster membership.",
     subcommands = {
       NodeCommand.Add.class,
       NodeCommand.Remove.class,
@@ -25,44 +25,46 @@ public final class NodeCommand extends CommandGroup {
   @Command(
       name = "add",
       description = {
-        "Adds a running, empty node. It learns first, and votes when it has caught up.",
-        "--timeout is 60s by default."
+        "Adds a running node that has an empty data directory.",
+        "The node joins as a learner. Unless --as learner is given, it becomes a voter once it has"
+            + " caught up. --timeout defaults to 60s."
       },
       footer = {"", "Example:", "  quorate node add 10.0.0.4:7400 --as learner"})
   static final class Add extends MembershipSubcommand {
-    /** What a node may be added as. */
-    enum As {
+    /** The roles that {@code --as} accepts. */
+    enum Role {
       VOTER,
       LEARNER
     }
 
-    @Parameters(paramLabel = "ADDRESS", description = "Its gRPC address, HOST:PORT.")
+    @Parameters(paramLabel = "ADDRESS", description = "gRPC address of the node, as HOST:PORT.")
     private String address = "";
 
     @Option(
         names = "--as",
         paramLabel = "voter|learner",
         description = "Role of the node (default: voter).")
-    private As as = As.VOTER;
+    private Role role = Role.VOTER;
 
     @Override
     MembershipChange change(Admin admin) {
-      return admin.addNode(address, as.name().toLowerCase(Locale.ROOT));
+      return admin.addNode(address, role.name().toLowerCase(Locale.ROOT));
     }
   }
 
   @Command(
       name = "remove",
-      description = "Removes a node from the cluster for good. --timeout is 60s by default.",
+      description = "Permanently removes a node from the cluster. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node remove n4"})
   static final class Remove extends MembershipSubcommand {
-    @Parameters(paramLabel = "NODE", description = "The node.")
+    @Parameters(paramLabel = "NODE", description = "Node to remove.")
     private String node = "";
 
     @Option(
         names = "--force",
         description =
-            "Removes the node even if the check refuses, and accepts the loss that it names.")
+            "Removes the node even if the safety check fails, accepting the loss that the check"
+                + " reports.")
     private boolean force;
 
     @Override
@@ -73,10 +75,10 @@ public final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "promote",
-      description = "Gives a learner a vote, when it has caught up. --timeout is 60s by default.",
+      description = "Promotes a learner to voter once it has caught up. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node promote n4"})
   static final class Promote extends MembershipSubcommand {
-    @Parameters(paramLabel = "NODE", description = "The learner.")
+    @Parameters(paramLabel = "NODE", description = "Learner to promote.")
     private String node = "";
 
     @Override
@@ -87,10 +89,10 @@ public final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "demote",
-      description = "Makes a voter a learner. --timeout is 60s by default.",
+      description = "Demotes a voter to learner. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node demote n3"})
   static final class Demote extends MembershipSubcommand {
-    @Parameters(paramLabel = "NODE", description = "The voter.")
+    @Parameters(paramLabel = "NODE", description = "Voter to demote.")
     private String node = "";
 
     @Override
@@ -102,13 +104,14 @@ public final class NodeCommand extends CommandGroup {
   @Command(
       name = "drain",
       description =
-          "Hands the node's leadership over and keeps it from leading, before maintenance.",
+          "Prepares a node for maintenance: transfers leadership away from it and prevents it from"
+              + " becoming leader.",
       footer = {"", "Examples:", "  quorate node drain n1", "  quorate node drain n1 --undo"})
   static final class Drain extends MembershipSubcommand {
-    @Parameters(paramLabel = "NODE", description = "The node.")
+    @Parameters(paramLabel = "NODE", description = "Node to drain.")
     private String node = "";
 
-    @Option(names = "--undo", description = "Lets the node lead again.")
+    @Option(names = "--undo", description = "Allows the node to become leader again.")
     private boolean undo;
 
     @Override

@@ -9,53 +9,53 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate node ok-to-stop}. */
+/** Implements {@code quorate node ok-to-stop}. */
 @Command(
     name = "ok-to-stop",
     description =
-        "Checks whether a node may be stopped now: exit code 0, or 5 and what would be lost or"
-            + " stop.",
+        "Checks whether a node can be stopped safely. Exits with 0 if so; otherwise exits with 5"
+            + " and shows what would be lost or become unavailable.",
     footer = {
       "",
       "Example:",
       "  quorate node ok-to-stop n2 --explain && ssh n2 systemctl stop quorate"
     })
 final class NodeOkToStop extends ClientCommand {
-  @Parameters(paramLabel = "NODE", description = "The node.")
+  @Parameters(paramLabel = "NODE", description = "Node to check.")
   private String node = "";
 
   @Option(
       names = "--explain",
-      description = "Shows the consequences even if the node may be stopped.")
+      description = "Shows the consequences even if the node can be stopped safely.")
   private boolean explain;
 
   @Override
   protected int run(QuorateClient client) {
-    var advice = client.admin().okToStop(node);
+    var result = client.admin().okToStop(node);
     if (output().json()) {
       output()
           .document(
               Json.fields()
                   .add("node", node)
-                  .add("ok", advice.ok())
-                  .add("reason", advice.reason())
-                  .add("consequences", advice.consequences())
-                  .add("failure_tolerance_after", advice.failureToleranceAfter()));
+                  .add("ok", result.ok())
+                  .add("reason", result.reason())
+                  .add("consequences", result.consequences())
+                  .add("failure_tolerance_after", result.failureToleranceAfter()));
     } else {
-      print(advice);
+      print(result);
     }
-    return advice.ok() ? ExitCode.DONE : ExitCode.REFUSED;
+    return result.ok() ? ExitCode.OK : ExitCode.REFUSED;
   }
 
-  private void print(OkToStopResult advice) {
-    var reason = advice.reason().isEmpty() ? "" : ": " + advice.reason();
+  private void print(OkToStopResult result) {
+    var reason = result.reason().isEmpty() ? "" : ": " + result.reason();
     output()
         .line(
-            (advice.ok() ? "yes, " + node + " may be stopped" : "NO, do not stop " + node)
+            (result.ok() ? "yes, " + node + " may be stopped" : "NO, do not stop " + node)
                 + reason);
-    if (explain || !advice.ok()) {
-      advice.consequences().forEach(line -> output().line("  " + line));
-      output().line("  voters that may fail after that: " + advice.failureToleranceAfter());
+    if (explain || !result.ok()) {
+      result.consequences().forEach(line -> output().line("  " + line));
+      output().line("  voter failures tolerated afterward: " + result.failureToleranceAfter());
     }
   }
 }

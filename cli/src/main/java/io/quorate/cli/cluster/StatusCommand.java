@@ -11,14 +11,14 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate status}. */
+/** Implements {@code quorate status}. */
 @Command(
     name = "status",
     description = {
-      "Shows the cluster: who leads, who follows and how far behind, and how many more nodes may"
-          + " fail.",
-      "Asks every endpoint, and reports where their views disagree.",
-      "Exit code 3 when it takes no writes, or when no node answers."
+      "Shows the leader, the role and lag of each node, and how many more failures the cluster can"
+          + " tolerate.",
+      "Queries every endpoint and reports any disagreement between them.",
+      "Exits with 3 if the cluster does not accept writes or no node responds."
     },
     footer = {
       "",
@@ -30,31 +30,31 @@ import picocli.CommandLine.Option;
 public final class StatusCommand extends ClientCommand {
   private static final String CLEAR = "\u001b[H\u001b[2J";
 
-  @Option(names = "--watch", description = "Repeats until interrupted.")
+  @Option(names = "--watch", description = "Refreshes the status until interrupted.")
   private boolean watch;
 
   @Option(
       names = "--interval",
       converter = Durations.class,
       paramLabel = "DURATION",
-      description = "Interval of --watch (default: 1s).")
+      description = "Refresh interval for --watch (default: 1s).")
   private Duration interval = Duration.ofSeconds(1);
 
   @Override
   protected int run(QuorateClient client) throws InterruptedException {
     if (!watch) return show(client);
-    while (!terminal().out().checkError()) { // until interrupted, or nobody reads any more
+    while (!terminal().out().checkError()) { // until interrupted or stdout is closed
       watchOnce(client);
       Thread.sleep(interval);
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private int show(QuorateClient client) {
     try {
       var status = client.admin().statusFromAllEndpoints();
       print(status);
-      return status.writable() ? ExitCode.DONE : ExitCode.UNHEALTHY;
+      return status.writable() ? ExitCode.OK : ExitCode.UNHEALTHY;
     } catch (QuorateException e) {
       throw CommandFailure.of(ExitCode.UNHEALTHY, e);
     }

@@ -6,7 +6,10 @@ import io.quorate.json.Json;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster's status as JSON. Its names are a contract: add, never rename. */
+/**
+ * Converts the cluster status to JSON. Scripts depend on the field names, so fields may be added
+ * but never renamed.
+ */
 final class StatusJson {
   private StatusJson() {}
 
@@ -30,13 +33,13 @@ final class StatusJson {
         .add("nodes", status.nodes().stream().map(node -> node(status, node)).toList());
   }
 
-  private static Json.Fields replication(ClusterStatus.Replication rule) {
+  private static Json.Fields replication(ClusterStatus.Replication replication) {
     return Json.fields()
-        .add("mode", rule.mode())
-        .add("sync_quorum", rule.syncQuorum())
-        .add("members", rule.members())
-        .add("wanted", rule.wanted())
-        .add("auto_failover", rule.autoFailover());
+        .add("mode", replication.mode())
+        .add("sync_quorum", replication.syncQuorum())
+        .add("members", replication.members())
+        .add("wanted", replication.wanted())
+        .add("auto_failover", replication.autoFailover());
   }
 
   private static Json.Fields backup(ClusterStatus.Backup backup) {
@@ -52,7 +55,7 @@ final class StatusJson {
     return Json.fields()
         .add("operations", risk.operations())
         .add("bytes", risk.bytes())
-        .add("age_ms", known(risk.ageMs()));
+        .add("age_ms", nullIfUnknown(risk.ageMs()));
   }
 
   private static Json.Fields node(ClusterStatus cluster, NodeStatus node) {
@@ -66,10 +69,10 @@ final class StatusJson {
         .add("term", node.term())
         .add("applied_index", node.appliedIndex())
         .add("durable_index", node.durableIndex())
-        .add("lag_entries", known(node.lagEntries()))
-        .add("lag_operations", known(node.lagOperations()))
-        .add("lag_bytes", known(node.lagBytes()))
-        .add("lag_ms", known(node.lagMs()))
+        .add("lag_entries", nullIfUnknown(node.lagEntries()))
+        .add("lag_operations", nullIfUnknown(node.lagOperations()))
+        .add("lag_bytes", nullIfUnknown(node.lagBytes()))
+        .add("lag_ms", nullIfUnknown(node.lagMs()))
         .add("version", node.version())
         .add("reason", node.reason())
         .add("node_id", node.nodeId())
@@ -92,14 +95,14 @@ final class StatusJson {
             "clock_offset_ms",
             node.clockOffsetMs().isPresent() ? node.clockOffsetMs().getAsLong() : null)
         .add("replica_state", node.replicaState())
-        .add("last_heard_ms", known(node.lastHeardMs()))
-        .add("catch_up_ms", known(node.catchUpMs()))
-        .add("log_bytes_sent", known(node.logBytesSent()))
-        .add("checkpoint_bytes", known(node.checkpointBytes()))
+        .add("last_heard_ms", nullIfUnknown(node.lastHeardMs()))
+        .add("catch_up_ms", nullIfUnknown(node.catchUpMs()))
+        .add("log_bytes_sent", nullIfUnknown(node.logBytesSent()))
+        .add("checkpoint_bytes", nullIfUnknown(node.checkpointBytes()))
         .add("serves_reads", node.servesReads());
   }
 
-  private static @Nullable Long known(long measured) {
+  private static @Nullable Long nullIfUnknown(long measured) {
     return measured < 0 ? null : measured;
   }
 }

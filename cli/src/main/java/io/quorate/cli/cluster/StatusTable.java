@@ -8,8 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The cluster's status for people: a line that says whether all is well, and the nodes as a tree
- * under the one that leads.
+ * Formats the cluster status as text: a health summary, followed by the nodes as a tree with the
+ * leader at its root.
  *
  * <pre>
  * cluster quorate   consensus, term 3, leader n1, commit 1042
@@ -42,51 +42,53 @@ final class StatusTable {
     return status
         .replication()
         .map(
-            rule ->
+            replication ->
                 "primary-replica "
-                    + rule.mode()
-                    + (rule.autoFailover() ? ", automatic failover" : ""))
+                    + replication.mode()
+                    + (replication.autoFailover() ? ", automatic failover" : ""))
         .orElse(status.mode());
   }
 
   private static String health(ClusterStatus status) {
     if (!status.writable()) return "NOT WRITABLE: " + status.reason();
-    var appointed = status.replication().filter(rule -> !rule.autoFailover());
-    if (appointed.isPresent()) return rule(appointed.get());
+    var manualFailover = status.replication().filter(replication -> !replication.autoFailover());
+    if (manualFailover.isPresent()) return writeQuorum(manualFailover.get());
     return tolerance(status) + syncQuorum(status) + successor(status);
   }
 
   private static String syncQuorum(ClusterStatus status) {
     return status
         .replication()
-        .filter(rule -> rule.mode().equals("sync"))
-        .map(rule -> "; every write on %d members".formatted(rule.members()))
+        .filter(replication -> replication.mode().equals("sync"))
+        .map(replication -> "; every write on %d members".formatted(replication.members()))
         .orElse("");
   }
 
   private static String successor(ClusterStatus status) {
-    return status.successors().isEmpty() ? "" : "; next to lead: " + status.successors().getFirst();
+    return status.successors().isEmpty()
+        ? ""
+        : "; preferred successor: " + status.successors().getFirst();
   }
 
   private static String tolerance(ClusterStatus status) {
     return switch (status.failureTolerance()) {
       case 0 ->
           status.nodes().stream().filter(NodeStatus::voter).count() < 3
-              ? "writable, but nobody would take over: that needs three voters"
+              ? "writable, but failover requires three voters"
               : "writable, but no further voter may fail";
       case 1 -> "writable, 1 more voter may fail";
       default -> "writable, %d more voters may fail".formatted(status.failureTolerance());
     };
   }
 
-  private static String rule(ClusterStatus.Replication rule) {
-    return rule.members() == 1
+  private static String writeQuorum(ClusterStatus.Replication replication) {
+    return replication.members() == 1
         ? "writable, on the primary alone"
-            + (rule.wanted() > 1
-                ? ": replicas have yet to catch up, then a write waits for %d members"
-                    .formatted(rule.wanted())
-                : ": what no replica has yet is lost with it")
-        : "writable, every write on %d members".formatted(rule.members());
+            + (replication.wanted() > 1
+                ? "; once the replicas have caught up, each write waits for %d members"
+                    .formatted(replication.wanted())
+                : "; unreplicated writes are lost if the primary fails")
+        : "writable, every write on %d members".formatted(replication.members());
   }
 
   private static Table nodes(ClusterStatus status) {
@@ -94,25 +96,25 @@ final class StatusTable {
         new Table(
             "NODE", "ROLE", "STATE", "ADDRESS", "TERM", "APPLIED", "DURABLE", "LAG", "VERSION");
     var sorted = sorted(status);
-    var led = !status.leader().isEmpty();
+    var hasLeader = !status.leader().isEmpty();
     for (var node : sorted) {
-      var leads = node.id().equals(status.leader());
+      var isLeader = node.id().equals(status.leader());
       var branch = node.equals(sorted.getLast()) ? "└─ " : "├─ ";
       table.row(
-          led && !leads ? branch + node.id() : node.id(),
+          hasLeader && !isLeader ? branch + node.id() : node.id(),
           Names.role(status, node),
           node.reachable() ? node.state() : "unreachable",
           node.address(),
           Terms.formatCell(node.term()),
           node.appliedIndex(),
           node.durableIndex(),
-          leads ? "-" : lag(node),
+          isLeader ? "-" : lag(node),
           node.version());
     }
     return table;
   }
 
-  // The leader first, then those with a vote.
+  // Sorts the leader first, then the other voters, then the non-voters.
   private static List<NodeStatus> sorted(ClusterStatus status) {
     return status.nodes().stream()
         .sorted(

@@ -1,4 +1,7 @@
-/** Verbs on the cluster itself: its status, who leads it and why, and who belongs to it. */
+/**
+ * Commands that inspect and manage the cluster: status, leadership, election history and
+ * membership.
+ */
 @NullMarked
 package io.quorate.cli.cluster;
 

@@ -8,65 +8,69 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/** How bytes are written as text. */
+/** The encodings used to represent keys and values as text. */
 enum ByteEncoding {
   TEXT("utf-8") {
     @Override
-    Bytes read(String text) {
+    Bytes decode(String text) {
       return Bytes.utf8(text);
     }
 
     @Override
-    String write(Bytes bytes) {
+    String encode(Bytes bytes) {
       return bytes.utf8();
     }
   },
   HEX("hex") {
     @Override
-    Bytes read(String text) {
+    Bytes decode(String text) {
       try {
         return Bytes.of(HexFormat.of().parseHex(text));
       } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException(
-            "'" + text + "' is not hexadecimal, two digits per byte", e);
+            "'" + text + "' is not valid hexadecimal; use two digits per byte", e);
       }
     }
 
     @Override
-    String write(Bytes bytes) {
+    String encode(Bytes bytes) {
       return HexFormat.of().formatHex(bytes.toByteArray());
     }
   },
   BASE64("base64") {
     @Override
-    Bytes read(String text) {
+    Bytes decode(String text) {
       try {
         return Bytes.of(Base64.getDecoder().decode(text));
       } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("'" + text + "' is not base64", e);
+        throw new IllegalArgumentException("'" + text + "' is not valid base64", e);
       }
     }
 
     @Override
-    String write(Bytes bytes) {
+    String encode(Bytes bytes) {
       return Base64.getEncoder().encodeToString(bytes.toByteArray());
     }
   };
 
-  /** As JSON names it. */
-  final String title;
+  /** The name of this encoding in JSON output. */
+  final String jsonName;
 
-  ByteEncoding(String title) {
-    this.title = title;
+  ByteEncoding(String jsonName) {
+    this.jsonName = jsonName;
   }
 
-  /** Throws {@link IllegalArgumentException} when the text is not of this form. */
-  abstract Bytes read(String text);
+  /**
+   * Decodes text into bytes.
+   *
+   * @throws IllegalArgumentException if the text is not valid in this encoding
+   */
+  abstract Bytes decode(String text);
 
-  abstract String write(Bytes bytes);
+  abstract String encode(Bytes bytes);
 
-  /** The text, if the bytes are text. */
-  static Optional<String> text(Bytes bytes) {
+  /** Decodes bytes as UTF-8. Returns empty if they are not valid UTF-8. */
+  static Optional<String> decodeUtf8(Bytes bytes) {
     try {
       var decoder = StandardCharsets.UTF_8.newDecoder();
       return Optional.of(decoder.decode(ByteBuffer.wrap(bytes.toByteArray())).toString());

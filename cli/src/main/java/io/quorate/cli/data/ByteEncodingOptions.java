@@ -7,100 +7,110 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
-/** The options that say how keys and values are written, in arguments and in output. */
+/** The options that select the encoding of keys and values, in both arguments and output. */
 final class ByteEncodingOptions {
-  @ArgGroup private @Nullable ValueForm valueForm;
-  @ArgGroup private @Nullable KeyForm keyForm;
+  @ArgGroup private @Nullable ValueEncodingGroup valueGroup;
+  @ArgGroup private @Nullable KeyEncodingGroup keyGroup;
 
-  static final class ValueForm {
-    @Option(names = "--hex", description = "Values are hexadecimal.")
+  static final class ValueEncodingGroup {
+    @Option(names = "--hex", description = "Reads and prints values as hexadecimal.")
     private boolean hex;
 
-    @Option(names = "--base64", description = "Values are base64.")
+    @Option(names = "--base64", description = "Reads and prints values as base64.")
     private boolean base64;
 
-    ByteEncoding form() {
+    ByteEncoding encoding() {
       return base64 ? ByteEncoding.BASE64 : hex ? ByteEncoding.HEX : ByteEncoding.TEXT;
     }
   }
 
-  static final class KeyForm {
-    @Option(names = "--key-hex", description = "Keys are hexadecimal.")
+  static final class KeyEncodingGroup {
+    @Option(names = "--key-hex", description = "Reads and prints keys as hexadecimal.")
     private boolean hex;
 
-    @Option(names = "--key-base64", description = "Keys are base64.")
+    @Option(names = "--key-base64", description = "Reads and prints keys as base64.")
     private boolean base64;
 
-    ByteEncoding form() {
+    ByteEncoding encoding() {
       return base64 ? ByteEncoding.BASE64 : hex ? ByteEncoding.HEX : ByteEncoding.TEXT;
     }
   }
 
-  ByteEncoding ofValues() {
-    return valueForm == null ? ByteEncoding.TEXT : valueForm.form();
+  ByteEncoding valueEncoding() {
+    return valueGroup == null ? ByteEncoding.TEXT : valueGroup.encoding();
   }
 
-  ByteEncoding ofKeys() {
-    return keyForm == null ? ByteEncoding.TEXT : keyForm.form();
+  ByteEncoding keyEncoding() {
+    return keyGroup == null ? ByteEncoding.TEXT : keyGroup.encoding();
   }
 
   Bytes key(String text) {
-    return ofKeys().read(text);
+    return keyEncoding().decode(text);
   }
 
   Bytes value(String text) {
-    return ofValues().read(text);
+    return valueEncoding().decode(text);
   }
 
-  /** {@code key<tab>value} in which neither contains a tab or a line end. */
+  /**
+   * Formats a pair as {@code key<tab>value}, encoded so that neither part contains a tab or a line
+   * break.
+   */
   String line(KeyValue kv) {
-    return cell(ofKeys(), kv.key()) + "\t" + cell(ofValues(), kv.value());
+    return cell(keyEncoding(), kv.key()) + "\t" + cell(valueEncoding(), kv.value());
   }
 
   String keyLine(Bytes key) {
-    return cell(ofKeys(), key);
+    return cell(keyEncoding(), key);
   }
 
   String valueLine(Bytes value) {
-    return cell(ofValues(), value);
+    return cell(valueEncoding(), value);
   }
 
-  private static String cell(ByteEncoding form, Bytes bytes) {
-    return form == ByteEncoding.TEXT ? TsvText.escape(bytes) : form.write(bytes);
+  private static String cell(ByteEncoding encoding, Bytes bytes) {
+    return encoding == ByteEncoding.TEXT ? TsvText.escape(bytes) : encoding.encode(bytes);
   }
 
-  /** {@code "key"}, or {@code "key_base64"} when it is not text, or the form that was asked for. */
+  /**
+   * Adds the key as {@code "key"}, or as {@code "key_hex"} or {@code "key_base64"} if that encoding
+   * was requested. A key that is not valid UTF-8 defaults to base64.
+   */
   Json.Fields addKey(Json.Fields fields, Bytes key) {
-    add(fields, "key", ofKeys(), key);
+    add(fields, "key", keyEncoding(), key);
     return fields;
   }
 
-  /** {@code "value"} as above, and {@code "encoding"}. */
+  /**
+   * Adds the value, named in the same way as in {@link #addKey}, and an {@code "encoding"} field.
+   */
   Json.Fields addValue(Json.Fields fields, Bytes value) {
-    return fields.add("encoding", add(fields, "value", ofValues(), value).title);
+    return fields.add("encoding", add(fields, "value", valueEncoding(), value).jsonName);
   }
 
   private static ByteEncoding add(
-      Json.Fields fields, String name, ByteEncoding asked, Bytes bytes) {
+      Json.Fields fields, String name, ByteEncoding requested, Bytes bytes) {
     var text =
-        asked == ByteEncoding.TEXT ? ByteEncoding.text(bytes) : java.util.Optional.<String>empty();
+        requested == ByteEncoding.TEXT
+            ? ByteEncoding.decodeUtf8(bytes)
+            : java.util.Optional.<String>empty();
     if (text.isPresent()) {
       fields.add(name, text.get());
       return ByteEncoding.TEXT;
     }
-    var form = asked == ByteEncoding.TEXT ? ByteEncoding.BASE64 : asked;
-    fields.add(name + "_" + form.title, form.write(bytes));
-    return form;
+    var encoding = requested == ByteEncoding.TEXT ? ByteEncoding.BASE64 : requested;
+    fields.add(name + "_" + encoding.jsonName, encoding.encode(bytes));
+    return encoding;
   }
 
-  /** A whole record. */
+  /** Returns a key-value pair as JSON, including its version, indexes and lease. */
   Json.Fields record(KeyValue kv, boolean keysOnly) {
     var fields = addKey(Json.fields(), kv.key());
     if (!keysOnly) addValue(fields, kv.value());
-    return addPosition(fields, kv);
+    return addMetadata(fields, kv);
   }
 
-  static Json.Fields addPosition(Json.Fields fields, KeyValue kv) {
+  static Json.Fields addMetadata(Json.Fields fields, KeyValue kv) {
     return fields
         .add("version", kv.version())
         .add("create_index", kv.createIndex())

@@ -122,7 +122,7 @@ final class CheckedSource implements DocumentSource {
   private CommandFailure invalid(Document document, String problem) {
     var message = "%s: document \"%s\" %s".formatted(position(), document.id(), problem);
     return CommandFailure.of(ExitCode.USAGE, "USAGE", message)
-        .within("", "To leave this document out, continue with --skip %d.".formatted(consumed));
+        .withContext("", "To skip this document, rerun with --skip %d.".formatted(consumed));
   }
 
   @Override

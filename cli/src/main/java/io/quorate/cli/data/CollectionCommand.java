@@ -17,10 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate collection}. */
+/** Groups the {@code quorate collection} subcommands. */
 @Command(
     name = "collection",
-    description = "Collections of documents.",
+    description = "Manages document collections.",
     subcommands = {
       CollectionCommand.Create.class,
       CollectionCommand.ListAll.class,
@@ -40,31 +40,33 @@ public final class CollectionCommand extends CommandGroup {
         "  quorate collection create settings"
       })
   static final class Create extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "Letters, digits, _ - and .")
+    @Parameters(
+        paramLabel = "NAME",
+        description = "Collection name. May contain letters, digits, '_', '-' and '.'.")
     private String name = "";
 
     @Option(
         names = "--dimension",
         paramLabel = "D",
-        description = "Of the documents' vectors, 1 to 4096 (default: no vectors).")
+        description = "Number of vector dimensions, 1 to 4096 (default: no vectors).")
     private int dimension;
 
     @Option(
         names = "--metric",
         paramLabel = "cosine|dot|euclidean",
-        description = "How near two vectors are (default: cosine).")
+        description = "Distance metric for vector search (default: cosine).")
     private DistanceMetric metric = DistanceMetric.COSINE;
 
     @Option(
         names = "--index",
         paramLabel = "FIELD",
-        description = "Metadata field that many filters ask for. May be repeated.")
+        description = "Metadata field to index for faster filtering. May be repeated.")
     private List<String> indexes = new ArrayList<>();
 
     @Option(
         names = "--text",
         paramLabel = "FIELD",
-        description = "Metadata field whose words are searched for. May be repeated.")
+        description = "Metadata field to index for full-text search. May be repeated.")
     private List<String> texts = new ArrayList<>();
 
     @Option(
@@ -78,13 +80,13 @@ public final class CollectionCommand extends CommandGroup {
       var options = new CollectionOptions(dimension, metric, indexes, texts);
       print(
           output(), ifNotExists ? collection.createIfAbsent(options) : collection.create(options));
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "list",
-      description = "Shows the collections.",
+      description = "Lists the collections.",
       footer = {"", "Example:", "  quorate collection list"})
   static final class ListAll extends ClientCommand {
     @Override
@@ -95,26 +97,27 @@ public final class CollectionCommand extends CommandGroup {
       } else {
         var table = new Table("COLLECTION", "DOCUMENTS", "DIMENSION", "METRIC", "INDEXES", "TEXT");
         all.forEach(
-            each ->
+            info ->
                 table.row(
-                    each.name(),
-                    each.documents(),
-                    each.options().dimension() == 0 ? "-" : each.options().dimension(),
-                    each.options().dimension() == 0 ? "-" : metric(each),
-                    String.join(", ", each.options().indexes()),
-                    String.join(", ", each.options().texts())));
+                    info.name(),
+                    info.documents(),
+                    info.options().dimension() == 0 ? "-" : info.options().dimension(),
+                    info.options().dimension() == 0 ? "-" : metric(info),
+                    String.join(", ", info.options().indexes()),
+                    String.join(", ", info.options().textFields())));
         output().text(table.toString());
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "describe",
-      description = "Shows a collection. Exit code 1 when there is none of that name.",
+      description =
+          "Shows a collection's options and size. Exits with 1 if the collection does not exist.",
       footer = {"", "Example:", "  quorate collection describe articles -o json"})
   static final class Describe extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "The collection.")
+    @Parameters(paramLabel = "NAME", description = "Collection name.")
     private String name = "";
 
     @Override
@@ -122,8 +125,8 @@ public final class CollectionCommand extends CommandGroup {
       var found = client.collection(name).describe();
       found.ifPresentOrElse(
           collection -> print(output(), collection),
-          () -> output().note("quorate: there is no collection " + name));
-      return found.isPresent() ? ExitCode.DONE : ExitCode.FAILED;
+          () -> output().note("quorate: collection " + name + " does not exist"));
+      return found.isPresent() ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
@@ -132,22 +135,22 @@ public final class CollectionCommand extends CommandGroup {
       description = "Deletes a collection and all its documents.",
       footer = {"", "Example:", "  quorate collection drop articles --yes"})
   static final class Drop extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "The collection.")
+    @Parameters(paramLabel = "NAME", description = "Collection name.")
     private String name = "";
 
-    @Option(names = "--yes", description = "Does not ask.")
+    @Option(names = "--yes", description = "Skips the confirmation prompt.")
     private boolean yes;
 
     @Override
     protected int run(QuorateClient client) throws IOException {
       var documents = client.collection(name).describe().map(CollectionInfo::documents).orElse(0L);
       if (documents > 0 && !yes) {
-        Confirmation.ask(terminal(), "This deletes %,d documents.".formatted(documents));
+        Confirmation.require(terminal(), "This deletes %,d documents.".formatted(documents));
       }
       var dropped = client.collection(name).drop();
       if (output().json()) output().document(DocumentParser.json(dropped));
       else output().line("%s dropped, %,d documents".formatted(name, dropped.documents()));
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
@@ -172,20 +175,22 @@ public final class CollectionCommand extends CommandGroup {
                 options.indexes().isEmpty()
                     ? ""
                     : ", indexes on " + String.join(", ", options.indexes()),
-                options.texts().isEmpty()
+                options.textFields().isEmpty()
                     ? ""
                     : ", text in %s (analyzer %d)"
-                        .formatted(String.join(", ", options.texts()), collection.analyzer())));
+                        .formatted(
+                            String.join(", ", options.textFields()), collection.analyzer())));
     for (var index : collection.indexing()) {
       if (index.documents() < collection.documents()) {
         output.line(
-            "%s: %,d documents are indexed on the node that answers%s"
+            "%s: %,d documents are indexed on the responding node%s"
                 .formatted(
                     index.content(),
                     index.documents(),
                     index.remaining().isZero()
                         ? ""
-                        : ", all in some %,d s".formatted(1 + index.remaining().toSeconds())));
+                        : ", complete in about %,d s"
+                            .formatted(1 + index.remaining().toSeconds())));
       }
     }
   }

@@ -7,20 +7,24 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** Asks somebody at the terminal before data is lost. */
+/** Prompts the user for confirmation before a destructive operation. */
 final class Confirmation {
   private Confirmation() {}
 
-  /** Returns after "yes"; anything else, and nobody there to ask, is a refusal. */
-  static void ask(Terminal terminal, String consequence) throws IOException {
-    if (!terminal.interactive()) throw refused(consequence + " Add --yes if you mean it.");
-    terminal.err().print(consequence + " Type yes to go on: ");
+  /**
+   * Returns normally if the user types "yes".
+   *
+   * @throws CommandFailure if the user types anything else or the terminal is not interactive
+   */
+  static void require(Terminal terminal, String consequence) throws IOException {
+    if (!terminal.interactive()) throw refused(consequence + " Add --yes to confirm.");
+    terminal.err().print(consequence + " Type yes to continue: ");
     terminal.err().flush();
-    if (!line(terminal).strip().equals("yes")) throw refused("nothing was deleted");
+    if (!readLine(terminal).strip().equals("yes")) throw refused("nothing was deleted");
   }
 
-  // Byte by byte: what follows the line is for others.
-  private static String line(Terminal terminal) throws IOException {
+  // Reads byte by byte, so that the input after this line remains available to later commands.
+  private static String readLine(Terminal terminal) throws IOException {
     var line = new ByteArrayOutputStream();
     for (var next = terminal.in().read(); next >= 0 && next != '\n'; next = terminal.in().read())
       line.write(next);

@@ -7,7 +7,10 @@ import java.util.function.Function;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The client's words as option values; its messages already name what is valid. */
+/**
+ * Picocli converters for client types. They pass on the client's error messages, which already list
+ * the valid values.
+ */
 final class Converters {
   private Converters() {}
 

@@ -4,7 +4,7 @@ import io.quorate.cli.output.Output;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.json.Json;
 
-/** How a deleted range is shown. */
+/** Prints the result of a range delete. */
 final class DeletedRange {
   private DeletedRange() {}
 

@@ -33,10 +33,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate doc}. */
+/** Groups the {@code quorate doc} subcommands. */
 @Command(
     name = "doc",
-    description = "Documents: metadata and vectors.",
+    description = "Reads, writes and searches documents.",
     subcommands = {
       DocCommand.Insert.class,
       DocCommand.Upsert.class,
@@ -48,72 +48,82 @@ import picocli.CommandLine.Parameters;
       DocImport.class
     })
 public final class DocCommand extends CommandGroup {
-  private static final ByteEncodingOptions FORMS = new ByteEncodingOptions();
+  private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
 
-  /** The vector that an option gives. */
+  /** The options that supply a vector: inline, from a file, or by embedding text. */
   static final class VectorOption {
-    @Option(names = "--vector", paramLabel = "JSON", description = "Numbers: '[0.5, -1, 0]'.")
+    @Option(
+        names = "--vector",
+        paramLabel = "JSON",
+        description = "Vector as a JSON array, such as '[0.5, -1, 0]'.")
     private @Nullable String vector;
 
-    @Option(names = "--vector-file", paramLabel = "FILE", description = "Takes them from a file.")
+    @Option(
+        names = "--vector-file",
+        paramLabel = "FILE",
+        description = "Reads the vector from a JSON file.")
     private @Nullable Path file;
 
     @Option(
         names = "--embed",
         paramLabel = "TEXT",
-        description = "Makes them of a text, by how it is spelt, or by an --embedder.")
+        description =
+            "Computes the vector from TEXT, using --embedder or else a built-in embedder that"
+                + " considers only spelling.")
     private @Nullable String text;
 
     @Option(
         names = "--embedder",
         paramLabel = "URL",
-        description = "Asked for vectors as OpenAI's /v1/embeddings is.")
+        description = "Embedding endpoint compatible with OpenAI's /v1/embeddings.")
     private @Nullable URI embedder;
 
-    @Option(names = "--model", paramLabel = "NAME", description = "That the embedder shall use.")
+    @Option(
+        names = "--model",
+        paramLabel = "NAME",
+        description = "Model to request from --embedder.")
     private String model = "";
 
-    float @Nullable [] get(DocumentCollection of) throws IOException {
+    float @Nullable [] get(DocumentCollection collection) throws IOException {
       if (Stream.of(vector, file, text).filter(Objects::nonNull).count() > 1) {
         throw CommandFailure.of(
             ExitCode.USAGE, "USAGE", "--vector, --vector-file and --embed are mutually exclusive");
       }
       if (file != null) return DocumentParser.vector(Files.readString(file));
-      if (text != null) return embedder(of).embed(text);
+      if (text != null) return embedder(collection).embed(text);
       return vector == null ? null : DocumentParser.vector(vector);
     }
 
-    private Embedder embedder(DocumentCollection of) {
+    private Embedder embedder(DocumentCollection collection) {
       if (embedder != null) {
         var key = System.getenv("QUORATE_EMBEDDER_KEY");
         return Embedder.http(
             embedder, model, key == null ? Map.of() : Map.of("Authorization", "Bearer " + key));
       }
-      var found = of.describe();
-      return Embedder.spelling(
-          found.map(each -> Math.max(1, each.options().dimension())).orElse(1));
+      var found = collection.describe();
+      return Embedder.hashing(found.map(each -> Math.max(1, each.options().dimension())).orElse(1));
     }
   }
 
-  /** Writes one document. */
+  /** Base class for commands that write one document. */
   abstract static class Write extends ClientCommand {
-    @Parameters(index = "0", paramLabel = "COLLECTION", description = "Its collection.")
+    @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
-    @Parameters(index = "1", paramLabel = "ID", description = "Its id.")
+    @Parameters(index = "1", paramLabel = "ID", description = "Document ID.")
     private String id = "";
 
     @Option(
         names = "--metadata",
         paramLabel = "JSON",
-        description = "Its fields: '{\"lang\": \"en\"}'.")
+        description = "Metadata as a JSON object, such as '{\"lang\": \"en\"}'.")
     private String metadata = "{}";
 
     @Mixin private VectorOption vector = new VectorOption();
     @Mixin private WriteOptions write = new WriteOptions();
 
     abstract WriteDocumentsResult write(
-        DocumentCollection in, Document document, boolean vectorSpecified);
+        DocumentCollection target, Document document, boolean vectorSpecified);
 
     @Override
     protected int run(QuorateClient client) throws IOException {
@@ -122,8 +132,10 @@ public final class DocCommand extends CommandGroup {
           Document.of(
               id, numbers == null ? new float[0] : numbers, DocumentParser.metadata(metadata));
       print(
-          output(), id, write(write.of(client.collection(collection)), document, numbers != null));
-      return ExitCode.DONE;
+          output(),
+          id,
+          write(write.applyTo(client.collection(collection)), document, numbers != null));
+      return ExitCode.OK;
     }
   }
 
@@ -138,7 +150,7 @@ public final class DocCommand extends CommandGroup {
 
   @Command(
       name = "insert",
-      description = "Writes a new document. Fails when there is one with this id.",
+      description = "Inserts a document. Fails if a document with the same ID exists.",
       footer = {
         "",
         "Example:",
@@ -146,15 +158,16 @@ public final class DocCommand extends CommandGroup {
       })
   static final class Insert extends Write {
     @Override
-    WriteDocumentsResult write(DocumentCollection in, Document document, boolean vectorSpecified) {
-      return in.insert(document);
+    WriteDocumentsResult write(
+        DocumentCollection target, Document document, boolean vectorSpecified) {
+      return target.insert(document);
     }
   }
 
   @Command(
       name = "upsert",
       description = {
-        "Creates or replaces a whole document.",
+        "Creates or replaces an entire document.",
         "If the stored document has a vector, a vector is required; --vector '[]' removes it."
       },
       footer = {
@@ -164,16 +177,17 @@ public final class DocCommand extends CommandGroup {
       })
   static final class Upsert extends Write {
     @Override
-    WriteDocumentsResult write(DocumentCollection in, Document document, boolean vectorSpecified) {
+    WriteDocumentsResult write(
+        DocumentCollection target, Document document, boolean vectorSpecified) {
       if (!vectorSpecified
-          && in.get(document.id()).filter(stored -> stored.vector().length > 0).isPresent()) {
+          && target.get(document.id()).filter(stored -> stored.vector().length > 0).isPresent()) {
         throw CommandFailure.of(
             ExitCode.REFUSED,
             "REFUSED",
             "document \"%s\" has a vector that this upsert would erase; use `quorate doc update` to change only metadata, or pass --vector ('[]' removes it)"
                 .formatted(document.id()));
       }
-      return in.upsert(document);
+      return target.upsert(document);
     }
   }
 
@@ -186,10 +200,10 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc update articles a1 --metadata '{\"clicks\": 1}' --remove draft"
       })
   static final class Update extends ClientCommand {
-    @Parameters(index = "0", paramLabel = "COLLECTION", description = "The collection.")
+    @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
-    @Parameters(index = "1", paramLabel = "ID", description = "The document's ID.")
+    @Parameters(index = "1", paramLabel = "ID", description = "Document ID.")
     private String id = "";
 
     @Option(names = "--metadata", paramLabel = "JSON", description = "Fields to add or overwrite.")
@@ -207,37 +221,40 @@ public final class DocCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var set = DocumentParser.metadata(metadata);
       if (set.isEmpty() && remove.isEmpty()) throw usage("specify --metadata or --remove");
-      print(output(), id, write.of(client.collection(collection)).updateMetadata(id, set, remove));
-      return ExitCode.DONE;
+      print(
+          output(),
+          id,
+          write.applyTo(client.collection(collection)).updateMetadata(id, set, remove));
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "get",
-      description = "Shows a document, JSON. Exit code 1 when there is none.",
+      description = "Prints a document as JSON. Exits with 1 if the document does not exist.",
       footer = {"", "Example:", "  quorate doc get articles a1"})
   static final class Get extends ClientCommand {
-    @Parameters(index = "0", paramLabel = "COLLECTION", description = "Its collection.")
+    @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
-    @Parameters(index = "1", paramLabel = "ID", description = "Its id.")
+    @Parameters(index = "1", paramLabel = "ID", description = "Document ID.")
     private String id = "";
 
     @Mixin private ReadOptions read = new ReadOptions();
 
     @Override
     protected int run(QuorateClient client) {
-      var found = read.of(client.collection(collection)).get(id);
+      var found = read.applyTo(client.collection(collection)).get(id);
       found.ifPresentOrElse(
           document -> output().document(DocumentParser.json(document)),
-          () -> output().note("quorate: there is no document " + id + " in " + collection));
-      return found.isPresent() ? ExitCode.DONE : ExitCode.FAILED;
+          () -> output().note("quorate: document " + id + " not found in " + collection));
+      return found.isPresent() ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
   @Command(
       name = "delete",
-      description = "Deletes documents by id, or all that match a filter.",
+      description = "Deletes documents by ID or by filter.",
       footer = {
         "",
         "Examples:",
@@ -245,16 +262,19 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc delete articles --filter '{\"year\": {\"$lt\": 2000}}'"
       })
   static final class Delete extends ClientCommand {
-    @Parameters(index = "0", paramLabel = "COLLECTION", description = "Their collection.")
+    @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
-    @Parameters(index = "1..*", paramLabel = "ID", description = "Their ids.")
+    @Parameters(index = "1..*", paramLabel = "ID", description = "IDs of the documents to delete.")
     private List<String> ids = new ArrayList<>();
 
-    @Option(names = "--filter", paramLabel = "JSON", description = "Instead of ids.")
+    @Option(
+        names = "--filter",
+        paramLabel = "JSON",
+        description = "Deletes the documents that match this filter.")
     private @Nullable String filter;
 
-    @Option(names = "--all", description = "Deletes every document, and keeps the collection.")
+    @Option(names = "--all", description = "Deletes every document but keeps the collection.")
     private boolean all;
 
     @Mixin private WriteOptions write = new WriteOptions();
@@ -264,11 +284,11 @@ public final class DocCommand extends CommandGroup {
       if ((ids.isEmpty() ? 0 : 1) + (filter == null ? 0 : 1) + (all ? 1 : 0) != 1) {
         throw usage("specify exactly one of: document IDs, --filter, --all");
       }
-      var which = filter == null ? Filter.all() : DocumentParser.filter(filter);
-      var from = write.of(client.collection(collection));
+      var predicate = filter == null ? Filter.all() : DocumentParser.filter(filter);
+      var target = write.applyTo(client.collection(collection));
       DeleteDocumentsResult deleted;
       try {
-        deleted = ids.isEmpty() ? from.deleteWhere(which) : from.deleteAll(ids);
+        deleted = ids.isEmpty() ? target.deleteWhere(predicate) : target.deleteAll(ids);
       } catch (IllegalArgumentException e) {
         throw usage(String.valueOf(e.getMessage()).replace("Filter.all()", "--all"));
       }
@@ -277,16 +297,16 @@ public final class DocCommand extends CommandGroup {
       } else {
         output().line("%,d documents deleted".formatted(deleted.deleted()));
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "query",
       description = {
-        "Shows documents that match a filter. $eq $ne $in $nin $gt $gte $lt $lte $exists $all ask a"
-            + " field;",
-        "$and $or $not join filters."
+        "Lists the documents that match a filter.",
+        "Field operators: $eq $ne $in $nin $gt $gte $lt $lte $exists $all.",
+        "Logical operators: $and $or $not."
       },
       footer = {
         "",
@@ -295,61 +315,69 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc query articles --order-by year --descending --limit 10 -o json"
       })
   static final class Query extends ClientCommand {
-    @Parameters(paramLabel = "COLLECTION", description = "Their collection.")
+    @Parameters(paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
-    @Option(names = "--filter", paramLabel = "JSON", description = "Which (default: all).")
+    @Option(
+        names = "--filter",
+        paramLabel = "JSON",
+        description = "Metadata filter (default: all documents).")
     private @Nullable String filter;
 
     @Option(
         names = "--order-by",
         paramLabel = "FIELD",
-        description = "Metadata field (default: their ids).")
+        description = "Metadata field to sort by (default: document ID).")
     private String orderBy = "";
 
-    @Option(names = "--descending", description = "The highest first.")
+    @Option(names = "--descending", description = "Sorts in descending order.")
     private boolean descending;
 
     @Option(
         names = "--limit",
         paramLabel = "N",
-        description = "Most documents, 1 to 1000 (default: 100); then a page token leads on.")
+        description =
+            "Maximum number of documents, 1 to 1000 (default: 100). Prints a page token if more"
+                + " remain.")
     private int limit = 100;
 
-    @Option(names = "--page", paramLabel = "TOKEN", description = "Continues an earlier query.")
+    @Option(
+        names = "--page",
+        paramLabel = "TOKEN",
+        description = "Continues a previous query from its page token.")
     private String page = "";
 
-    @Option(names = "--vectors", description = "Shows their vectors, too.")
+    @Option(names = "--vectors", description = "Includes vectors in the output.")
     private boolean vectors;
 
     @Mixin private ReadOptions read = new ReadOptions();
 
     @Override
     protected int run(QuorateClient client) {
-      var which = filter == null ? Filter.all() : DocumentParser.filter(filter);
+      var predicate = filter == null ? Filter.all() : DocumentParser.filter(filter);
       var found =
-          read.of(client.collection(collection))
-              .query(new DocumentQuery(which, orderBy, descending, limit, page, vectors));
+          read.applyTo(client.collection(collection))
+              .query(new DocumentQuery(predicate, orderBy, descending, limit, page, vectors));
       if (output().json()) {
         output()
             .document(
                 Json.fields()
                     .add("documents", found.documents().stream().map(DocumentParser::json).toList())
                     .add("next_page", found.next().orElse(null))
-                    .add("evidence", ResponseHeaderJson.of(found.evidence())));
+                    .add("evidence", ResponseHeaderJson.of(found.header())));
       } else {
         found.documents().forEach(document -> output().document(DocumentParser.json(document)));
         found.next().ifPresent(token -> output().note("more: --page " + token));
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "search",
       description = {
-        "Shows the documents that are nearest to a vector, have some words, or both: then their",
-        "ranks in both lists count."
+        "Searches documents by vector similarity, by full-text search, or both.",
+        "With both a vector and --text, the two rankings are combined."
       },
       footer = {
         "",
@@ -358,42 +386,51 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc search pages --text 'leader \"step down\"'"
       })
   static final class Search extends ClientCommand {
-    /** Characters of metadata that are shown; {@code doc get} shows all. */
-    private static final int LINE = 200;
+    /**
+     * The maximum number of metadata characters shown per hit. {@code doc get} shows the full
+     * metadata.
+     */
+    private static final int MAX_METADATA_CHARS = 200;
 
-    @Parameters(paramLabel = "COLLECTION", description = "Their collection.")
+    @Parameters(paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
-    @Option(names = "-k", paramLabel = "K", description = "How many, 1 to 1000 (default: 10).")
+    @Option(
+        names = "-k",
+        paramLabel = "K",
+        description = "Number of results, 1 to 1000 (default: 10).")
     private int k = 10;
 
-    @Option(names = "--filter", paramLabel = "JSON", description = "Which (default: all).")
+    @Option(
+        names = "--filter",
+        paramLabel = "JSON",
+        description = "Metadata filter (default: all documents).")
     private @Nullable String filter;
 
     @Option(
         names = "--text",
         paramLabel = "WORDS",
-        description = "Words, and \"phrases\" in quotes, in the collection's text fields.")
+        description = "Terms and quoted \"phrases\" to search for in the collection's text fields.")
     private String text = "";
 
     @Option(
         names = "--in",
         paramLabel = "FIELD",
-        description = "Looks for them in this text field only. May be repeated.")
+        description = "Restricts full-text search to this field. May be repeated.")
     private List<String> fields = new ArrayList<>();
 
-    @Option(names = "--all-words", description = "Each word must be there.")
+    @Option(names = "--all-words", description = "Requires every search term to match.")
     private boolean allWords;
 
     @Option(
         names = "--text-weight",
         paramLabel = "W",
-        description = "How much the words count beside a vector (default: 1).")
+        description = "Weight of the text ranking relative to the vector ranking (default: 1).")
     private double textWeight = 1;
 
     @Option(
         names = "--exact",
-        description = "Compares with all vectors, without an index that may miss some.")
+        description = "Compares against every vector instead of using the approximate index.")
     private boolean exact;
 
     @Option(names = "--ids-only", description = "Returns only IDs and scores.")
@@ -404,12 +441,12 @@ public final class DocCommand extends CommandGroup {
 
     @Override
     protected int run(QuorateClient client) throws IOException {
-      var in = read.of(client.collection(collection));
-      var numbers = vector.get(in);
+      var target = read.applyTo(client.collection(collection));
+      var numbers = vector.get(target);
       if (numbers == null && text.isEmpty()) {
-        throw usage("give a --text, --vector, --vector-file or --embed to search for");
+        throw usage("specify --text, --vector, --vector-file or --embed");
       }
-      if (!(textWeight > 0)) throw usage("--text-weight must be over 0");
+      if (!(textWeight > 0)) throw usage("--text-weight must be greater than 0");
       var options =
           new SearchOptions(
               k,
@@ -420,13 +457,13 @@ public final class DocCommand extends CommandGroup {
               allWords,
               textWeight,
               idsOnly);
-      var found = in.search(numbers == null ? new float[0] : numbers, text, options);
+      var found = target.search(numbers == null ? new float[0] : numbers, text, options);
       if (output().json()) {
         output()
             .document(
                 Json.fields()
                     .add("hits", found.hits().stream().map(this::hitJson).toList())
-                    .add("evidence", ResponseHeaderJson.of(found.evidence()))
+                    .add("evidence", ResponseHeaderJson.of(found.header()))
                     .add("exact", found.exact()));
       } else if (idsOnly) {
         var table = new Table("ID", "SCORE");
@@ -444,7 +481,7 @@ public final class DocCommand extends CommandGroup {
                         text.isEmpty() ? metadata(hit) : excerpt(hit)));
         output().text(table.toString());
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
 
     private Json.Fields hitJson(SearchResult.Hit hit) {
@@ -456,32 +493,32 @@ public final class DocCommand extends CommandGroup {
       return idsOnly
           ? json
           : json.add("metadata", hit.document().metadata())
-              .add("excerpts", hit.excerpts().stream().map(Search::json).toList());
+              .add("excerpts", hit.highlights().stream().map(Search::json).toList());
     }
 
     private static String id(SearchResult.Hit hit) {
-      return FORMS.keyLine(Bytes.utf8(hit.document().id()));
+      return ENCODING.keyLine(Bytes.utf8(hit.document().id()));
     }
 
     private static String metadata(SearchResult.Hit hit) {
       var all = Json.text(hit.document().metadata());
-      return all.length() <= LINE ? all : all.substring(0, LINE) + "…";
+      return all.length() <= MAX_METADATA_CHARS ? all : all.substring(0, MAX_METADATA_CHARS) + "…";
     }
 
-    /** Of the first field that has one of the words, on one line. */
+    /** Returns the excerpt from the first matching field, on a single line. */
     private static String excerpt(SearchResult.Hit hit) {
-      return hit.excerpts().stream()
+      return hit.highlights().stream()
           .findFirst()
-          .map(each -> each.marked("[", "]").replaceAll("\\s+", " ").strip())
+          .map(each -> each.format("[", "]").replaceAll("\\s+", " ").strip())
           .orElse("");
     }
 
-    private static Json.Fields json(SearchResult.Excerpt excerpt) {
+    private static Json.Fields json(SearchResult.Highlight excerpt) {
       return Json.fields()
           .add("field", excerpt.field())
           .add(
               "pieces",
-              excerpt.pieces().stream()
+              excerpt.fragments().stream()
                   .map(piece -> Json.fields().add("text", piece.text()).add("match", piece.match()))
                   .toList());
     }

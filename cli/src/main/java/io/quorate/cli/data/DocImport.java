@@ -29,12 +29,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate doc import}. */
+/** Implements {@code quorate doc import}. */
 @Command(
     name = "import",
     description = {
-      "Writes the documents of a file, whether they exist or not.",
-      "A failure says how many are written; --skip goes on behind them."
+      "Imports documents from a file, replacing existing documents that have the same ID.",
+      "After a failure, prints the number of documents written; resume with --skip."
     },
     footer = {
       "",
@@ -44,65 +44,77 @@ import picocli.CommandLine.Parameters;
       "  quorate doc import images train-images-idx3-ubyte"
     })
 final class DocImport extends ClientCommand {
-  /** A write of many documents costs little more than one of a single one. */
-  private static final int TOGETHER = 100;
+  /**
+   * The maximum number of documents per write. A batch costs little more than a single document.
+   */
+  private static final int BATCH_SIZE = 100;
 
-  private static final int TOGETHER_BYTES = 256 * 1024;
+  private static final int BATCH_BYTES = 256 * 1024;
 
-  @Parameters(index = "0", paramLabel = "COLLECTION", description = "Their collection.")
+  @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
   private String collection = "";
 
   @Parameters(
       index = "1",
       paramLabel = "FILE",
       description =
-          "JSONL with {\"id\",\"metadata\",\"vector\"} in each line, Parquet with columns id and"
-              + " vector, all others being metadata, or vectors as .npy, .fvecs or IDX. What has no"
-              + " id is numbered from 0. - for stdin.")
+          "Input file, or - for stdin. Accepts JSONL with {\"id\",\"metadata\",\"vector\"} on each"
+              + " line; Parquet with id and vector columns, where all other columns become"
+              + " metadata; or vectors in .npy, .fvecs or IDX format. Records without an ID are"
+              + " numbered from 0.")
   private String file = "";
 
   @Option(
       names = "--format",
       paramLabel = "jsonl|parquet|npy|fvecs|idx",
-      description = "When the file's name does not say it.")
+      description = "Input format (default: inferred from the file name).")
   private DocumentSource.@Nullable Format format;
 
-  @Option(names = "--window", paramLabel = "N", description = "Writes in flight (default: 8).")
+  @Option(
+      names = "--window",
+      paramLabel = "N",
+      description = "Maximum number of writes in flight (default: 8).")
   private int window = 8;
 
   @Option(
       names = "--skip",
       paramLabel = "N",
-      description = "Passes over the first documents, which are written already.")
+      description = "Skips the first N documents, to resume an earlier import.")
   private long skip;
 
   @Mixin private ImportOptions options = new ImportOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
-  /** An import that takes long is better than one that fails on a busy cluster. */
+  /**
+   * The minimum timeout per write, so that an import on a busy cluster slows down instead of
+   * failing.
+   */
   private static final Duration MIN_TIMEOUT = Duration.ofSeconds(60);
 
-  private record Sent(Set<String> ids, CompletableFuture<WriteDocumentsResult> written) {}
+  private record PendingWrite(Set<String> ids, CompletableFuture<WriteDocumentsResult> written) {}
 
-  private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
-  private long done;
+  private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
+  private long imported;
   private boolean failed;
 
-  /** The collection, and with it what was written. */
-  private boolean gone;
+  /**
+   * Whether the collection was dropped during the import, along with the documents already written.
+   */
+  private boolean collectionDropped;
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    if (window < 1 || window > 1000) throw usage("--window is 1 to 1,000; found " + window);
+    if (window < 1 || window > 1000)
+      throw usage("--window must be between 1 and 1,000; found " + window);
     var startedAt = System.nanoTime();
     var timeout = root().timeout().compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : root().timeout();
-    var into = write.of(client.collection(collection)).withTimeout(timeout).async();
+    var target = write.applyTo(client.collection(collection)).withTimeout(timeout).async();
     long withoutVector;
     try (var source = open(client.collection(collection).withTimeout(timeout));
         var progress =
             new ProgressLine(
                 terminal(), count -> String.format(Locale.ROOT, "imported %,d documents", count))) {
-      send(source, into, progress);
+      send(source, target, progress);
       withoutVector = source.withoutVector();
     }
     var seconds = (System.nanoTime() - startedAt) / 1e9;
@@ -110,14 +122,14 @@ final class DocImport extends ClientCommand {
       output()
           .document(
               Json.fields()
-                  .add("documents", done)
+                  .add("documents", imported)
                   .add("without_vector", withoutVector)
                   .add("seconds", seconds));
     } else {
       output()
           .line(
-              "imported %,d documents in %.1f s: %,.0f a second"
-                  .formatted(done, seconds, done / Math.max(seconds, 0.001)));
+              "imported %,d documents in %.1f s: %,.0f documents/s"
+                  .formatted(imported, seconds, imported / Math.max(seconds, 0.001)));
       if (withoutVector > 0) {
         output()
             .note(
@@ -125,7 +137,7 @@ final class DocImport extends ClientCommand {
                     .formatted(withoutVector));
       }
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private CheckedSource open(DocumentCollection target) throws IOException {
@@ -140,7 +152,9 @@ final class DocImport extends ClientCommand {
             .orElseThrow(
                 () ->
                     CommandFailure.of(
-                        ExitCode.FAILED, "NOT_FOUND", "there is no collection " + collection))
+                        ExitCode.FAILED,
+                        "NOT_FOUND",
+                        "collection " + collection + " does not exist"))
             .options();
     var needsVectors = schema.dimension() > 0 && !options.allowMissingVectors;
     var source =
@@ -150,64 +164,66 @@ final class DocImport extends ClientCommand {
     return new CheckedSource(source, schema, options);
   }
 
-  private void send(DocumentSource source, AsyncDocumentCollection into, ProgressLine progress)
+  private void send(DocumentSource source, AsyncDocumentCollection target, ProgressLine progress)
       throws IOException {
     for (var i = 0L; i < skip; i++) source.skip();
-    var together = new ArrayList<Document>();
+    var batch = new ArrayList<Document>();
     try {
       var bytes = 0L;
       for (var next = source.next(); next.isPresent(); next = source.next()) {
         var document = next.get().document();
         bytes += next.get().bytes();
-        if (together.size() == TOGETHER
-            || bytes > TOGETHER_BYTES
-            || isUnderWay(document, together)) {
-          send(together, into, progress);
+        if (batch.size() == BATCH_SIZE || bytes > BATCH_BYTES || isPending(document, batch)) {
+          send(batch, target, progress);
           bytes = next.get().bytes();
         }
-        // Writes that are under way together may change places.
-        while (isUnderWay(document, together)) collect(progress);
-        together.add(document);
+        // Concurrent writes may be reordered, so wait for any earlier write of the same ID.
+        while (isPending(document, batch)) awaitOldest(progress);
+        batch.add(document);
       }
-      finish(together, into, progress);
+      finish(batch, target, progress);
     } catch (CommandFailure e) {
-      if (!failed) finish(together, into, progress); // a malformed one came after these
-      if (gone) throw e;
-      throw e.within(
-          "", "%,d documents are written; --skip %d goes on there.".formatted(done, skip + done));
+      if (!failed) finish(batch, target, progress); // flush the documents before the bad one
+      if (collectionDropped) throw e;
+      throw e.withContext(
+          "",
+          "%,d documents were written; use --skip %d to resume."
+              .formatted(imported, skip + imported));
     }
   }
 
-  private void finish(List<Document> last, AsyncDocumentCollection into, ProgressLine progress) {
-    send(last, into, progress);
-    while (!inFlight.isEmpty()) collect(progress);
+  private void finish(List<Document> last, AsyncDocumentCollection target, ProgressLine progress) {
+    send(last, target, progress);
+    while (!inFlight.isEmpty()) awaitOldest(progress);
   }
 
-  private boolean isUnderWay(Document document, List<Document> together) {
-    return together.stream().anyMatch(other -> other.id().equals(document.id()))
-        || inFlight.stream().anyMatch(sent -> sent.ids().contains(document.id()));
+  private boolean isPending(Document document, List<Document> batch) {
+    return batch.stream().anyMatch(other -> other.id().equals(document.id()))
+        || inFlight.stream().anyMatch(pending -> pending.ids().contains(document.id()));
   }
 
-  private void send(List<Document> documents, AsyncDocumentCollection into, ProgressLine progress) {
+  private void send(
+      List<Document> documents, AsyncDocumentCollection target, ProgressLine progress) {
     if (documents.isEmpty()) return;
-    if (inFlight.size() == window) collect(progress);
+    if (inFlight.size() == window) awaitOldest(progress);
     var ids = documents.stream().map(Document::id).collect(Collectors.toSet());
-    inFlight.add(new Sent(ids, into.upsertAll(List.copyOf(documents))));
+    inFlight.add(new PendingWrite(ids, target.upsertAll(List.copyOf(documents))));
     documents.clear();
   }
 
-  /** Waits for the oldest write. */
-  private void collect(ProgressLine progress) {
+  /** Waits for the oldest in-flight write to complete. */
+  private void awaitOldest(ProgressLine progress) {
     var oldest = inFlight.remove();
     try {
       oldest.written().join();
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
       failed = true;
-      gone = failure instanceof NotFoundException;
-      throw CommandFailure.ofBatch(failure, done > 0, inFlight.stream().map(Sent::written));
+      collectionDropped = failure instanceof NotFoundException;
+      throw CommandFailure.ofBatch(
+          failure, imported > 0, inFlight.stream().map(PendingWrite::written));
     }
-    done += oldest.ids().size();
-    progress.show(done);
+    imported += oldest.ids().size();
+    progress.show(imported);
   }
 }

@@ -14,36 +14,42 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Documents, vectors and filters as people write them, in JSON. */
+/**
+ * Parses documents, vectors and filters from user-supplied JSON, and converts documents and
+ * collections to JSON.
+ */
 final class DocumentParser {
   private DocumentParser() {}
 
-  /** An object; {@code what} names it in the message when it is none. */
-  private static Map<String, ?> object(String what, String text) {
-    return object(what, parse(what, text));
+  /** Parses a JSON object. {@code label} identifies the input in error messages. */
+  private static Map<String, ?> object(String label, String text) {
+    return object(label, parse(label, text));
   }
 
-  private static Map<String, ?> object(String what, @Nullable Object json) {
+  private static Map<String, ?> object(String label, @Nullable Object json) {
     if (json instanceof Map<?, ?> map) {
-      @SuppressWarnings("unchecked") // names of JSON are text
+      @SuppressWarnings("unchecked") // JSON field names are always strings
       var fields = (Map<String, ?>) map;
       return fields;
     }
-    throw wrong(what, "must be a JSON object, such as {\"lang\": \"en\"}");
+    throw invalid(label, "must be a JSON object, such as {\"lang\": \"en\"}");
   }
 
   static Map<String, ?> metadata(String text) {
     return flat("the metadata", parse("the metadata", text));
   }
 
-  /** Rejects nested objects, as the HTTP API does: they would be read back in another shape. */
-  private static Map<String, ?> flat(String what, @Nullable Object json) {
-    var fields = object(what, json);
+  /**
+   * Returns the fields of a JSON object. Rejects nested objects, as the HTTP API does, because they
+   * would be read back in a different shape.
+   */
+  private static Map<String, ?> flat(String label, @Nullable Object json) {
+    var fields = object(label, json);
     fields.forEach(
         (name, value) -> {
           if (value instanceof Map<?, ?>) {
-            throw wrong(
-                what,
+            throw invalid(
+                label,
                 "has an object in field \"%s\"; use a field for each of its values, such as \"%s.x\""
                     .formatted(name, name));
           }
@@ -59,60 +65,60 @@ final class DocumentParser {
     return vector("the vector", parse("the vector", text));
   }
 
-  private static float[] vector(String what, @Nullable Object json) {
+  private static float[] vector(String label, @Nullable Object json) {
     if (!(json instanceof List<?> list)) {
-      throw wrong(what, "must be a list of numbers, such as [0.5, -1]");
+      throw invalid(label, "must be a list of numbers, such as [0.5, -1]");
     }
     var vector = new float[list.size()];
     for (var i = 0; i < vector.length; i++) {
       if (!(list.get(i) instanceof Number number)) {
-        throw wrong(what, "must be a list of numbers; found " + Json.text(list.get(i)));
+        throw invalid(label, "must be a list of numbers; found " + Json.text(list.get(i)));
       }
       vector[i] = number.floatValue();
     }
     return vector;
   }
 
-  /** {@code {"id", "metadata", "vector"}}. */
-  static Document document(String where, String text) {
-    return document(where, parse(where, text));
+  /** Parses a document of the form {@code {"id", "metadata", "vector"}}. */
+  static Document document(String location, String text) {
+    return document(location, parse(location, text));
   }
 
-  static Document document(String where, @Nullable Object json) {
-    var fields = object(where, json);
+  static Document document(String location, @Nullable Object json) {
+    var fields = object(location, json);
     if (fields.containsKey("vector_omitted")) {
-      throw wrong(
-          where,
+      throw invalid(
+          location,
           "was read without its vector, which writing it back would erase; query with --vectors");
     }
     var unknown = new TreeSet<>(fields.keySet());
     unknown.removeAll(List.of("id", "metadata", "vector"));
     if (!(fields.get("id") instanceof String id) || !unknown.isEmpty()) {
-      throw wrong(
-          where,
+      throw invalid(
+          location,
           "must have an \"id\", and may have \"metadata\" and \"vector\""
               + (unknown.isEmpty() ? "" : "; found " + unknown));
     }
     var vector = fields.get("vector");
-    var numbers = vector == null ? new float[0] : vector(where, vector);
+    var numbers = vector == null ? new float[0] : vector(location, vector);
     var metadata = fields.get("metadata");
     try {
-      return Document.of(id, numbers, metadata == null ? Map.of() : flat(where, metadata));
+      return Document.of(id, numbers, metadata == null ? Map.of() : flat(location, metadata));
     } catch (IllegalArgumentException e) {
-      throw wrong(where, String.valueOf(e.getMessage()));
+      throw invalid(location, String.valueOf(e.getMessage()));
     }
   }
 
-  private static @Nullable Object parse(String what, String text) {
+  private static @Nullable Object parse(String label, String text) {
     try {
       return Json.parse(text);
     } catch (JsonProcessingException e) {
-      throw wrong(what, "is no JSON: " + Json.reason(e));
+      throw invalid(label, "is not valid JSON: " + Json.reason(e));
     }
   }
 
-  private static CommandFailure wrong(String what, String why) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", what + " " + why);
+  private static CommandFailure invalid(String label, String reason) {
+    return CommandFailure.of(ExitCode.USAGE, "USAGE", label + " " + reason);
   }
 
   static Json.Fields json(CollectionInfo collection) {
@@ -121,7 +127,7 @@ final class DocumentParser {
         .add("dimension", collection.options().dimension())
         .add("metric", collection.options().metric().name().toLowerCase(Locale.ROOT))
         .add("indexes", collection.options().indexes())
-        .add("texts", collection.options().texts())
+        .add("texts", collection.options().textFields())
         .add("analyzer", collection.analyzer())
         .add("documents", collection.documents())
         .add(

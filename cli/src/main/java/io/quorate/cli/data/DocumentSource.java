@@ -19,12 +19,12 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Documents of a file, one after the other. Not for several threads. */
+/** Reads documents sequentially from a file or stream. Not thread-safe. */
 interface DocumentSource extends Closeable {
   /**
-   * A document of a file.
+   * A document read from the input.
    *
-   * @param bytes about as many as a write of it has
+   * @param bytes the approximate size of the document in a write request
    */
   record Item(Document document, int bytes) {
     static Item of(long id, float[] vector) {
@@ -32,7 +32,11 @@ interface DocumentSource extends Closeable {
     }
   }
 
-  /** Empty at the end; a malformed one is a {@link CommandFailure} that says where it is. */
+  /**
+   * Returns the next document, or empty at the end of the input.
+   *
+   * @throws CommandFailure if the document is malformed; the message includes its position
+   */
   Optional<Item> next() throws IOException;
 
   /** Advances past one document, which does not have to be valid. */
@@ -43,17 +47,22 @@ interface DocumentSource extends Closeable {
   /** Returns the file and the line or row of the last document that was read, for messages. */
   String position();
 
-  /** What a file holds. */
+  /** The supported input formats. */
   enum Format {
-    /** A document in each line: {@code {"id", "metadata", "vector"}}. */
+    /** One JSON document per line: {@code {"id", "metadata", "vector"}}. */
     JSONL,
-    /** Vectors, each as its dimension and numbers of 4 bytes, little endian. */
+    /**
+     * A sequence of vectors, each a dimension followed by its components, all 4 bytes and
+     * little-endian.
+     */
     FVECS,
-    /** One array of bytes or numbers, as MNIST has them; its first dimension counts the vectors. */
+    /**
+     * One array of bytes or floats, as used by MNIST. The first dimension is the number of vectors.
+     */
     IDX,
-    /** See {@link ParquetRows}. */
+    /** Apache Parquet, with one document per row. */
     PARQUET,
-    /** See {@link NpyVectors}. */
+    /** A two-dimensional NumPy array, with one vector per row. */
     NPY;
 
     static Format of(String file) {
@@ -65,7 +74,7 @@ interface DocumentSource extends Closeable {
     }
   }
 
-  /** Vectors without ids are numbered, from 0. */
+  /** Opens a file. Vectors without IDs are numbered from 0. */
   static DocumentSource open(Path file, Format format, ImportOptions options, boolean needsVectors)
       throws IOException {
     return format == Format.PARQUET
@@ -73,7 +82,7 @@ interface DocumentSource extends Closeable {
         : of(file.toString(), Files.newInputStream(file), format);
   }
 
-  /** Of a stream, which is closed with it. */
+  /** Returns a source that reads from a stream. Closing the source closes the stream. */
   static DocumentSource of(String name, InputStream in, Format format) throws IOException {
     return switch (format) {
       case JSONL -> new Lines(name, in);
@@ -82,15 +91,17 @@ interface DocumentSource extends Closeable {
       case NPY -> new NpyVectors(name, new BufferedInputStream(in));
       case PARQUET ->
           throw CommandFailure.of(
-              ExitCode.USAGE, "USAGE", "Parquet begins at its end: name a file instead of " + name);
+              ExitCode.USAGE,
+              "USAGE",
+              "Parquet requires random access; specify a file instead of " + name);
     };
   }
 
-  private static CommandFailure malformed(String name, long number, String why) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", "%s:%d: %s".formatted(name, number, why));
+  private static CommandFailure malformed(String name, long number, String reason) {
+    return CommandFailure.of(ExitCode.USAGE, "USAGE", "%s:%d: %s".formatted(name, number, reason));
   }
 
-  /** JSON lines; empty ones are passed over. */
+  /** Reads JSON Lines, skipping blank lines. */
   final class Lines implements DocumentSource {
     private static final String FORMATS =
         "the input is read as JSONL unless its name or --format selects parquet, npy, fvecs or idx";
@@ -101,7 +112,7 @@ interface DocumentSource extends Closeable {
 
     Lines(String name, InputStream in) {
       this.name = name;
-      // A decoder of its own reports what is not UTF-8 instead of replacing it.
+      // An explicit decoder reports invalid UTF-8 instead of replacing it.
       lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
     }
 
@@ -143,7 +154,7 @@ interface DocumentSource extends Closeable {
     }
   }
 
-  /** See {@link Format#FVECS}. */
+  /** Reads vectors in the {@link Format#FVECS} format. */
   final class Fvecs implements DocumentSource {
     private final String name;
     private final DataInputStream in;
@@ -161,7 +172,8 @@ interface DocumentSource extends Closeable {
       try {
         var dimension = first | in.read() << 8 | in.read() << 16 | in.read() << 24;
         if (dimension < 1 || dimension > 4096) {
-          throw malformed(name, number, "a vector of " + dimension + " dimensions");
+          throw malformed(
+              name, number, "vector has " + dimension + " dimensions; expected 1 to 4096");
         }
         var vector = new float[dimension];
         for (var i = 0; i < dimension; i++) {
@@ -184,7 +196,7 @@ interface DocumentSource extends Closeable {
     }
   }
 
-  /** See {@link Format#IDX}. */
+  /** Reads vectors in the {@link Format#IDX} format. */
   final class Idx implements DocumentSource {
     private static final int BYTES = 8;
     private static final int FLOATS = 13;
@@ -212,11 +224,14 @@ interface DocumentSource extends Closeable {
         var dimension = 1L;
         for (var i = 1; i < (magic & 0xff); i++) dimension *= in.readInt();
         if ((type != BYTES && type != FLOATS) || dimension < 1 || dimension > 4096) {
-          throw malformed(name, 0, "no IDX file of bytes or floats with up to 4096 in each vector");
+          throw malformed(
+              name,
+              0,
+              "expected an IDX file of bytes or floats with 1 to 4096 dimensions per vector");
         }
         return new Idx(name, in, type == BYTES, count, (int) dimension);
       } catch (EOFException e) {
-        throw malformed(name, 0, "the file ends within its head");
+        throw malformed(name, 0, "the file ends within its header");
       }
     }
 

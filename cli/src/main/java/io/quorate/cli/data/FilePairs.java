@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** The pairs of a file, one per line; empty lines are passed over. */
+/** Reads key-value pairs from a file, one per line, skipping empty lines. */
 record FilePairs(Path file, LineFormat format) implements Pairs {
   @Override
   public String name() {
@@ -22,7 +22,7 @@ record FilePairs(Path file, LineFormat format) implements Pairs {
     return new Lines(name(), Files.newInputStream(file), format);
   }
 
-  /** A cursor over lines from anywhere. */
+  /** A cursor that parses the lines of any input stream. */
   static final class Lines implements Cursor {
     private final String name;
     private final BufferedReader reader;
@@ -32,8 +32,7 @@ record FilePairs(Path file, LineFormat format) implements Pairs {
     Lines(String name, InputStream in, LineFormat format) {
       this.name = name;
       this.format = format;
-      // A decoder of its own: unlike a charset it reports what is not UTF-8 instead of replacing
-      // it.
+      // An explicit decoder, unlike a charset, reports invalid UTF-8 instead of replacing it.
       reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
     }
 
@@ -46,7 +45,7 @@ record FilePairs(Path file, LineFormat format) implements Pairs {
         }
         return Optional.empty();
       } catch (CharacterCodingException e) {
-        throw LineFormat.malformed(name, number + 1, "is not UTF-8, here or in the lines after");
+        throw LineFormat.malformed(name, number + 1, "this line or a later one is not UTF-8");
       }
     }
 

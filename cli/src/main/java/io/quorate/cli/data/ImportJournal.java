@@ -10,49 +10,54 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A file that remembers how far an import has come: how many pairs from the first on are done, and
- * what they were.
+ * Records the progress of an import in a file, so that the import can be resumed. Stores the number
+ * of leading pairs that were imported, and their checksum.
  */
 final class ImportJournal {
   /**
-   * The first {@code pairs} pairs are done.
+   * A resume point: the first {@code pairs} pairs have been imported.
    *
-   * @param checksum of these pairs: the file may be repaired behind them, not changed before
+   * @param checksum the checksum of those pairs, which allows the input to be edited after the
+   *     resume point but not before it
    */
-  record Done(long pairs, long checksum) {}
+  record Checkpoint(long pairs, long checksum) {}
 
   private final Optional<Path> file;
 
-  /** Remembers nothing when there is no file. */
+  /** Creates a journal. If {@code file} is empty, progress is not recorded. */
   ImportJournal(Optional<Path> file) {
     this.file = file;
   }
 
-  Done read() throws IOException {
-    if (file.isEmpty() || !Files.exists(file.get())) return new Done(0, 0);
+  Checkpoint read() throws IOException {
+    if (file.isEmpty() || !Files.exists(file.get())) return new Checkpoint(0, 0);
     try {
       if (Json.parse(Files.readString(file.get())) instanceof Map<?, ?> map
           && map.get("pairs") instanceof Long pairs
           && map.get("checksum") instanceof Long checksum) {
-        return new Done(pairs, checksum);
+        return new Checkpoint(pairs, checksum);
       }
     } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
-      // told below
+      // Reported below.
     }
-    throw CommandFailure.failed(file.get() + " is not what an import wrote; --restart begins anew");
+    throw CommandFailure.failed(
+        file.get() + " is not a valid import progress file; use --restart to start over");
   }
 
-  void write(Done done) throws IOException {
+  void write(Checkpoint checkpoint) throws IOException {
     if (file.isEmpty()) return;
     var next = file.get().resolveSibling(file.get().getFileName() + ".next");
     Files.writeString(
         next,
-        Json.text(Json.fields().add("pairs", done.pairs()).add("checksum", done.checksum()))
+        Json.text(
+                Json.fields()
+                    .add("pairs", checkpoint.pairs())
+                    .add("checksum", checkpoint.checksum()))
             + "\n");
     Files.move(next, file.get(), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  void forget() throws IOException {
+  void delete() throws IOException {
     if (file.isPresent()) Files.deleteIfExists(file.get());
   }
 

@@ -2,7 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.data.ImportJournal.Done;
+import io.quorate.cli.data.ImportJournal.Checkpoint;
 import io.quorate.cli.data.Pairs.Pair;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.AsyncKv;
@@ -14,37 +14,38 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Puts pairs with a bounded number of them in flight. They are collected in the order in which they
- * were sent, so what is done is always a beginning of the source, and one number says it all. Not
- * for several threads.
+ * Writes key-value pairs with a bounded number of puts in flight. Results are collected in the
+ * order in which the puts were sent, so the imported pairs always form a prefix of the source and a
+ * single count describes the progress. Not thread-safe.
  */
 final class Importer {
-  private static final long JOURNAL_NANOS = 1_000_000_000;
+  private static final long JOURNAL_INTERVAL_NANOS = 1_000_000_000;
 
   /**
-   * What an import did.
+   * The statistics of a completed import.
    *
-   * @param before pairs that an earlier one had done
+   * @param resumedFrom the number of pairs that an earlier run had already imported
    */
-  record Summary(long keys, long before, long bytes, double seconds) {
+  record Summary(long keys, long resumedFrom, long bytes, double seconds) {
     double rate() {
       return keys / Math.max(seconds, 0.001);
     }
   }
 
-  private record Sent(Pair pair, Done doneWithIt, CompletableFuture<PutResult> put) {}
+  private record PendingPut(
+      Pair pair, Checkpoint checkpointAfter, CompletableFuture<PutResult> put) {}
 
   private final AsyncKv kv;
   private final int window;
   private final ImportJournal journal;
   private final ProgressLine progress;
-  private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
+  private final ArrayDeque<PendingPut> inFlight = new ArrayDeque<>();
   private final PairChecksum checksum = new PairChecksum();
-  private Done done = new Done(0, 0);
-  private boolean broken;
+  private Checkpoint checkpoint = new Checkpoint(0, 0);
+  private boolean putFailed;
   private long keys;
   private long bytes;
-  private long journalledAt = System.nanoTime();
+  private long journaledAt = System.nanoTime();
 
   Importer(AsyncKv kv, int window, ImportJournal journal, ProgressLine progress) {
     this.kv = kv;
@@ -53,83 +54,85 @@ final class Importer {
     this.progress = progress;
   }
 
-  /** Does what is left of the source. */
+  /** Imports the pairs that the journal does not yet record as imported. */
   Summary run(Pairs pairs) throws IOException {
     var startedAt = System.nanoTime();
-    var before = journal.read();
+    var resumedFrom = journal.read();
     try (progress;
         var cursor = pairs.open()) {
-      skip(cursor, pairs.name(), before);
+      skip(cursor, pairs.name(), resumedFrom);
       send(cursor, pairs.name());
-      while (!inFlight.isEmpty()) collect(pairs.name());
+      while (!inFlight.isEmpty()) awaitOldest(pairs.name());
     } catch (CommandFailure e) {
-      settle();
-      journal.write(done);
+      drainInFlight();
+      journal.write(checkpoint);
       throw e;
     }
-    journal.forget();
-    return new Summary(keys, before.pairs(), bytes, (System.nanoTime() - startedAt) / 1e9);
+    journal.delete();
+    return new Summary(keys, resumedFrom.pairs(), bytes, (System.nanoTime() - startedAt) / 1e9);
   }
 
-  private void skip(Pairs.Cursor cursor, String name, Done before) throws IOException {
-    for (var i = 0L; i < before.pairs(); i++) cursor.next().ifPresent(checksum::add);
-    if (checksum.value() != before.checksum()) {
-      done = before;
+  private void skip(Pairs.Cursor cursor, String name, Checkpoint resumedFrom) throws IOException {
+    for (var i = 0L; i < resumedFrom.pairs(); i++) cursor.next().ifPresent(checksum::add);
+    if (checksum.value() != resumedFrom.checksum()) {
+      checkpoint = resumedFrom;
       throw CommandFailure.of(
           ExitCode.USAGE,
           "USAGE",
-          "the first %,d pairs of %s are not those that %s says were imported; --restart begins anew"
-              .formatted(before.pairs(), name, journal));
+          "the first %,d pairs of %s do not match the progress recorded in %s; use --restart to start over"
+              .formatted(resumedFrom.pairs(), name, journal));
     }
-    done = before;
+    checkpoint = resumedFrom;
   }
 
   private void send(Pairs.Cursor cursor, String name) throws IOException {
     for (var next = cursor.next(); next.isPresent(); next = cursor.next()) {
-      if (inFlight.size() == window) collect(name);
+      if (inFlight.size() == window) awaitOldest(name);
       var pair = next.get();
       checksum.add(pair);
-      var doneWithIt = new Done(sent() + 1, checksum.value());
-      inFlight.add(new Sent(pair, doneWithIt, kv.put(pair.key(), pair.value())));
+      var checkpointAfter = new Checkpoint(sentCount() + 1, checksum.value());
+      inFlight.add(new PendingPut(pair, checkpointAfter, kv.put(pair.key(), pair.value())));
     }
   }
 
-  private long sent() {
-    return inFlight.isEmpty() ? done.pairs() : inFlight.getLast().doneWithIt().pairs();
+  private long sentCount() {
+    return inFlight.isEmpty() ? checkpoint.pairs() : inFlight.getLast().checkpointAfter().pairs();
   }
 
-  /** Waits for the oldest put in flight. */
-  private void collect(String name) throws IOException {
+  /** Waits for the oldest in-flight put to complete. */
+  private void awaitOldest(String name) throws IOException {
     var oldest = inFlight.remove();
     try {
       oldest.put().join();
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
-      broken = true;
-      var where = "%s:%d: ".formatted(name, oldest.pair().number());
-      throw CommandFailure.ofBatch(failure, keys > 0, inFlight.stream().map(Sent::put))
-          .within(
-              where, "%,d keys are done; the same command goes on there.".formatted(done.pairs()));
+      putFailed = true;
+      var position = "%s:%d: ".formatted(name, oldest.pair().number());
+      throw CommandFailure.ofBatch(failure, keys > 0, inFlight.stream().map(PendingPut::put))
+          .withContext(
+              position,
+              "%,d keys were imported; run the same command again to resume."
+                  .formatted(checkpoint.pairs()));
     }
-    done = oldest.doneWithIt();
+    checkpoint = oldest.checkpointAfter();
     keys++;
     bytes += oldest.pair().key().size() + oldest.pair().value().size();
-    progress.show(done.pairs());
-    if (System.nanoTime() - journalledAt > JOURNAL_NANOS) {
-      journalledAt = System.nanoTime();
-      journal.write(done);
+    progress.show(checkpoint.pairs());
+    if (System.nanoTime() - journaledAt > JOURNAL_INTERVAL_NANOS) {
+      journaledAt = System.nanoTime();
+      journal.write(checkpoint);
     }
   }
 
   /**
-   * After a malformed line or a failed put: waits for what is in flight, which counts as done as
-   * far as it is unbroken.
+   * Waits for the in-flight puts after a malformed line or a failed put, and advances the resume
+   * point up to the first failure.
    */
-  private void settle() {
-    for (var sent : inFlight) {
-      var failed = sent.put().handle((result, failure) -> failure != null).join();
-      broken |= failed;
-      if (!broken) done = sent.doneWithIt();
+  private void drainInFlight() {
+    for (var pending : inFlight) {
+      var failed = pending.put().handle((result, failure) -> failure != null).join();
+      putFailed |= failed;
+      if (!putFailed) checkpoint = pending.checkpointAfter();
     }
   }
 }

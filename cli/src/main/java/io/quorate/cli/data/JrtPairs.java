@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Every class file of the running JDK, about 30,000: real data of all sizes that every machine with
- * a JDK has. The key is the prefix and the path ({@code java.base/java/lang/Object.class}), the
- * value is the file.
+ * Provides the roughly 30,000 class files of the running JDK as key-value pairs, a realistic data
+ * set of varied sizes that needs no download. The key is the prefix followed by the path, such as
+ * {@code java.base/java/lang/Object.class}, and the value is the file's content.
  */
 record JrtPairs(String prefix) implements Pairs {
   @Override

@@ -14,25 +14,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JSON that people wrote: read token by token against what is expected at each place. Every mistake
- * becomes a {@link CommandFailure} of wrong usage: {@code FILE:LINE:COLUMN: expected …, found …}.
- * Unknown fields are mistakes too, since ignoring a misspelt condition would carry out something
- * else than was meant.
+ * Reads hand-written JSON token by token, checking each token against the expected structure. Every
+ * error becomes a {@link CommandFailure} with the usage exit code and a message of the form {@code
+ * FILE:LINE:COLUMN: expected …, found …}. Unknown fields are errors too, because ignoring a
+ * misspelled condition would run a different operation than the user intended.
  */
 final class JsonInput implements AutoCloseable {
-  /** Reads a value from the input, which stands at its first token. */
+  /** Reads one value. The input is positioned at the value's first token. */
   interface Reader {
     void read() throws IOException;
   }
 
-  /** A field that an object may have. */
+  /** An allowed field of an object, with the reader for its value. */
   record Field(String name, Reader reader) {}
 
-  /** Line and column, from 1. */
-  record Place(int line, int column) {
-    static Place of(JsonLocation location) {
-      return new Place(
-          location.getLineNr(), Math.max(1, location.getColumnNr())); // 0 in empty input
+  /** A position in the input. Lines and columns are counted from 1. */
+  record Position(int line, int column) {
+    static Position of(JsonLocation location) {
+      return new Position(
+          location.getLineNr(), Math.max(1, location.getColumnNr())); // column is 0 for empty input
     }
   }
 
@@ -40,12 +40,12 @@ final class JsonInput implements AutoCloseable {
   private final int firstLine;
   private final JsonParser parser;
 
-  /** {@code name} stands before the line number in messages. */
+  /** Creates a reader for {@code text}. {@code name} precedes the line number in error messages. */
   JsonInput(String name, String text) throws IOException {
     this(name, text, 1);
   }
 
-  /** For text that is not the beginning of its file. */
+  /** Creates a reader for text that starts at line {@code firstLine} of its file. */
   JsonInput(String name, String text, int firstLine) throws IOException {
     this.name = name;
     this.firstLine = firstLine;
@@ -57,44 +57,44 @@ final class JsonInput implements AutoCloseable {
     try {
       return parser.nextToken();
     } catch (JsonProcessingException e) {
-      var place = e.getLocation() == null ? here() : Place.of(e.getLocation());
-      throw mistake(place, Json.reason(e));
+      var position = e.getLocation() == null ? currentPosition() : Position.of(e.getLocation());
+      throw error(position, Json.reason(e));
     }
   }
 
-  /** Where the current token begins. */
-  Place here() {
-    return Place.of(parser.currentTokenLocation());
+  /** Returns the position at which the current token starts. */
+  Position currentPosition() {
+    return Position.of(parser.currentTokenLocation());
   }
 
-  void object(String what, List<Field> known) throws IOException {
-    expect(JsonToken.START_OBJECT, what + ", a JSON object");
+  void object(String label, List<Field> known) throws IOException {
+    expect(JsonToken.START_OBJECT, label + ", a JSON object");
     var seen = new HashSet<String>();
     while (next() == JsonToken.FIELD_NAME) {
       var field = parser.currentName();
-      var reader = known.stream().filter(each -> each.name().equals(field)).findFirst();
-      if (reader.isEmpty()) throw unknown(what, field, known);
-      if (!seen.add(field)) throw mistake("the field \"" + field + "\" is there twice");
+      var reader = known.stream().filter(candidate -> candidate.name().equals(field)).findFirst();
+      if (reader.isEmpty()) throw unknownField(label, field, known);
+      if (!seen.add(field)) throw error("duplicate field \"" + field + "\"");
       next();
       reader.get().reader().read();
     }
   }
 
-  private CommandFailure unknown(String what, String field, List<Field> known) {
+  private CommandFailure unknownField(String label, String field, List<Field> known) {
     var names = known.stream().map(Field::name).toList();
-    return mistake(
-        "%s has no field \"%s\"%s It may have %s"
+    return error(
+        "%s has no field \"%s\"%s Valid fields: %s"
             .formatted(
-                what,
+                label,
                 field,
                 Suggestions.closest(field, names)
-                    .map(near -> "; did you mean \"" + near + "\"?")
+                    .map(suggestion -> "; did you mean \"" + suggestion + "\"?")
                     .orElse("."),
                 String.join(", ", names)));
   }
 
-  void list(String what, Reader element) throws IOException {
-    expect(JsonToken.START_ARRAY, "\"" + what + "\" to be a list");
+  void list(String label, Reader element) throws IOException {
+    expect(JsonToken.START_ARRAY, "\"" + label + "\" to be a list");
     while (next() != JsonToken.END_ARRAY) element.read();
   }
 
@@ -103,40 +103,40 @@ final class JsonInput implements AutoCloseable {
     return parser.getText();
   }
 
-  /** A whole number, not negative. */
+  /** Reads a non-negative integer. */
   long number() throws IOException {
-    expect(JsonToken.VALUE_NUMBER_INT, "a whole number");
+    expect(JsonToken.VALUE_NUMBER_INT, "an integer");
     try {
       var number = parser.getLongValue();
       if (number >= 0) return number;
     } catch (JsonProcessingException e) {
-      // Too large for 64 bits, told below.
+      // The number does not fit in 64 bits; reported below.
     }
-    throw mistake("expected a number from 0 to 2^63-1, found " + parser.getText());
+    throw error("expected a number from 0 to 2^63-1, found " + parser.getText());
   }
 
-  boolean truth() throws IOException {
+  boolean bool() throws IOException {
     if (parser.currentToken() != JsonToken.VALUE_TRUE)
       expect(JsonToken.VALUE_FALSE, "true or false");
     return parser.currentToken() == JsonToken.VALUE_TRUE;
   }
 
-  /** Whatever stands there, as {@link Json#parse} gives it. */
+  /** Reads a value of any type, represented as in {@link Json#parse}. */
   @Nullable Object any() throws IOException {
     return Json.read(parser);
   }
 
   void expectEnd() throws IOException {
-    if (next() != null) throw mistake("expected nothing more, found " + found());
+    if (next() != null) throw error("expected the end of the input, found " + found());
   }
 
-  private void expect(JsonToken token, String wanted) throws IOException {
-    if (parser.currentToken() != token) throw mistake("expected " + wanted + ", found " + found());
+  private void expect(JsonToken token, String expected) throws IOException {
+    if (parser.currentToken() != token) throw error("expected " + expected + ", found " + found());
   }
 
   private String found() throws IOException {
     return switch (parser.currentToken()) {
-      case null -> "the end";
+      case null -> "the end of the input";
       case START_OBJECT, END_OBJECT -> "an object";
       case START_ARRAY, END_ARRAY -> "a list";
       case VALUE_STRING -> "the string \"" + parser.getText() + "\"";
@@ -144,16 +144,17 @@ final class JsonInput implements AutoCloseable {
     };
   }
 
-  /** At the current token. */
-  CommandFailure mistake(String message) {
-    return mistake(here(), message);
+  /** Returns a usage error located at the current token. */
+  CommandFailure error(String message) {
+    return error(currentPosition(), message);
   }
 
-  CommandFailure mistake(Place place, String message) {
+  CommandFailure error(Position position, String message) {
     return CommandFailure.of(
         ExitCode.USAGE,
         "USAGE",
-        "%s:%d:%d: %s".formatted(name, firstLine + place.line() - 1, place.column(), message));
+        "%s:%d:%d: %s"
+            .formatted(name, firstLine + position.line() - 1, position.column(), message));
   }
 
   @Override

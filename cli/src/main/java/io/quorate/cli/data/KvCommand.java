@@ -4,10 +4,10 @@ import io.quorate.cli.CommandGroup;
 import io.quorate.cli.Subcommand;
 import picocli.CommandLine.Command;
 
-/** {@code quorate kv}: keys and values. */
+/** Groups the {@code quorate kv} subcommands. */
 @Command(
     name = "kv",
-    description = "Keys and values.",
+    description = "Reads and writes keys.",
     subcommands = {
       KvPut.class,
       KvGet.class,
@@ -19,12 +19,12 @@ import picocli.CommandLine.Command;
       KvVerify.class
     })
 public final class KvCommand extends CommandGroup {
-  /** {@code kv get KEY}, with no option of its own. */
+  /** Returns the command for {@code kv get KEY} with default options. */
   public static Subcommand get(String key) {
     return new KvGet(key);
   }
 
-  /** {@code kv put KEY VALUE}, with no option of its own. */
+  /** Returns the command for {@code kv put KEY VALUE} with default options. */
   public static Subcommand put(String key, String value) {
     return new KvPut(key, value);
   }

@@ -12,11 +12,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate kv delete}. */
+/** Implements {@code quorate kv delete}. */
 @Command(
     name = "delete",
     aliases = "del",
-    description = "Deletes a key; done, too, when there is no such key.",
+    description = "Deletes a key. Succeeds even if the key does not exist.",
     footer = {
       "",
       "Examples:",
@@ -25,65 +25,67 @@ import picocli.CommandLine.Parameters;
       "  quorate kv delete --all"
     })
 final class KvDelete extends ClientCommand {
-  @Parameters(arity = "0..1", paramLabel = "KEY", description = "The key.")
+  @Parameters(arity = "0..1", paramLabel = "KEY", description = "Key to delete.")
   private @Nullable String key;
 
   @Option(names = "--prefix", description = "Deletes every key that starts with KEY.")
   private boolean prefix;
 
-  @Option(names = "--all", description = "Deletes every key of the cluster, after a question.")
+  @Option(
+      names = "--all",
+      description = "Deletes every key in the cluster. Prompts for confirmation.")
   private boolean all;
 
-  @Option(names = "--yes", description = "With --all: does not ask.")
+  @Option(names = "--yes", description = "With --all, skips the confirmation prompt.")
   private boolean yes;
 
   @Option(
       names = "--if-version",
       paramLabel = "N",
-      description = "Only if the key has this version.")
+      description = "Deletes the key only if it has this version.")
   private @Nullable Long version;
 
-  @Option(names = "--previous", description = "Shows what was deleted.")
+  @Option(names = "--previous", description = "Prints the deleted key and value.")
   private boolean previous;
 
-  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   @Override
   protected int run(QuorateClient client) throws IOException {
     if ((prefix || all) && (version != null || previous)) {
-      throw usage("--prefix and --all go with neither --if-version nor --previous");
+      throw usage("--prefix and --all cannot be combined with --if-version or --previous");
     }
-    var kv = write.of(client.kv());
+    var kv = write.applyTo(client.kv());
     if (all) {
-      if (key != null || prefix) throw usage("--all deletes every key; it goes with no KEY");
-      if (!yes) Confirmation.ask(terminal(), "This deletes every key of the cluster.");
+      if (key != null || prefix) throw usage("--all cannot be combined with KEY or --prefix");
+      if (!yes) Confirmation.require(terminal(), "This deletes every key in the cluster.");
       DeletedRange.print(output(), kv.deleteAll());
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
-    if (key == null) throw usage("name the KEY");
-    var bytes = forms.key(key);
+    if (key == null) throw usage("specify KEY or --all");
+    var bytes = encoding.key(key);
     if (prefix) {
       DeletedRange.print(output(), kv.deletePrefix(bytes));
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
     var result = kv.delete(bytes, options());
     if (output().json()) {
-      var fields = forms.addKey(Json.fields(), bytes).add("deleted", result.deleted());
+      var fields = encoding.addKey(Json.fields(), bytes).add("deleted", result.deleted());
       WriteOptions.add(fields, result.write());
-      result.previous().ifPresent(old -> fields.add("previous", forms.record(old, false)));
+      result.previous().ifPresent(old -> fields.add("previous", encoding.record(old, false)));
       output().document(fields);
     } else {
       output()
           .line(
-              (result.deleted() ? "deleted, " : "there was no such key, ")
+              (result.deleted() ? "deleted, " : "key not found, ")
                   + WriteOptions.text(result.write()));
       result
           .previous()
           .ifPresent(
-              old -> output().line("it was version " + old.version() + ": " + forms.line(old)));
+              old -> output().line("deleted version " + old.version() + ": " + encoding.line(old)));
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private DeleteOptions options() {

@@ -9,12 +9,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate kv delete-range}. */
+/** Implements {@code quorate kv delete-range}. */
 @Command(
     name = "delete-range",
     description =
-        "Deletes the keys from START, inclusive, to END, exclusive, at most 1,000 atomically at a"
-            + " time.",
+        "Deletes the keys from START (inclusive) to END (exclusive), in atomic batches of at most"
+            + " 1,000.",
     footer = {
       "",
       "Examples:",
@@ -32,19 +32,19 @@ final class KvDeleteRange extends ClientCommand {
       description = "The first key to keep.")
   private @Nullable String end;
 
-  @Option(names = "--to-last", description = "Instead of END: deletes up to the last key.")
+  @Option(names = "--to-last", description = "Deletes through the last key. Use instead of END.")
   private boolean toLast;
 
-  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   @Override
   protected int run(QuorateClient client) {
-    if ((end == null) != toLast) throw usage("name the range's END, or give --to-last instead");
-    var kv = write.of(client.kv());
-    var first = forms.key(start);
+    if ((end == null) != toLast) throw usage("specify either END or --to-last");
+    var kv = write.applyTo(client.kv());
+    var first = encoding.key(start);
     DeletedRange.print(
-        output(), end == null ? kv.deleteFrom(first) : kv.deleteRange(first, forms.key(end)));
-    return ExitCode.DONE;
+        output(), end == null ? kv.deleteFrom(first) : kv.deleteRange(first, encoding.key(end)));
+    return ExitCode.OK;
   }
 }

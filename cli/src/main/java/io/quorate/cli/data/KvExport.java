@@ -19,12 +19,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate kv export}. */
+/** Implements {@code quorate kv export}. */
 @Command(
     name = "export",
     description = {
-      "Writes all pairs, of one state, as JSONL or TSV that import reads back byte for byte.",
-      "Versions and leases are not exported."
+      "Exports a consistent snapshot of the keys and values as JSONL or TSV.",
+      "`kv import` reads the output back byte for byte. Versions and leases are not exported."
     },
     footer = {
       "",
@@ -36,17 +36,21 @@ final class KvExport extends ClientCommand {
   @Parameters(arity = "0..1", paramLabel = "FILE", description = "Output file (default: stdout).")
   private @Nullable Path file;
 
-  @Option(names = "--prefix", paramLabel = "P", description = "Only keys that start with it.")
+  @Option(
+      names = "--prefix",
+      paramLabel = "P",
+      description = "Exports only the keys with this prefix.")
   @EmptyArguments.Allowed
   private String prefix = "";
 
   @Option(
       names = "--format",
       paramLabel = "tsv|jsonl",
-      description = "By the file's name unless given: .tsv is TSV, all else and stdout JSONL.")
+      description =
+          "Output format (default: tsv for .tsv files; jsonl for other files and stdout).")
   private LineFormat.@Nullable Name format;
 
-  @Option(names = "--base64", description = "TSV with keys and values in base64.")
+  @Option(names = "--base64", description = "Encodes keys and values as base64. TSV only.")
   private boolean base64;
 
   @Mixin private ReadOptions read = new ReadOptions();
@@ -56,7 +60,7 @@ final class KvExport extends ClientCommand {
     var lines = lineFormat();
     var count = 0L;
     try (var out = open();
-        var cursor = read.of(client.kv()).scan(ScanOptions.prefix(prefix));
+        var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
         var progress =
             new ProgressLine(
                 terminal(), keys -> String.format(Locale.ROOT, "exported %,d keys", keys))) {
@@ -66,7 +70,7 @@ final class KvExport extends ClientCommand {
       }
     }
     output().note("exported %,d keys".formatted(count));
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private LineFormat lineFormat() {
@@ -74,14 +78,15 @@ final class KvExport extends ClientCommand {
         format == null
             ? file != null && file.toString().endsWith(".tsv")
             : format == LineFormat.Name.TSV;
-    if (base64 && !tsv) throw usage("--base64 goes with TSV; JSONL says by itself what is base64");
+    if (base64 && !tsv)
+      throw usage("--base64 applies only to TSV; JSONL uses base64 automatically for binary data");
     if (!tsv) return LineFormat.JSONL;
     return base64 ? LineFormat.TSV_BASE64 : LineFormat.TSV;
   }
 
   private OutputStream open() throws IOException {
     if (file != null) return new BufferedOutputStream(Files.newOutputStream(file), 1 << 16);
-    // Flushed, not closed: it is not ours.
+    // Flush stdout instead of closing it, because this command does not own the stream.
     return new BufferedOutputStream(terminal().out(), 1 << 16) {
       @Override
       public void close() throws IOException {

@@ -12,14 +12,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate kv get}. */
+/** Implements {@code quorate kv get}. */
 @Command(
     name = "get",
     description = {
-      "Shows a key's value, byte for byte, and a line end. Control characters are shown as \\xNN at"
-          + " a terminal.",
-      "Exit code 1 and nothing on stdout when there is no such key; with -o json the object says"
-          + " \"found\":false."
+      "Prints the value of a key.",
+      "The value is printed byte for byte, followed by a newline. On a terminal, control characters"
+          + " are shown as \\xNN.",
+      "If the key does not exist, exits with 1 and prints nothing to stdout; with -o json, prints"
+          + " an object with \"found\":false."
     },
     footer = {
       "",
@@ -29,13 +30,13 @@ import picocli.CommandLine.Parameters;
       "  quorate kv get user:1 --consistency bounded:500ms --preference nearest -o json"
     })
 final class KvGet extends ClientCommand {
-  @Parameters(paramLabel = "KEY", description = "The key.")
+  @Parameters(paramLabel = "KEY", description = "Key to read.")
   private String key = "";
 
-  @Option(names = "--raw", description = "No line end after the value.")
+  @Option(names = "--raw", description = "Prints the value without escaping or a trailing newline.")
   private boolean raw;
 
-  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
 
   KvGet() {}
@@ -46,35 +47,36 @@ final class KvGet extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) {
-    var result = read.of(client.kv()).get(forms.key(key));
+    var result = read.applyTo(client.kv()).get(encoding.key(key));
     if (output().json()) {
       output().document(json(result));
     } else {
       result.value().ifPresent(this::print);
-      if (!result.found()) output().note("quorate: there is no key " + key);
+      if (!result.found()) output().note("quorate: key " + key + " not found");
     }
-    return result.found() ? ExitCode.DONE : ExitCode.FAILED;
+    return result.found() ? ExitCode.OK : ExitCode.FAILED;
   }
 
   private void print(Bytes value) {
-    if (forms.ofValues() == ByteEncoding.TEXT) {
-      var shown = TsvText.controls(value.utf8());
-      if (shown.equals(value.utf8()) || raw || !terminal().interactive())
+    if (encoding.valueEncoding() == ByteEncoding.TEXT) {
+      var escaped = TsvText.escapeControls(value.utf8());
+      if (escaped.equals(value.utf8()) || raw || !terminal().interactive())
         output().raw(value.toByteArray());
-      else output().text(shown);
-    } else output().text(forms.ofValues().write(value));
+      else output().text(escaped);
+    } else output().text(encoding.valueEncoding().encode(value));
     if (!raw) output().text("\n");
   }
 
   private Json.Fields json(GetResult result) {
-    var fields = forms.addKey(Json.fields(), forms.key(key));
+    var fields = encoding.addKey(Json.fields(), encoding.key(key));
     result
         .value()
-        .ifPresentOrElse(value -> forms.addValue(fields, value), () -> fields.add("value", null));
+        .ifPresentOrElse(
+            value -> encoding.addValue(fields, value), () -> fields.add("value", null));
     fields
         .add("version", result.kv().map(KeyValue::version).orElse(0L))
         .add("found", result.found());
-    result.kv().ifPresent(kv -> ByteEncodingOptions.addPosition(fields, kv));
-    return fields.add("evidence", ResponseHeaderJson.of(result.evidence()));
+    result.kv().ifPresent(kv -> ByteEncodingOptions.addMetadata(fields, kv));
+    return fields.add("evidence", ResponseHeaderJson.of(result.header()));
   }
 }

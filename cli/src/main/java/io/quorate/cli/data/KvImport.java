@@ -14,17 +14,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate kv import}. */
+/** Implements {@code quorate kv import}. */
 @Command(
     name = "import",
     description = {
-      "Puts the pairs of a file, many at a time.",
-      "What was done is kept in FILE.progress, so that the same command goes on where an earlier"
-          + " one ended.",
-      "A malformed line ends it with exit code 2; the lines before it are imported, nothing of it"
-          + " is.",
-      "It takes tentative answers only with --concern primary. Keys that a fail-over then loses"
-          + " count as done: --restart puts them again."
+      "Imports key-value pairs from a file, using concurrent puts.",
+      "Progress is saved in FILE.progress, so running the same command again resumes an interrupted"
+          + " import.",
+      "A malformed line stops the import with exit code 2. The preceding lines are imported; the"
+          + " malformed line is not.",
+      "Tentative acknowledgments (sent before commit) are accepted only with --concern primary."
+          + " Keys that are then lost in a failover still count as imported; use --restart to write"
+          + " them again."
     },
     footer = {
       "",
@@ -38,13 +39,16 @@ final class KvImport extends ClientCommand {
   @Mixin private PairSource source = new PairSource();
   @Mixin private WriteOptions write = new WriteOptions();
 
-  @Option(names = "--window", paramLabel = "N", description = "Puts in flight (default: 256).")
+  @Option(
+      names = "--window",
+      paramLabel = "N",
+      description = "Maximum number of puts in flight (default: 256).")
   private int window = 256;
 
   @Option(
       names = "--resume-file",
       paramLabel = "FILE",
-      description = "Where to keep what was done (default: FILE.progress).")
+      description = "File in which to save progress (default: FILE.progress).")
   private @Nullable Path resumeFile;
 
   @Option(
@@ -54,33 +58,37 @@ final class KvImport extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException, InterruptedException {
-    if (window < 1 || window > 10_000) throw usage("--window is 1 to 10,000; found " + window);
+    if (window < 1 || window > 10_000)
+      throw usage("--window must be between 1 and 10,000; found " + window);
     var pairs = source.pairs(terminal());
     var journal = new ImportJournal(resumeFile());
-    if (restart) journal.forget();
-    var importer = new Importer(write.lastingOf(client.kv()).async(), window, journal, progress());
-    var done = importer.run(pairs);
+    if (restart) journal.delete();
+    var importer =
+        new Importer(write.applyCommittedTo(client.kv()).async(), window, journal, progress());
+    var summary = importer.run(pairs);
     if (output().json()) {
       output()
           .document(
               Json.fields()
-                  .add("keys", done.keys())
-                  .add("resumed_after", done.before())
-                  .add("bytes", done.bytes())
-                  .add("seconds", done.seconds())
-                  .add("keys_per_second", Math.round(done.rate())));
+                  .add("keys", summary.keys())
+                  .add("resumed_after", summary.resumedFrom())
+                  .add("bytes", summary.bytes())
+                  .add("seconds", summary.seconds())
+                  .add("keys_per_second", Math.round(summary.rate())));
     } else {
       output()
           .line(
               "imported %,d keys, %,d bytes, in %.1f s: %,.0f keys/s%s"
                   .formatted(
-                      done.keys(),
-                      done.bytes(),
-                      done.seconds(),
-                      done.rate(),
-                      done.before() == 0 ? "" : ", after %,d before".formatted(done.before())));
+                      summary.keys(),
+                      summary.bytes(),
+                      summary.seconds(),
+                      summary.rate(),
+                      summary.resumedFrom() == 0
+                          ? ""
+                          : ", resumed after %,d keys".formatted(summary.resumedFrom())));
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private Optional<Path> resumeFile() {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate kv put}. */
+/** Implements {@code quorate kv put}. */
 @Command(
     name = "put",
     aliases = "set",
@@ -29,21 +29,21 @@ import picocli.CommandLine.Parameters;
       "  quorate kv put photo:1 --value-file ada.jpg --concern all"
     })
 final class KvPut extends ClientCommand {
-  @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
+  @Parameters(index = "0", paramLabel = "KEY", description = "Key to write.")
   private String key = "";
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "VALUE",
-      description = "The value; - reads it from stdin.")
+      description = "Value to store, or - to read it from stdin.")
   @EmptyArguments.Allowed
   private @Nullable String value;
 
   @Option(
       names = "--value-file",
       paramLabel = "FILE",
-      description = "Takes the value from a file, byte for byte.")
+      description = "Reads the value from a file, byte for byte.")
   private @Nullable Path file;
 
   @ArgGroup private @Nullable Condition condition;
@@ -52,13 +52,14 @@ final class KvPut extends ClientCommand {
       names = "--lease",
       paramLabel = "ID",
       description =
-          "Deletes the key when this lease ends. A put without it takes the key off its lease.")
+          "Attaches the key to a lease, so that it is deleted when the lease expires or is revoked."
+              + " A put without this option detaches the key from its lease.")
   private long lease;
 
-  @Option(names = "--previous", description = "Shows what the put replaced.")
+  @Option(names = "--previous", description = "Prints the previous value.")
   private boolean previous;
 
-  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   KvPut() {}
@@ -72,56 +73,57 @@ final class KvPut extends ClientCommand {
     @Option(
         names = "--if-version",
         paramLabel = "N",
-        description = "Only if the key has this version; 0 means absent.")
+        description =
+            "Writes only if the key has this version; 0 means that the key must not exist.")
     private @Nullable Long version;
 
-    @Option(names = "--if-absent", description = "Only if there is no such key.")
+    @Option(names = "--if-absent", description = "Writes only if the key does not exist.")
     private boolean absent;
 
-    PutOptions on(PutOptions options) {
+    PutOptions applyTo(PutOptions options) {
       return absent || version == null ? options.ifAbsent() : options.ifVersion(version);
     }
   }
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    var result = write.of(client.kv()).put(forms.key(key), value(), options());
+    var result = write.applyTo(client.kv()).put(encoding.key(key), value(), options());
     if (output().json()) {
-      var fields = forms.addKey(Json.fields(), forms.key(key));
+      var fields = encoding.addKey(Json.fields(), encoding.key(key));
       fields.add("version", result.tentative() ? null : result.version());
       WriteOptions.add(fields, result.write())
           .add("create_index", result.tentative() ? null : result.createIndex());
       if (result.tentative()) fields.add("tentative", true);
-      result.previous().ifPresent(kv -> fields.add("previous", forms.record(kv, false)));
+      result.previous().ifPresent(kv -> fields.add("previous", encoding.record(kv, false)));
       output().document(fields);
     } else if (result.tentative()) {
       output()
           .line(
               "version not known yet, "
                   + WriteOptions.text(result.write())
-                  + "; no majority has it yet, and a fail-over can lose it");
+                  + "; not yet replicated to a majority, so a failover can lose it");
     } else {
       output().line("version " + result.version() + ", " + WriteOptions.text(result.write()));
       result
           .previous()
           .ifPresent(
-              kv -> output().line("replaced version " + kv.version() + ": " + forms.line(kv)));
+              kv -> output().line("replaced version " + kv.version() + ": " + encoding.line(kv)));
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private Bytes value() throws IOException {
     if ((value == null) == (file == null))
-      throw usage("give the value as VALUE, as - for stdin, or with --value-file");
-    if (file != null && Files.isDirectory(file)) throw usage(file + " is a folder");
+      throw usage("specify exactly one of: VALUE, - for stdin, --value-file");
+    if (file != null && Files.isDirectory(file)) throw usage(file + " is a directory");
     if (file != null) return Bytes.of(Files.readAllBytes(file));
     if ("-".equals(value)) return Bytes.of(terminal().in().readAllBytes());
-    return forms.value(value == null ? "" : value);
+    return encoding.value(value == null ? "" : value);
   }
 
   private PutOptions options() {
     var options = PutOptions.defaults();
-    if (condition != null) options = condition.on(options);
+    if (condition != null) options = condition.applyTo(options);
     if (lease != 0) options = options.withLease(lease);
     return previous ? options.withPrevious() : options;
   }

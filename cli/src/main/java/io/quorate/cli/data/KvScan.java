@@ -17,12 +17,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate kv scan}. */
+/** Implements {@code quorate kv scan}. */
 @Command(
     name = "scan",
     description = {
-      "Shows the keys that start with PREFIX, in order, from one state: KEY, tab, VALUE.",
-      "With -o json one document: {\"pairs\":[…],\"count\",\"next_page\",\"evidence\"}."
+      "Lists the keys that start with PREFIX, in order, from a consistent snapshot.",
+      "Prints one tab-separated key and value per line. With -o json, prints one object:"
+          + " {\"pairs\":[…],\"count\",\"next_page\",\"evidence\"}."
     },
     footer = {
       "",
@@ -34,80 +35,84 @@ final class KvScan extends ClientCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "PREFIX",
-      description = "What the keys start with; none: all keys.")
+      description = "Key prefix (default: all keys).")
   @EmptyArguments.Allowed
   private String prefix = "";
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "Most pairs to show; then a page token leads on.")
+      description = "Maximum number of keys. Prints a page token if more remain.")
   private int limit;
 
   @Option(
       names = "--page",
       paramLabel = "TOKEN",
       description =
-          "Continues an earlier scan of the same prefix, in the state that it saw, for about 60 s.")
+          "Continues a previous scan of the same prefix, on the same snapshot. A token is valid for"
+              + " about 60 s.")
   private @Nullable String page;
 
   @Option(names = "--keys-only", description = "Prints only the keys.")
   private boolean keysOnly;
 
-  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
 
-  private long shown;
+  private long printed;
 
   @Override
   protected int run(QuorateClient client) {
-    var kv = read.of(client.kv());
-    var options = ScanOptions.prefix(forms.key(prefix)).withLimit(limit);
+    var kv = read.applyTo(client.kv());
+    var options = ScanOptions.prefix(encoding.key(prefix)).withLimit(limit);
     if (keysOnly) options = options.withKeysOnly();
     if (output().json()) output().text("{\"pairs\":[");
-    if (limit == 0 && page == null) all(kv, options);
-    else pages(kv, options);
-    return ExitCode.DONE;
+    if (limit == 0 && page == null) scanAll(kv, options);
+    else scanPages(kv, options);
+    return ExitCode.OK;
   }
 
-  private void all(Kv kv, ScanOptions options) {
+  private void scanAll(Kv kv, ScanOptions options) {
     try (var cursor = kv.scan(options)) {
       for (var pair : cursor) show(pair);
-      finish(Optional.empty(), cursor.evidence());
+      finish(Optional.empty(), cursor.header());
     }
   }
 
-  /** A page may end early, at its byte budget, so it takes as many as give what was asked for. */
-  private void pages(Kv kv, ScanOptions options) {
-    var answer = page == null ? kv.scanPage(options) : kv.scanPage(options, page);
-    answer.kvs().forEach(this::show);
-    while (answer.next().isPresent() && (limit == 0 || shown < limit)) {
-      answer = next(kv, options, answer);
-      answer.kvs().forEach(this::show);
+  /**
+   * Fetches pages until the limit is reached or no keys remain. One page may not be enough, because
+   * pages are also limited in bytes.
+   */
+  private void scanPages(Kv kv, ScanOptions options) {
+    var response = page == null ? kv.scanPage(options) : kv.scanPage(options, page);
+    response.kvs().forEach(this::show);
+    while (response.next().isPresent() && (limit == 0 || printed < limit)) {
+      response = next(kv, options, response);
+      response.kvs().forEach(this::show);
     }
-    finish(answer.next(), answer.evidence());
+    finish(response.next(), response.header());
   }
 
-  private ScanPage next(Kv kv, ScanOptions options, ScanPage before) {
-    var rest = limit == 0 ? options : options.withLimit((int) (limit - shown));
-    return kv.scanPage(rest, before.next().orElseThrow());
+  private ScanPage next(Kv kv, ScanOptions options, ScanPage previous) {
+    var rest = limit == 0 ? options : options.withLimit((int) (limit - printed));
+    return kv.scanPage(rest, previous.next().orElseThrow());
   }
 
   private void show(KeyValue pair) {
     if (output().json())
-      output().text((shown == 0 ? "" : ",") + Json.text(forms.record(pair, keysOnly)));
-    else output().line(keysOnly ? forms.keyLine(pair.key()) : forms.line(pair));
-    shown++;
+      output().text((printed == 0 ? "" : ",") + Json.text(encoding.record(pair, keysOnly)));
+    else output().line(keysOnly ? encoding.keyLine(pair.key()) : encoding.line(pair));
+    printed++;
   }
 
-  private void finish(Optional<String> next, ResponseHeader evidence) {
+  private void finish(Optional<String> next, ResponseHeader header) {
     if (output().json()) {
       var end =
           Json.text(
               Json.fields()
-                  .add("count", shown)
+                  .add("count", printed)
                   .add("next_page", next.orElse(null))
-                  .add("evidence", ResponseHeaderJson.of(evidence)));
+                  .add("evidence", ResponseHeaderJson.of(header)));
       output().line("]," + end.substring(1));
     } else {
       next.ifPresent(token -> output().note("more: --page " + token));

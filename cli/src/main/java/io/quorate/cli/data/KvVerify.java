@@ -15,13 +15,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate kv verify}. */
+/** Implements {@code quorate kv verify}. */
 @Command(
     name = "verify",
     description = {
-      "Reads every pair of a file, or of --jrt, back from every node, and compares byte for byte.",
-      "Each value is asked of each node in turn, and counts only when that very node served it.",
-      "Exit code 1 when a node lacks a key or holds another value."
+      "Checks that every node stores the key-value pairs in a file, or those of --jrt.",
+      "Each key is read directly from each node and compared byte for byte. A read counts only if"
+          + " that node served it.",
+      "Exits with 1 if a node is missing a key or has a different value."
     },
     footer = {
       "",
@@ -30,7 +31,7 @@ import picocli.CommandLine.Option;
       "  quorate kv verify --jrt --prefix jdk/ --consistency eventual"
     })
 final class KvVerify extends ClientCommand {
-  private static final int SHOWN = 10;
+  private static final int MAX_MISMATCHES_SHOWN = 10;
 
   @Mixin private PairSource source = new PairSource();
 
@@ -40,12 +41,12 @@ final class KvVerify extends ClientCommand {
       description = "Consistency of the reads (default: linearizable).")
   private Consistency consistency = Consistency.LINEARIZABLE;
 
-  /** What makes sense for a single node. */
+  /** The consistency levels that are meaningful when reading from one specific node. */
   enum Consistency {
     LINEARIZABLE,
     EVENTUAL;
 
-    io.quorate.client.Consistency ofClient() {
+    io.quorate.client.Consistency toClient() {
       return switch (this) {
         case LINEARIZABLE -> io.quorate.client.Consistency.LINEARIZABLE;
         case EVENTUAL -> io.quorate.client.Consistency.EVENTUAL;
@@ -56,12 +57,13 @@ final class KvVerify extends ClientCommand {
   @Option(
       names = "--window",
       paramLabel = "N",
-      description = "Reads in flight on each node (default: 256).")
+      description = "Maximum number of reads in flight per node (default: 256).")
   private int window = 256;
 
   @Override
   protected int run(QuorateClient client) throws IOException, InterruptedException {
-    if (window < 1 || window > 10_000) throw usage("--window is 1 to 10,000; found " + window);
+    if (window < 1 || window > 10_000)
+      throw usage("--window must be between 1 and 10,000; found " + window);
     var pairs = source.pairs(terminal());
     var nodes = new ArrayList<NodeReader>();
     try {
@@ -69,7 +71,7 @@ final class KvVerify extends ClientCommand {
       var startedAt = System.nanoTime();
       var keys = compare(pairs, nodes);
       report(keys, nodes, (System.nanoTime() - startedAt) / 1e9);
-      return nodes.stream().allMatch(NodeReader::allMatch) ? ExitCode.DONE : ExitCode.FAILED;
+      return nodes.stream().allMatch(NodeReader::allMatch) ? ExitCode.OK : ExitCode.FAILED;
     } finally {
       nodes.forEach(NodeReader::close);
     }
@@ -81,7 +83,7 @@ final class KvVerify extends ClientCommand {
             .endpoints(node.address())
             .discover(false)
             .timeout(root().timeout())
-            .consistency(consistency.ofClient())
+            .consistency(consistency.toClient())
             .build();
     return new NodeReader(node.id(), client, window);
   }
@@ -97,7 +99,7 @@ final class KvVerify extends ClientCommand {
                     String.format(
                         Locale.ROOT, "read %,d keys from %d nodes", count, nodes.size()))) {
       for (var pair = cursor.next(); pair.isPresent(); pair = cursor.next()) {
-        for (var node : nodes) node.ask(pair.get());
+        for (var node : nodes) node.submit(pair.get());
         progress.show(++keys);
       }
       for (var node : nodes) node.finish();
@@ -122,7 +124,7 @@ final class KvVerify extends ClientCommand {
     output().text(table.toString());
     for (var node : nodes) {
       node.mismatches().stream()
-          .limit(SHOWN)
+          .limit(MAX_MISMATCHES_SHOWN)
           .forEach(text -> output().note(node.name() + ": " + text));
     }
     output()
@@ -130,6 +132,6 @@ final class KvVerify extends ClientCommand {
             ok
                 ? "%,d keys, byte for byte the same on %d nodes, in %.1f s"
                     .formatted(keys, nodes.size(), seconds)
-                : "not the same");
+                : "verification failed: some keys are missing or different");
   }
 }

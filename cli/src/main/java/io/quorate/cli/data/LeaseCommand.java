@@ -15,10 +15,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate lease}: times to live that keys are bound to. */
+/**
+ * Groups the {@code quorate lease} subcommands. A lease gives the keys attached to it a time to
+ * live.
+ */
 @Command(
     name = "lease",
-    description = "Time limits for keys.",
+    description = "Manages leases, which give keys a time to live.",
     subcommands = {
       LeaseCommand.Grant.class,
       LeaseCommand.KeepAlive.class,
@@ -29,7 +32,7 @@ public final class LeaseCommand extends CommandGroup {
 
   @Command(
       name = "grant",
-      description = "Grants a lease and shows its id.",
+      description = "Grants a lease and prints its ID.",
       footer = {"", "Example:", "  quorate lease grant 30s"})
   static final class Grant extends ClientCommand {
     @Parameters(
@@ -41,14 +44,14 @@ public final class LeaseCommand extends CommandGroup {
     @Option(
         names = "--id",
         paramLabel = "ID",
-        description = "Id of the lease (default: chosen by the cluster).")
+        description = "Lease ID (default: chosen by the cluster).")
     private long id;
 
     @Override
     protected int run(QuorateClient client) {
       var leases = client.leases();
       print(output(), id == 0 ? leases.grant(ttl) : leases.grant(id, ttl));
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
@@ -57,12 +60,12 @@ public final class LeaseCommand extends CommandGroup {
       description = "Renews a lease to its full time to live.",
       footer = {"", "Example:", "  quorate lease keep-alive 4711 --watch"})
   static final class KeepAlive extends ClientCommand {
-    @Parameters(paramLabel = "ID", description = "The lease.")
+    @Parameters(paramLabel = "ID", description = "Lease ID.")
     private long id;
 
     @Option(
         names = "--watch",
-        description = "Keeps renewing until interrupted or until the lease has ended.")
+        description = "Keeps renewing until interrupted or until the lease expires or is revoked.")
     private boolean watch;
 
     @Override
@@ -70,20 +73,20 @@ public final class LeaseCommand extends CommandGroup {
       var lease = client.leases().keepAlive(id);
       print(output(), lease);
       if (watch) {
-        try (var keeper = client.leases().autoKeepAlive(lease)) {
-          keeper.ended().get();
+        try (var keepAlive = client.leases().autoKeepAlive(lease)) {
+          keepAlive.completion().get();
         }
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "revoke",
-      description = "Ends a lease now and deletes its keys.",
+      description = "Revokes a lease and deletes its keys.",
       footer = {"", "Example:", "  quorate lease revoke 4711"})
   static final class Revoke extends ClientCommand {
-    @Parameters(paramLabel = "ID", description = "The lease.")
+    @Parameters(paramLabel = "ID", description = "Lease ID.")
     private long id;
 
     @Override
@@ -95,13 +98,13 @@ public final class LeaseCommand extends CommandGroup {
         var keys = deleted == 1 ? " key" : " keys";
         output().line("lease " + id + " revoked, " + deleted + keys + " deleted");
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
   @Command(
       name = "list",
-      description = "Shows the leases.",
+      description = "Lists the leases.",
       footer = {"", "Example:", "  quorate lease list -o json"})
   static final class List extends ClientCommand {
     @Override
@@ -117,19 +120,19 @@ public final class LeaseCommand extends CommandGroup {
           var lease = info.lease();
           table.row(
               lease.id(),
-              Durations.text(lease.ttl()),
-              Durations.text(lease.remaining()),
+              Durations.format(lease.ttl()),
+              Durations.format(lease.remaining()),
               info.keys());
         }
         output().text(table.toString());
       }
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
   }
 
   private static void print(Output output, Lease lease) {
     if (output.json()) output.document(json(lease));
-    else output.line("lease " + lease.id() + ", " + Durations.text(lease.ttl()));
+    else output.line("lease " + lease.id() + ", " + Durations.format(lease.ttl()));
   }
 
   private static Json.Fields json(Lease lease) {

@@ -11,9 +11,9 @@ import java.util.Locale;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** How a pair stands on one line. Each form reads what it has written, byte for byte. */
+/** The formats that store one key-value pair per line. Every format round-trips arbitrary bytes. */
 enum LineFormat {
-  /** {@code KEY<tab>VALUE}, escaped as {@link TsvText} says. */
+  /** {@code KEY<tab>VALUE}, with special characters escaped by {@link TsvText}. */
   TSV {
     @Override
     Pairs.Pair read(String file, long number, String line) {
@@ -26,40 +26,43 @@ enum LineFormat {
     }
   },
 
-  /** {@code KEY<tab>VALUE}, both base64. */
+  /** {@code KEY<tab>VALUE}, with the key and the value encoded as base64. */
   TSV_BASE64 {
     @Override
     Pairs.Pair read(String file, long number, String line) {
-      return cells(file, number, line, ByteEncoding.BASE64::read);
+      return cells(file, number, line, ByteEncoding.BASE64::decode);
     }
 
     @Override
     String write(Bytes key, Bytes value) {
-      return ByteEncoding.BASE64.write(key) + "\t" + ByteEncoding.BASE64.write(value);
+      return ByteEncoding.BASE64.encode(key) + "\t" + ByteEncoding.BASE64.encode(value);
     }
   },
 
-  /** {@code {"key":"…","value":"…"}}, or {@code key_base64}, {@code value_base64}. */
+  /**
+   * {@code {"key":"…","value":"…"}}. Binary data uses the fields {@code key_base64} and {@code
+   * value_base64} instead.
+   */
   JSONL {
     @Override
     Pairs.Pair read(String file, long number, String line) throws IOException {
       try (var input = new JsonInput(file, line, Math.toIntExact(number))) {
         var key = new SingleValue<Bytes>();
         var value = new SingleValue<Bytes>();
-        var start = input.here();
+        var start = input.currentPosition();
         input.object(
             "a line",
             List.of(
                 new Field("key", () -> key.set(Bytes.utf8(input.string()))),
-                new Field("key_base64", () -> key.set(ByteEncoding.BASE64.read(input.string()))),
+                new Field("key_base64", () -> key.set(ByteEncoding.BASE64.decode(input.string()))),
                 new Field("value", () -> value.set(Bytes.utf8(input.string()))),
                 new Field(
-                    "value_base64", () -> value.set(ByteEncoding.BASE64.read(input.string())))));
+                    "value_base64", () -> value.set(ByteEncoding.BASE64.decode(input.string())))));
         input.expectEnd();
         return new Pairs.Pair(
             number,
-            key.get().orElseThrow(() -> input.mistake(start, "a line needs a \"key\"")),
-            value.get().orElseThrow(() -> input.mistake(start, "a line needs a \"value\"")));
+            key.get().orElseThrow(() -> input.error(start, "a line needs a \"key\"")),
+            value.get().orElseThrow(() -> input.error(start, "a line needs a \"value\"")));
       } catch (IllegalArgumentException e) {
         throw malformed(file, number, String.valueOf(e.getMessage()));
       }
@@ -74,10 +77,14 @@ enum LineFormat {
     }
   };
 
-  /** The pair that a line holds; a {@link CommandFailure} naming the line when it holds none. */
+  /**
+   * Parses one line.
+   *
+   * @throws CommandFailure if the line is malformed; the message includes the file and line number
+   */
   abstract Pairs.Pair read(String file, long number, String line) throws IOException;
 
-  /** Without the line end. */
+  /** Formats a pair as one line, without a line terminator. */
   abstract String write(Bytes key, Bytes value);
 
   private static Pairs.Pair cells(
@@ -85,7 +92,8 @@ enum LineFormat {
     var tab = line.indexOf('\t');
     if (tab < 0) throw malformed(file, number, "expected KEY, tab, VALUE; found no tab");
     if (line.indexOf('\t', tab + 1) >= 0) {
-      throw malformed(file, number, "expected one tab; a tab inside is written \\t");
+      throw malformed(
+          file, number, "expected exactly one tab; escape tabs in keys and values as \\t");
     }
     try {
       return new Pairs.Pair(
@@ -100,22 +108,24 @@ enum LineFormat {
   }
 
   private static void add(Json.Fields fields, String name, Bytes bytes) {
-    ByteEncoding.text(bytes)
+    ByteEncoding.decodeUtf8(bytes)
         .ifPresentOrElse(
             text -> fields.add(name, text),
-            () -> fields.add(name + "_base64", ByteEncoding.BASE64.write(bytes)));
+            () -> fields.add(name + "_base64", ByteEncoding.BASE64.encode(bytes)));
   }
 
-  /** What {@code --format} accepts. */
+  /** The values that {@code --format} accepts. */
   enum Name {
     TSV,
     JSONL
   }
 
-  /** By the file's name, unless {@code asked} says otherwise. */
-  static LineFormat of(String file, @Nullable Name asked, boolean base64) {
+  /** Returns the requested format, or infers it from the file name if {@code requested} is null. */
+  static LineFormat of(String file, @Nullable Name requested, boolean base64) {
     var name =
-        asked == null ? file.toLowerCase(Locale.ROOT) : "." + asked.name().toLowerCase(Locale.ROOT);
+        requested == null
+            ? file.toLowerCase(Locale.ROOT)
+            : "." + requested.name().toLowerCase(Locale.ROOT);
     if (name.endsWith(".jsonl") || name.endsWith(".ndjson")) return JSONL;
     return base64 ? TSV_BASE64 : TSV;
   }

@@ -15,26 +15,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Reads pairs from one node, a bounded number at a time, and counts how they compare. Not for
- * several threads.
+ * Reads keys from one node, with a bounded number of reads in flight, and counts matching, missing
+ * and different values. Not thread-safe.
  */
 final class NodeReader implements AutoCloseable {
-  /** So many mismatches are kept with their keys; the rest are only counted. */
-  private static final int KEPT = 100;
+  /**
+   * The maximum number of mismatches recorded with their keys. Further mismatches are only counted.
+   */
+  private static final int MAX_RECORDED_MISMATCHES = 100;
 
-  private record Asked(Pair pair, CompletableFuture<GetResult> get) {}
+  private record PendingRead(Pair pair, CompletableFuture<GetResult> get) {}
 
   private final String name;
   private final QuorateClient client;
   private final AsyncKv kv;
   private final int window;
-  private final ArrayDeque<Asked> inFlight = new ArrayDeque<>();
+  private final ArrayDeque<PendingRead> inFlight = new ArrayDeque<>();
   private final List<String> mismatches = new ArrayList<>();
   private long matched;
   private long missing;
   private long different;
 
-  /** {@code client}: of this node and no other; it is closed with this. */
+  /**
+   * Creates a reader for one node.
+   *
+   * @param client a client that connects only to that node; closed when this reader is closed
+   */
   NodeReader(String name, QuorateClient client, int window) {
     this.name = name;
     this.client = client;
@@ -42,52 +48,52 @@ final class NodeReader implements AutoCloseable {
     this.window = window;
   }
 
-  void ask(Pair pair) throws InterruptedException {
-    if (inFlight.size() == window) collect();
-    inFlight.add(new Asked(pair, kv.get(pair.key())));
+  void submit(Pair pair) throws InterruptedException {
+    if (inFlight.size() == window) awaitOldest();
+    inFlight.add(new PendingRead(pair, kv.get(pair.key())));
   }
 
   void finish() throws InterruptedException {
-    while (!inFlight.isEmpty()) collect();
+    while (!inFlight.isEmpty()) awaitOldest();
   }
 
-  private void collect() throws InterruptedException {
+  private void awaitOldest() throws InterruptedException {
     var oldest = inFlight.remove();
-    compare(oldest.pair(), answer(oldest));
+    compare(oldest.pair(), await(oldest));
   }
 
-  private GetResult answer(Asked asked) throws InterruptedException {
+  private GetResult await(PendingRead pending) throws InterruptedException {
     try {
-      return asked.get().get();
+      return pending.get().get();
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof QuorateException failure)) throw new IllegalStateException(e);
       throw CommandFailure.of(
           ExitCode.UNHEALTHY,
           failure.code().name(),
-          "%s did not answer for key %s, so not everything was compared: %s"
-              .formatted(name, asked.pair().key(), failure.getMessage()));
+          "%s failed to read key %s, so verification is incomplete: %s"
+              .formatted(name, pending.pair().key(), failure.getMessage()));
     }
   }
 
   private void compare(Pair pair, GetResult result) {
-    var servedBy = result.evidence().node();
+    var servedBy = result.header().node();
     if (!servedBy.equals(name)) {
-      throw CommandFailure.failed("asked %s for a key and %s served it".formatted(name, servedBy));
+      throw CommandFailure.failed("a read sent to %s was served by %s".formatted(name, servedBy));
     }
     var value = result.value();
     if (value.isEmpty()) {
       missing++;
-      keep("lacks " + pair.key());
+      recordMismatch("is missing key " + pair.key());
     } else if (value.get().equals(pair.value())) {
       matched++;
     } else {
       different++;
-      keep("has another value of " + pair.key());
+      recordMismatch("has a different value for key " + pair.key());
     }
   }
 
-  private void keep(String mismatch) {
-    if (mismatches.size() < KEPT) mismatches.add(mismatch);
+  private void recordMismatch(String mismatch) {
+    if (mismatches.size() < MAX_RECORDED_MISMATCHES) mismatches.add(mismatch);
   }
 
   String name() {

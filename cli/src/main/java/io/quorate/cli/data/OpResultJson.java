@@ -5,9 +5,12 @@ import io.quorate.client.OpResult;
 import io.quorate.json.Json;
 import java.util.Optional;
 
-/** What one operation did, as JSON: an object with one field, named after the operation. */
+/**
+ * Converts the result of an operation to a JSON object with a single field, named after the
+ * operation.
+ */
 final class OpResultJson {
-  private static final ByteEncodingOptions FORMS = new ByteEncodingOptions();
+  private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
 
   private OpResultJson() {}
 
@@ -37,7 +40,7 @@ final class OpResultJson {
               .add(
                   "get",
                   get.kv()
-                      .map(kv -> FORMS.record(kv, false))
+                      .map(kv -> ENCODING.record(kv, false))
                       .orElseGet(Json::fields)
                       .add("found", get.kv().isPresent()));
       case OpResult.Transaction transaction ->
@@ -68,7 +71,7 @@ final class OpResultJson {
   }
 
   private static Json.Fields previous(Json.Fields fields, Optional<KeyValue> previous) {
-    previous.ifPresent(kv -> fields.add("previous", FORMS.record(kv, false)));
+    previous.ifPresent(kv -> fields.add("previous", ENCODING.record(kv, false)));
     return fields;
   }
 }

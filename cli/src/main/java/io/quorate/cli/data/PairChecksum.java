@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A running CRC32C over pairs; lengths count too, so that no byte can move from a key to its value
- * unseen.
+ * Computes a running CRC32C over key-value pairs. The lengths are included, so moving a byte from a
+ * key to its value changes the checksum.
  */
 final class PairChecksum {
   private final CRC32C crc = new CRC32C();

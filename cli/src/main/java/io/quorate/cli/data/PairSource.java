@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The arguments that name where pairs come from. */
+/** The arguments that select the input of {@code kv import} and {@code kv verify}. */
 final class PairSource {
   private static final Path STDIN = Path.of("-");
 
@@ -15,40 +15,45 @@ final class PairSource {
       arity = "0..1",
       paramLabel = "FILE",
       description =
-          "TSV (KEY, tab, VALUE; \\t \\n"
+          "Input file, or - for stdin. Accepts TSV (KEY, tab, VALUE, with the escapes \\t \\n"
               + " \\r"
-              + " \\\\ \\xNN inside) or JSONL ({\"key\",\"value\"} or"
-              + " {\"key_base64\",\"value_base64\"}); - for stdin.")
+              + " \\\\ \\xNN) or JSONL ({\"key\",\"value\"} or {\"key_base64\",\"value_base64\"}).")
   private @Nullable Path file;
 
   @Option(
       names = "--jrt",
-      description = "Instead of a file: every class file of the running JDK, about 30,000 keys.")
+      description = "Uses the class files of the running JDK, about 30,000 keys, instead of FILE.")
   private boolean jrt;
 
-  @Option(names = "--prefix", paramLabel = "P", description = "Put before every key of --jrt.")
+  @Option(
+      names = "--prefix",
+      paramLabel = "P",
+      description = "With --jrt, the prefix to add to every key.")
   private String prefix = "";
 
   @Option(
       names = "--format",
       paramLabel = "tsv|jsonl",
-      description =
-          "When the file's name does not say it: .jsonl and .ndjson are JSONL, all else TSV.")
+      description = "Input format (default: jsonl for .jsonl and .ndjson files, otherwise tsv).")
   private LineFormat.@Nullable Name format;
 
-  @Option(names = "--base64", description = "Keys and values of a TSV file are base64.")
+  @Option(names = "--base64", description = "Decodes the keys and values of a TSV file as base64.")
   private boolean base64;
 
-  /** The file, if it is one that can be opened again. */
+  /** Returns the input file, or empty if the input is stdin or {@code --jrt}. */
   Optional<Path> file() {
     return Optional.ofNullable(file).filter(path -> !path.equals(STDIN));
   }
 
-  /** Throws {@link IllegalArgumentException} when the arguments name nothing, or two things. */
+  /**
+   * Returns the selected input.
+   *
+   * @throws IllegalArgumentException if the arguments do not select exactly one input
+   */
   Pairs pairs(Terminal terminal) {
-    if (jrt == (file != null)) throw new IllegalArgumentException("name one source: FILE or --jrt");
+    if (jrt == (file != null)) throw new IllegalArgumentException("specify either FILE or --jrt");
     if (file == null) return new JrtPairs(prefix);
-    if (!prefix.isEmpty()) throw new IllegalArgumentException("--prefix goes with --jrt");
+    if (!prefix.isEmpty()) throw new IllegalArgumentException("--prefix requires --jrt");
     var lines = LineFormat.of(file.toString(), format, base64);
     return file.equals(STDIN) ? new StreamPairs(terminal.in(), lines) : new FilePairs(file, lines);
   }

@@ -5,19 +5,20 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Keys with their values, from a file or from the running JDK; can be read again and again, always
- * in the same order.
+ * A sequence of key-value pairs, such as a file or the classes of the running JDK. Except for
+ * stdin, a sequence can be read repeatedly and always has the same order.
  */
 interface Pairs {
-  /** A key and its value; {@code number} is its line or its position, from 1. */
+  /** A key-value pair. {@code number} is its line number or position, counted from 1. */
   record Pair(long number, Bytes key, Bytes value) {}
 
-  /** Reads them once, from the first on. */
+  /** Iterates over the pairs once, starting with the first. */
   interface Cursor extends AutoCloseable {
     /**
-     * The next pair; empty at the end.
+     * Returns the next pair, or empty at the end of the input.
      *
-     * @throws io.quorate.cli.CommandFailure naming the line when it is malformed
+     * @throws io.quorate.cli.CommandFailure if a line is malformed; the message includes the line
+     *     number
      */
     Optional<Pair> next() throws IOException;
 
@@ -25,7 +26,7 @@ interface Pairs {
     void close() throws IOException;
   }
 
-  /** For messages. */
+  /** Returns the name of the input, for use in error messages. */
   String name();
 
   Cursor open() throws IOException;

@@ -47,18 +47,18 @@ import org.jspecify.annotations.Nullable;
  * column API because the row API needs many times the memory.
  */
 final class ParquetRows implements DocumentSource {
-  /** The reader has several such batches of each column in memory. */
-  private static final int TOGETHER = 64;
+  /** The number of rows per batch. The reader keeps several batches of each column in memory. */
+  private static final int BATCH_SIZE = 64;
 
-  /** For which the library finds what it needs. */
-  private static final Set<CompressionCodec> COMPRESSIONS =
+  /** The compression codecs for which the Parquet library has the required dependencies. */
+  private static final Set<CompressionCodec> SUPPORTED_CODECS =
       EnumSet.of(
           CompressionCodec.UNCOMPRESSED,
           CompressionCodec.SNAPPY,
           CompressionCodec.GZIP,
           CompressionCodec.ZSTD);
 
-  /** Always as long, so that they sort as text. */
+  /** A fixed-width timestamp format, so that timestamps sort correctly as strings. */
   private static final DateTimeFormatter TIME =
       new DateTimeFormatterBuilder()
           .appendPattern("uuuu-MM-dd'T'HH:mm:ss")
@@ -68,11 +68,14 @@ final class ParquetRows implements DocumentSource {
   private static final DateTimeFormatter TIME_OF_DAY =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSSSSS", Locale.ROOT);
 
-  /** Tells at INFO which instructions it uses. Kept here, as nobody else keeps it. */
-  private static final Logger LIBRARY = Logger.getLogger("dev.hardwood");
+  /**
+   * The Parquet library's logger, which reports at INFO level which CPU instructions it uses. This
+   * strong reference keeps the configured level from being lost.
+   */
+  private static final Logger LIBRARY_LOGGER = Logger.getLogger("dev.hardwood");
 
   private final String name;
-  private final HardwoodContext threads = HardwoodContext.create(1);
+  private final HardwoodContext context = HardwoodContext.create(1);
   private final ParquetFileReader file;
   private final ColumnReaders rows;
   private final List<Column> columns = new ArrayList<>();
@@ -82,7 +85,7 @@ final class ParquetRows implements DocumentSource {
   /** The current row within the batch. */
   private int row = -1;
 
-  private int together;
+  private int rowsInBatch;
 
   /** The current row within the file, counted from 0. */
   private long number = -1;
@@ -93,13 +96,13 @@ final class ParquetRows implements DocumentSource {
    * @param needsVectors whether a file without a vector column is rejected
    */
   ParquetRows(Path path, ImportOptions options, boolean needsVectors) throws IOException {
-    LIBRARY.setLevel(Level.WARNING);
+    LIBRARY_LOGGER.setLevel(Level.WARNING);
     this.name = path.toString();
     try {
-      this.file = ParquetFileReader.open(InputFile.of(path), threads);
-      this.rows = file.buildColumnReaders(ColumnProjection.all()).batchSize(TOGETHER).build();
+      this.file = ParquetFileReader.open(InputFile.of(path), context);
+      this.rows = file.buildColumnReaders(ColumnProjection.all()).batchSize(BATCH_SIZE).build();
     } catch (IOException | RuntimeException e) {
-      threads.close();
+      context.close();
       throw e;
     }
     try {
@@ -123,9 +126,9 @@ final class ParquetRows implements DocumentSource {
   private @Nullable Column find(@Nullable String option, String defaultName) {
     var wanted = option == null ? defaultName : option;
     var found = columns.stream().filter(column -> column.path.equals(wanted)).toList();
-    if (found.size() > 1) throw wrong("has two columns with the name " + wanted);
+    if (found.size() > 1) throw invalid("has two columns with the name " + wanted);
     if (found.isEmpty() && option != null) {
-      throw wrong("has no column %s; its columns are %s".formatted(option, columnNames()));
+      throw invalid("has no column %s; its columns are %s".formatted(option, columnNames()));
     }
     return found.isEmpty() ? null : found.getFirst();
   }
@@ -134,7 +137,7 @@ final class ParquetRows implements DocumentSource {
     var names = new HashSet<String>();
     for (var column : columns) {
       if (isMetadata(column) && !names.add(column.name)) {
-        throw wrong("has two columns with the name " + column.name);
+        throw invalid("has two columns with the name " + column.name);
       }
     }
   }
@@ -146,7 +149,7 @@ final class ParquetRows implements DocumentSource {
   private CommandFailure missingVectorColumn() {
     var candidate =
         columns.stream().filter(Column::isNumberList).map(column -> column.path).findFirst();
-    return wrong(
+    return invalid(
         "has no column named vector (its columns are %s); use --vector-column %s, or --allow-missing-vectors to import only metadata"
             .formatted(columnNames(), candidate.orElse("NAME")));
   }
@@ -159,16 +162,16 @@ final class ParquetRows implements DocumentSource {
     for (var group : file.getFileMetaData().rowGroups()) {
       for (var column : group.columns()) {
         var codec = column.metaData().codec();
-        if (!COMPRESSIONS.contains(codec)) {
-          throw wrong(
-              "is compressed with %s; write it with one of %s".formatted(codec, COMPRESSIONS));
+        if (!SUPPORTED_CODECS.contains(codec)) {
+          throw invalid(
+              "is compressed with %s; write it with one of %s".formatted(codec, SUPPORTED_CODECS));
         }
       }
     }
   }
 
-  private CommandFailure wrong(String why) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", name + " " + why);
+  private CommandFailure invalid(String reason) {
+    return CommandFailure.of(ExitCode.USAGE, "USAGE", name + " " + reason);
   }
 
   @Override
@@ -199,11 +202,11 @@ final class ParquetRows implements DocumentSource {
 
   /** Moves to the next row, and returns false at the end of the file. */
   private boolean advance() {
-    if (row + 1 == together) {
+    if (row + 1 == rowsInBatch) {
       if (!hasMore()) return false;
-      together = rows.getRecordCount();
+      rowsInBatch = rows.getRecordCount();
       row = -1;
-      columns.forEach(Column::take);
+      columns.forEach(Column::loadBatch);
     }
     row++;
     number++;
@@ -211,28 +214,29 @@ final class ParquetRows implements DocumentSource {
   }
 
   private String id(@Nullable Object value) {
-    if (value == null) throw wrong("has no id in row " + number);
+    if (value == null) throw invalid("has no id in row " + number);
     if (value instanceof String || value instanceof Long) return value.toString();
-    throw wrong(
+    throw invalid(
         "has the id %s in row %d; an id must be a string or an integer".formatted(value, number));
   }
 
   private boolean hasMore() {
     try {
       return rows.nextBatch();
-    } catch (RuntimeException e) { // whatever the library comes across in a damaged file
-      throw wrong("cannot be read behind row %d: %s".formatted(number, e.getMessage()));
+    } catch (RuntimeException e) { // a corrupt file can cause any exception
+      throw invalid("cannot be read after row %d: %s".formatted(number, e.getMessage()));
     }
   }
 
   private float[] numbers(Object value) {
-    if (!(value instanceof List<?> list)) throw wrong("has vectors that are no lists of numbers");
+    if (!(value instanceof List<?> list))
+      throw invalid("has vectors that are not lists of numbers");
     var vector = new float[list.size()];
     for (var i = 0; i < vector.length; i++) {
-      if (!(list.get(i) instanceof Number each)) {
-        throw wrong("has a vector in row " + number + " with something that is no number");
+      if (!(list.get(i) instanceof Number component)) {
+        throw invalid("has a vector in row " + number + " with a non-numeric element");
       }
-      vector[i] = each.floatValue();
+      vector[i] = component.floatValue();
     }
     return vector;
   }
@@ -241,10 +245,10 @@ final class ParquetRows implements DocumentSource {
   public void close() throws IOException {
     rows.close();
     file.close();
-    threads.close();
+    context.close();
   }
 
-  /** Values, or lists of them, of the rows that are in memory. */
+  /** One column of the current batch. Each row holds a single value or a list of values. */
   private final class Column {
     private final ColumnReader reader;
     private final ColumnSchema schema;
@@ -270,25 +274,27 @@ final class ParquetRows implements DocumentSource {
     void check() {
       var leaf = schema.fieldPath();
       if (schema.type() == PhysicalType.BYTE_ARRAY && schema.logicalType() == null) {
-        throw wrong("has bytes in the column %s; write them as text".formatted(leaf));
+        throw invalid("has binary data in column %s; convert it to strings".formatted(leaf));
       }
       if (!isValueOrList() || !isSupported()) {
-        throw wrong(
-            "has the column %s, whose type metadata cannot have; leave it out".formatted(leaf));
+        throw invalid("has an unsupported type in column %s; remove the column".formatted(leaf));
       }
     }
 
-    /** No map and no group, of which only the names of the parts tell what they are. */
+    /**
+     * Returns whether the column holds scalars or flat lists. Maps and structs are unsupported,
+     * because their values are meaningless without the names of their parts.
+     */
     private boolean isValueOrList() {
       var parent =
           inMetadataStruct ? metadataStruct().orElseThrow() : file.getFileSchema().getRootNode();
       return schema.maxRepetitionLevel() <= 1
           && parent.children().stream()
-              .filter(each -> each.name().equals(name))
+              .filter(child -> child.name().equals(name))
               .allMatch(
-                  each ->
-                      each instanceof PrimitiveNode
-                          || (each instanceof GroupNode group
+                  child ->
+                      child instanceof PrimitiveNode
+                          || (child instanceof GroupNode group
                               && group.getListElement() instanceof PrimitiveNode));
     }
 
@@ -318,7 +324,7 @@ final class ParquetRows implements DocumentSource {
       };
     }
 
-    void take() {
+    void loadBatch() {
       values =
           switch (schema.type()) {
             case BOOLEAN -> reader.getBooleans();
@@ -331,28 +337,29 @@ final class ParquetRows implements DocumentSource {
     }
 
     @Nullable Object value(int row) {
-      if (schema.maxRepetitionLevel() == 0) return one(row);
+      if (schema.maxRepetitionLevel() == 0) return scalar(row);
       var layer = reader.getLayerCount() - 1; // The list may be inside a struct.
       for (var i = 0; i <= layer; i++) {
         if (reader.getLayerValidity(i).isNull(row)) return null;
       }
       var offsets = reader.getLayerOffsets(layer);
       var list = new ArrayList<@Nullable Object>();
-      for (var i = offsets[row]; i < offsets[row + 1]; i++) list.add(one(i));
+      for (var i = offsets[row]; i < offsets[row + 1]; i++) list.add(scalar(i));
       return list;
     }
 
-    private @Nullable Object one(int place) {
-      if (reader.getLeafValidity().isNull(place)) return null;
+    private @Nullable Object scalar(int index) {
+      if (reader.getLeafValidity().isNull(index)) return null;
       return switch (values) {
-        case boolean[] all -> all[place];
-        case int[] all -> whole(isUnsigned() ? Integer.toUnsignedLong(all[place]) : all[place]);
-        case long[] all -> whole(all[place]);
-        case float[] all -> all[place];
-        case double[] all -> all[place];
+        case boolean[] all -> all[index];
+        case int[] all ->
+            convertInteger(isUnsigned() ? Integer.toUnsignedLong(all[index]) : all[index]);
+        case long[] all -> convertInteger(all[index]);
+        case float[] all -> all[index];
+        case double[] all -> all[index];
         case byte[][] all ->
-            schema.type() == PhysicalType.BYTE_ARRAY ? text(all[place]) : float16(all[place]);
-        default -> throw new IllegalStateException("values of a type that take() does not give");
+            schema.type() == PhysicalType.BYTE_ARRAY ? text(all[index]) : float16(all[index]);
+        default -> throw new IllegalStateException("unexpected array type for column values");
       };
     }
 
@@ -360,7 +367,7 @@ final class ParquetRows implements DocumentSource {
       try {
         return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
       } catch (CharacterCodingException e) {
-        throw wrong("has invalid UTF-8 in row %d of the column %s".formatted(number, path));
+        throw invalid("has invalid UTF-8 in row %d of column %s".formatted(number, path));
       }
     }
 
@@ -372,8 +379,11 @@ final class ParquetRows implements DocumentSource {
       return schema.logicalType() instanceof LogicalType.IntType type && !type.isSigned();
     }
 
-    /** Dates and times as ISO 8601 has them. */
-    private Object whole(long number) {
+    /**
+     * Converts an integer according to the column's logical type. Dates and times become ISO 8601
+     * strings.
+     */
+    private Object convertInteger(long number) {
       return switch (schema.logicalType()) {
         case LogicalType.DateType _ -> LocalDate.ofEpochDay(number).toString();
         case TimestampType time ->
@@ -381,14 +391,14 @@ final class ParquetRows implements DocumentSource {
                 + (time.isAdjustedToUTC() ? "Z" : "");
         case LogicalType.TimeType time ->
             TIME_OF_DAY.format(LocalTime.MIDNIGHT.plus(number, unit(time.unit())));
-        case null, default -> number < 0 && isUnsigned() ? large(number) : number;
+        case null, default -> number < 0 && isUnsigned() ? unsignedToString(number) : number;
       };
     }
 
-    private String large(long number) {
+    private String unsignedToString(long number) {
       var digits = Long.toUnsignedString(number);
       if (!equals(idColumn)) {
-        throw wrong("has %s in the column %s; 2^63 - 1 is the most".formatted(digits, name));
+        throw invalid("has %s in column %s; the maximum is 2^63 - 1".formatted(digits, name));
       }
       return digits;
     }

@@ -8,49 +8,56 @@ import io.quorate.client.ReadPreference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of every read: what it may see, and which node serves it. */
+/** The options shared by all read commands: the consistency level and the read preference. */
 final class ReadOptions {
   @Option(
       names = "--consistency",
       paramLabel = "LEVEL",
       description = {
-        "linearizable (default), lease, session, at-least (with --token),",
-        "bounded:500ms or eventual."
+        "Consistency level: linearizable (default), lease, session, at-least (with --token),"
+            + " bounded:500ms or eventual."
       })
   private String consistency = Consistency.LINEARIZABLE.toString();
 
   @Option(
       names = "--preference",
       converter = Converters.Preference.class,
-      paramLabel = "WHO",
+      paramLabel = "PREFERENCE",
       description =
-          "primary, primary-preferred (default), secondary, secondary-preferred or nearest.")
+          "Read preference: primary, primary-preferred (default), secondary, secondary-preferred or"
+              + " nearest.")
   private @Nullable ReadPreference preference;
 
   @Option(
       names = "--token",
       converter = Converters.TokenText.class,
       paramLabel = "TOKEN",
-      description = "Read at least the state of this token, printed by an earlier command.")
+      description =
+          "Reads data at least as recent as this token, which an earlier command printed.")
   private @Nullable ConsistencyToken token;
 
-  /** Throws {@link IllegalArgumentException} when the options make no sense. */
-  Kv of(Kv kv) {
+  /**
+   * Returns a view of {@code kv} that uses these options.
+   *
+   * @throws IllegalArgumentException if the options are invalid
+   */
+  Kv applyTo(Kv kv) {
     var view = kv.withConsistency(consistency());
-    if (preference != null) view = view.withPreference(preference);
+    if (preference != null) view = view.withReadPreference(preference);
     return token == null ? view : view.withToken(token);
   }
 
-  /** The same for a collection. */
-  DocumentCollection of(DocumentCollection collection) {
+  /** Returns a view of {@code collection} that uses these options. */
+  DocumentCollection applyTo(DocumentCollection collection) {
     var view = collection.withConsistency(consistency());
-    if (preference != null) view = view.withPreference(preference);
+    if (preference != null) view = view.withReadPreference(preference);
     return token == null ? view : view.withToken(token);
   }
 
   private Consistency consistency() {
     if (!consistency.equals("at-least")) return Consistency.parse(consistency);
-    if (token == null) throw new IllegalArgumentException("--consistency at-least needs a --token");
+    if (token == null)
+      throw new IllegalArgumentException("--consistency at-least requires --token");
     return Consistency.atLeast(token);
   }
 }

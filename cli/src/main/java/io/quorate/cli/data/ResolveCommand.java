@@ -9,19 +9,21 @@ import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate resolve}. */
+/** Implements {@code quorate resolve}. */
 @Command(
     name = "resolve",
     description = {
-      "Settles a write whose outcome is not known: shows what it did, or makes sure that it never"
-          + " will.",
-      "The answer is final. Exit code 0 in both cases."
+      "Determines the outcome of a write whose outcome is unknown.",
+      "If the write was applied, prints its result; otherwise, guarantees that it will never be"
+          + " applied. The outcome is final. Exits with 0 in both cases."
     },
     footer = {"", "Example:", "  quorate resolve 4711-12"})
 public final class ResolveCommand extends ClientCommand {
   @Parameters(
       paramLabel = "OPERATION_ID",
-      description = "As an error or a put with -o json shows it: SESSION-SEQUENCE.")
+      description =
+          "Operation ID in the form SESSION-SEQUENCE, as printed in an error or by a put with -o"
+              + " json.")
   private String operation = "";
 
   @Override
@@ -29,7 +31,7 @@ public final class ResolveCommand extends ClientCommand {
     var resolution = client.resolve(OperationId.parse(operation));
     if (output().json()) output().document(json(resolution));
     else output().line(text(resolution));
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private static Json.Fields json(OperationOutcome resolution) {
@@ -63,7 +65,7 @@ public final class ResolveCommand extends ClientCommand {
     return id
         + resolution
             .rejection()
-            .map(rejection -> " was carried out and had no effect: " + rejection.getMessage())
+            .map(rejection -> " was rejected and had no effect: " + rejection.getMessage())
             .orElse(" was not applied and never will be");
   }
 }

@@ -3,20 +3,20 @@ package io.quorate.cli.data;
 import io.quorate.client.ResponseHeader;
 import io.quorate.json.Json;
 
-/** What a read says of itself, as JSON. */
+/** Converts the response header of a read to JSON. */
 final class ResponseHeaderJson {
   private ResponseHeaderJson() {}
 
-  static Json.Fields of(ResponseHeader evidence) {
+  static Json.Fields of(ResponseHeader header) {
     return Json.fields()
-        .add("node", evidence.node())
-        .add("role", evidence.role())
-        .add("epoch", evidence.epoch())
-        .add("term", evidence.term())
-        .add("applied_index", evidence.appliedIndex())
-        .add("read_index", evidence.readIndex())
-        .add("method", evidence.method())
-        .add("staleness_ms", evidence.stalenessMs())
-        .add("token", evidence.token().toString());
+        .add("node", header.node())
+        .add("role", header.role())
+        .add("epoch", header.epoch())
+        .add("term", header.term())
+        .add("applied_index", header.appliedIndex())
+        .add("read_index", header.readIndex())
+        .add("method", header.method())
+        .add("staleness_ms", header.stalenessMs())
+        .add("token", header.token().toString());
   }
 }

@@ -3,9 +3,9 @@ package io.quorate.cli.data;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code quorate rollback}. */
+/** Groups the {@code quorate rollback} subcommands. */
 @Command(
     name = "rollback",
-    description = "Writes that a node had and its cluster went on without: which, and back again.",
+    description = "Inspects and replays writes that were rolled back.",
     subcommands = {RollbackList.class, RollbackShow.class, RollbackReplay.class})
 public final class RollbackCommand extends CommandGroup {}

@@ -9,12 +9,13 @@ import io.quorate.json.Json;
 import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.Command;
 
-/** {@code quorate rollback list}. */
+/** Implements {@code quorate rollback list}. */
 @Command(
     name = "list",
     description = {
-      "Lists what nodes had that the cluster went on without, after a promotion with loss.",
-      "A node tells it when it is back and follows again."
+      "Lists the rollbacks: writes that nodes had stored but that the cluster discarded, for"
+          + " example in a promotion with data loss.",
+      "A node reports its rollbacks after it has rejoined the cluster."
     },
     footer = {"", "Example:", "  quorate rollback list"})
 final class RollbackList extends ClientCommand {
@@ -25,26 +26,25 @@ final class RollbackList extends ClientCommand {
       output()
           .document(Json.fields().add("rollbacks", all.stream().map(RollbackList::json).toList()));
     } else if (all.isEmpty()) {
-      output().line("No node that answers has writes that the cluster went on without.");
+      output().line("No reachable node has rolled-back writes.");
     } else {
       var table =
-          new Table(
-              "NAME", "NODE", "WRITES", "KEYS", "DOCUMENTS", "REPLAYED", "WRITTEN DOWN", "FILE");
-      for (var each : all) {
+          new Table("NAME", "NODE", "WRITES", "KEYS", "DOCUMENTS", "REPLAYED", "CREATED", "FILE");
+      for (var rollback : all) {
         table.row(
-            each.name(),
-            each.node(),
-            writes(each),
-            each.keys(),
-            each.documents(),
-            each.replayed() ? "yes" : "no",
-            each.written().truncatedTo(ChronoUnit.SECONDS),
-            each.operations() == 0 ? "-" : each.file());
+            rollback.name(),
+            rollback.node(),
+            writes(rollback),
+            rollback.keys(),
+            rollback.documents(),
+            rollback.replayed() ? "yes" : "no",
+            rollback.written().truncatedTo(ChronoUnit.SECONDS),
+            rollback.operations() == 0 ? "-" : rollback.file());
       }
       output().text(table.toString());
       RollbackSubcommand.incompleteWarnings(all).forEach(output()::note);
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private static String writes(Rollback rollback) {

@@ -17,13 +17,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate rollback replay}. */
+/** Implements {@code quorate rollback replay}. */
 @Command(
     name = "replay",
     description = {
       "Writes the last lost value of each key and document back to the cluster.",
-      "Skips records that were written or deleted since, operations that were retried, resolved or",
-      "never committed, and keys that had a lease. Exits with 5 if any record was skipped."
+      "Skips records that were written or deleted since, operations that were retried, resolved or"
+          + " never committed, and keys that had a lease. Exits with 5 if any record was skipped."
     },
     footer = {
       "",
@@ -60,9 +60,9 @@ final class RollbackReplay extends RollbackSubcommand {
   @Override
   protected int run(QuorateClient client) {
     if (keys.isEmpty() && documents.isEmpty()) {
-      replayAll(client, chosen(client, false));
+      replayAll(client, selectRollbacks(client, false));
     } else {
-      replayOnly(client, chosen(client, true));
+      replayOnly(client, selectRollbacks(client, true));
     }
     if (output().json()) {
       output()
@@ -76,24 +76,24 @@ final class RollbackReplay extends RollbackSubcommand {
       printResult();
     }
     if (!errors.isEmpty()) return ExitCode.FAILED;
-    return skipped.isEmpty() && collections == 0 ? ExitCode.DONE : ExitCode.REFUSED;
+    return skipped.isEmpty() && collections == 0 ? ExitCode.OK : ExitCode.REFUSED;
   }
 
   private void replayAll(QuorateClient client, List<Rollback> rollbacks) {
     var epochs = new HashSet<String>();
-    for (var each : rollbacks) {
-      if (namesNothing(each)) continue; // else it would count as replayed
+    for (var rollback : rollbacks) {
+      if (hasNoRecords(rollback)) continue; // do not mark an empty rollback as replayed
       try {
-        var records = new AtomicLong(); // without those of which another node has more
-        client.replication().lost(each, _ -> records.incrementAndGet());
-        var left = client.replication().replay(each, allowUnverified);
-        written += records.get() - left.size();
-        collections += epochs.add(each.name()) ? each.collections() : 0;
-        skipped.addAll(left);
+        var records = new AtomicLong(); // excludes records that are newer on another node
+        client.replication().forEachRolledBack(rollback, _ -> records.incrementAndGet());
+        var notReplayed = client.replication().replay(rollback, allowUnverified);
+        written += records.get() - notReplayed.size();
+        collections += epochs.add(rollback.name()) ? rollback.collections() : 0;
+        skipped.addAll(notReplayed);
       } catch (QuorateException | IllegalArgumentException e) {
         errors.add(
             "Replay of %s from %s did not finish and can be repeated: %s"
-                .formatted(each.name(), each.node(), e.getMessage()));
+                .formatted(rollback.name(), rollback.node(), e.getMessage()));
       }
     }
   }
@@ -102,11 +102,11 @@ final class RollbackReplay extends RollbackSubcommand {
     var wanted = new HashSet<>(documents);
     keys.forEach(key -> wanted.add("key " + text(key(key))));
     var found = new ArrayList<RolledBackRecord>();
-    for (var each : rollbacks) {
+    for (var rollback : rollbacks) {
       client
           .replication()
-          .lost(
-              each,
+          .forEachRolledBack(
+              rollback,
               lost -> {
                 if (wanted.remove(argument(lost))) found.add(lost);
               });
@@ -116,7 +116,7 @@ final class RollbackReplay extends RollbackSubcommand {
           "no lost write was found for %s; `quorate rollback show NAME` lists the keys and documents of a rollback"
               .formatted(String.join(", ", wanted)));
     }
-    for (var record : found) { // all are known before the first is written
+    for (var record : found) { // write only after all were found
       try {
         client.replication().replay(record);
         written++;
@@ -137,7 +137,8 @@ final class RollbackReplay extends RollbackSubcommand {
       output()
           .line(
               "Skipped %s (%s). Current: %s; lost: %s"
-                  .formatted(name(record), reason(record), now(record), lost(record)));
+                  .formatted(
+                      name(record), reason(record), currentValue(record), lostValue(record)));
     }
     errors.forEach(output()::line);
     if (skipped.stream().anyMatch(record -> record.status() == ReplayStatus.UNVERIFIED)) {

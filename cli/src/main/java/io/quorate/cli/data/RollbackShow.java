@@ -7,27 +7,30 @@ import io.quorate.harness.text.Table;
 import java.util.ArrayList;
 import picocli.CommandLine.Command;
 
-/** {@code quorate rollback show}. */
+/** Implements {@code quorate rollback show}. */
 @Command(
     name = "show",
     description = {
-      "Shows each key and document as its node had it last, and as the cluster has it now.",
-      "Says whether `rollback replay` would write it again."
+      "Shows the rolled-back value and the current value of each key and document.",
+      "Also shows whether `rollback replay` would restore the record."
     },
     footer = {"", "Example:", "  quorate rollback show"})
 final class RollbackShow extends RollbackSubcommand {
   @Override
   protected int run(QuorateClient client) {
     var records = new ArrayList<RolledBackRecord>();
-    chosen(client, false).forEach(each -> client.replication().lost(each, records::add));
+    selectRollbacks(client, false)
+        .forEach(rollback -> client.replication().forEachRolledBack(rollback, records::add));
     if (output().json()) {
       output().document(json(records));
     } else {
       var table = new Table("KEY", "LOST", "NOW", "REPLAY");
-      records.forEach(record -> table.row(name(record), lost(record), now(record), replay(record)));
+      records.forEach(
+          record ->
+              table.row(name(record), lostValue(record), currentValue(record), replay(record)));
       output().text(table.toString());
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private static String replay(RolledBackRecord record) {

@@ -17,41 +17,51 @@ import java.util.TreeMap;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** A verb for one rollback, or for all that are not replayed. */
+/**
+ * Base class for commands that operate on one named rollback or on all rollbacks that have not been
+ * replayed.
+ */
 abstract class RollbackSubcommand extends ClientCommand {
   @Parameters(
       paramLabel = "NAME",
       arity = "0..1",
-      description = "As `rollback list` has it (default: all that are not replayed).")
+      description =
+          "Rollback name, as shown by `rollback list` (default: all rollbacks not yet replayed).")
   private String name = "";
 
-  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
 
   /**
-   * @param replayed also those that are
+   * Returns the rollbacks that the command line selects, and warns about incomplete ones.
+   *
+   * @param includeReplayed whether to include rollbacks that were already replayed when no name is
+   *     given
    */
-  final List<Rollback> chosen(QuorateClient client, boolean replayed) {
+  final List<Rollback> selectRollbacks(QuorateClient client, boolean includeReplayed) {
     var all = client.replication().rollbacks();
-    var chosen =
+    var selected =
         all.stream()
             .filter(
-                each -> name.isEmpty() ? replayed || !each.replayed() : each.name().equals(name))
+                rollback ->
+                    name.isEmpty()
+                        ? includeReplayed || !rollback.replayed()
+                        : rollback.name().equals(name))
             .toList();
-    if (!name.isEmpty() && chosen.isEmpty()) {
+    if (!name.isEmpty() && selected.isEmpty()) {
       throw new IllegalArgumentException(
-          "no node that answers has a rollback %s; `quorate rollback list` shows them"
+          "rollback %s was not found on any reachable node; see `quorate rollback list`"
               .formatted(name));
     }
-    incompleteWarnings(chosen).forEach(output()::note);
-    for (var each : chosen) {
-      if (namesNothing(each)) {
+    incompleteWarnings(selected).forEach(output()::note);
+    for (var rollback : selected) {
+      if (hasNoRecords(rollback)) {
         output()
             .note(
-                "%s has the operations of %s only, not what they changed: see %s there"
-                    .formatted(each.node(), each.name(), each.file()));
+                "%s has only the logged operations of %s, not the records that they changed; see %s on that node"
+                    .formatted(rollback.node(), rollback.name(), rollback.file()));
       }
     }
-    return chosen;
+    return selected;
   }
 
   /** Returns one warning for each incomplete rollback, however many nodes have it. */
@@ -70,12 +80,15 @@ abstract class RollbackSubcommand extends ClientCommand {
         .toList();
   }
 
-  /** Of a witness, or what it lists has changed nothing. */
-  static boolean namesNothing(Rollback rollback) {
+  /**
+   * Returns whether a rollback lists no keys, documents or collections, either because it comes
+   * from a witness or because its operations changed nothing.
+   */
+  static boolean hasNoRecords(Rollback rollback) {
     return rollback.keys() + rollback.documents() + rollback.collections() == 0;
   }
 
-  /** By kind: keys, documents. */
+  /** Converts records to a JSON object with separate lists of keys and documents. */
   final Json.Fields json(List<RolledBackRecord> records) {
     return Json.fields()
         .add(
@@ -93,8 +106,8 @@ abstract class RollbackSubcommand extends ClientCommand {
           Json.fields()
               .add("collection", document.collection())
               .add("id", document.id())
-              .add("lost", document.lost().map(DocumentParser::json).orElse(null))
-              .add("now", document.now().map(DocumentParser::json).orElse(null))
+              .add("lost", document.rolledBack().map(DocumentParser::json).orElse(null))
+              .add("now", document.current().map(DocumentParser::json).orElse(null))
               .add("conflict", document.conflict())
               .add("status", status(document))
               .add("reason", reason(document));
@@ -102,10 +115,10 @@ abstract class RollbackSubcommand extends ClientCommand {
   }
 
   private Json.Fields json(RolledBackKey key) {
-    var fields = forms.addKey(Json.fields(), key.key());
+    var fields = encoding.addKey(Json.fields(), key.key());
     return fields
-        .add("lost", value(key.lost()))
-        .add("now", value(key.now()))
+        .add("lost", value(key.rolledBack()))
+        .add("now", value(key.current()))
         .add("lease", key.leaseId())
         .add("conflict", key.conflict())
         .add("status", status(key))
@@ -118,7 +131,7 @@ abstract class RollbackSubcommand extends ClientCommand {
 
   private Json.Fields value(Optional<Bytes> value) {
     var fields = Json.fields().add("exists", value.isPresent());
-    value.ifPresent(bytes -> forms.addValue(fields, bytes));
+    value.ifPresent(bytes -> encoding.addValue(fields, bytes));
     return fields;
   }
 
@@ -129,20 +142,20 @@ abstract class RollbackSubcommand extends ClientCommand {
     };
   }
 
-  final String lost(RolledBackRecord record) {
+  final String lostValue(RolledBackRecord record) {
     var value =
         switch (record) {
-          case RolledBackKey key -> key.lost().map(forms::valueLine);
-          case RolledBackDocument document -> document.lost().map(RollbackSubcommand::text);
+          case RolledBackKey key -> key.rolledBack().map(encoding::valueLine);
+          case RolledBackDocument document -> document.rolledBack().map(RollbackSubcommand::text);
         };
     return value.orElse("(absent)");
   }
 
-  final String now(RolledBackRecord record) {
+  final String currentValue(RolledBackRecord record) {
     var value =
         switch (record) {
-          case RolledBackKey key -> key.now().map(forms::valueLine);
-          case RolledBackDocument document -> document.now().map(RollbackSubcommand::text);
+          case RolledBackKey key -> key.current().map(encoding::valueLine);
+          case RolledBackDocument document -> document.current().map(RollbackSubcommand::text);
         };
     return value.orElse("(absent)");
   }
@@ -166,10 +179,10 @@ abstract class RollbackSubcommand extends ClientCommand {
   }
 
   final String text(Bytes key) {
-    return forms.keyLine(key);
+    return encoding.keyLine(key);
   }
 
   final Bytes key(String text) {
-    return forms.key(text);
+    return encoding.key(text);
   }
 }

@@ -15,54 +15,56 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate scrub}. */
+/** Implements {@code quorate scrub}. */
 @Command(
     name = "scrub",
     description = {
-      "Compares what all nodes have on their disks, as of one log entry, and names what differs.",
-      "Writes go on. A node that has not what most have halts; quorate replication resync heals"
-          + " it.",
-      "Exit code 1 when something differs, 4 when not all was checked."
+      "Compares the data on every node's disk at the same log index, and lists the differences.",
+      "Writes continue during a scrub. A node whose data differs from the majority halts; repair it"
+          + " with `quorate replication resync`.",
+      "Exits with 1 if differences are found, or 4 if the check is incomplete."
     },
     footer = {
       "",
       "Examples:",
       "  quorate scrub",
-      "  quorate scrub --last       the last one, as by scrub.interval"
+      "  quorate scrub --last       # show the latest result, e.g. of a scrub.interval run"
     })
 public final class ScrubCommand extends ClientCommand {
-  private static final int POLL_MS = 200;
+  private static final int POLL_INTERVAL_MS = 200;
 
   @Option(
       names = "--node",
       paramLabel = "NODE",
-      description = "Compare only this node with the leader.")
+      description = "Compares only this node with the leader.")
   private String node = "";
 
-  @Option(names = "--last", description = "Only show what the last one has found.")
+  @Option(
+      names = "--last",
+      description = "Shows the result of the latest scrub without starting a new one.")
   private boolean last;
 
-  @Mixin private ByteEncodingOptions forms = new ByteEncodingOptions();
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
 
   @Override
   protected int run(QuorateClient client) throws InterruptedException {
-    var scrub = last ? client.admin().scrub() : await(client);
+    var scrub = last ? client.admin().scrubReport() : runScrub(client);
     if (output().json()) output().document(json(scrub));
     else print(scrub);
     return switch (scrub.result()) {
-      case MATCH, RUNNING -> ExitCode.DONE;
+      case MATCH, RUNNING -> ExitCode.OK;
       case DIFFER -> ExitCode.FAILED;
       case NONE, NOT_CHECKED -> ExitCode.UNKNOWN;
     };
   }
 
-  private ScrubReport await(QuorateClient client) throws InterruptedException {
-    var scrub = client.admin().beginScrub(node);
+  private ScrubReport runScrub(QuorateClient client) throws InterruptedException {
+    var scrub = client.admin().startScrub(node);
     try (var progress = new ProgressLine(terminal(), "%,d records compared"::formatted)) {
       while (scrub.result() == ScrubReport.Result.RUNNING) {
         progress.show(scrub.records());
-        Thread.sleep(POLL_MS);
-        scrub = client.admin().scrub();
+        Thread.sleep(POLL_INTERVAL_MS);
+        scrub = client.admin().scrubReport();
       }
     }
     return scrub;
@@ -70,14 +72,14 @@ public final class ScrubCommand extends ClientCommand {
 
   private Json.Fields json(ScrubReport scrub) {
     return Json.fields()
-        .add("result", word(scrub.result()))
+        .add("result", label(scrub.result()))
         .add("index", scrub.index())
         .add("keys_checked", scrub.keys())
         .add("records_checked", scrub.records())
         .add("bytes_checked", scrub.bytes())
         .add("took_ms", scrub.took().toMillis())
         .add("differences", scrub.differences().stream().map(this::json).toList())
-        .add("more", scrub.more())
+        .add("more", scrub.truncated())
         .add(
             "nodes",
             scrub.nodes().stream()
@@ -85,32 +87,32 @@ public final class ScrubCommand extends ClientCommand {
                     each ->
                         Json.fields()
                             .add("id", each.name())
-                            .add("result", word(each.result()))
+                            .add("result", label(each.result()))
                             .add("reason", each.reason()))
                 .toList());
   }
 
   private Json.Fields json(ScrubReport.Difference difference) {
-    return forms
+    return encoding
         .addKey(
             Json.fields().add("kind", difference.kind()).add("collection", difference.collection()),
             difference.key())
-        .add("wrong", difference.wrong())
+        .add("wrong", difference.divergent())
         .add("absent", difference.absent())
-        .add("unsound", difference.unsound())
-        .add("same", difference.parties());
+        .add("unsound", difference.corrupt())
+        .add("same", difference.groups());
   }
 
   private void print(ScrubReport scrub) {
     if (scrub.result() == ScrubReport.Result.NONE) {
-      output().line("nothing has been compared since the start of the node that leads");
+      output().line("no scrub has run since the leader started");
       return;
     }
     output()
         .line(
-            "%s: %s, %s in all, at log index %d, in %.1f s"
+            "%s: %s, %s in total, at log index %d, in %.1f s"
                 .formatted(
-                    word(scrub.result()).replace('_', ' '),
+                    label(scrub.result()).replace('_', ' '),
                     Plural.of(scrub.keys(), "key"),
                     Plural.of(scrub.records(), "record"),
                     scrub.index(),
@@ -124,7 +126,7 @@ public final class ScrubCommand extends ClientCommand {
     if (!scrub.differences().isEmpty()) {
       var table = new Table("WHAT", "KEY", "WRONG ON", "SAME ON", "");
       scrub.differences().forEach(each -> addTo(table, each));
-      output().text("\n" + table + (scrub.more() ? "and more\n" : ""));
+      output().text("\n" + table + (scrub.truncated() ? "and more\n" : ""));
     }
   }
 
@@ -132,9 +134,9 @@ public final class ScrubCommand extends ClientCommand {
     table.row(
         difference.kind(),
         (difference.collection().isEmpty() ? "" : difference.collection() + ": ")
-            + forms.keyLine(difference.key()),
-        difference.wrong().isEmpty() ? "?" : String.join(", ", difference.wrong()),
-        difference.parties(),
+            + encoding.keyLine(difference.key()),
+        difference.divergent().isEmpty() ? "?" : String.join(", ", difference.divergent()),
+        difference.groups(),
         remarks(difference));
   }
 
@@ -143,14 +145,14 @@ public final class ScrubCommand extends ClientCommand {
             difference.absent().isEmpty()
                 ? ""
                 : "absent on " + String.join(", ", difference.absent()),
-            difference.unsound().isEmpty()
+            difference.corrupt().isEmpty()
                 ? ""
-                : "own checksum wrong on " + String.join(", ", difference.unsound()))
+                : "checksum mismatch on " + String.join(", ", difference.corrupt()))
         .filter(text -> !text.isEmpty())
         .collect(Collectors.joining("; "));
   }
 
-  private static String word(ScrubReport.Result result) {
+  private static String label(ScrubReport.Result result) {
     return result.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -2,7 +2,9 @@ package io.quorate.cli.data;
 
 import java.util.Optional;
 
-/** A value that is found while an object is read. */
+/**
+ * A mutable holder for an optional value, which a field reader sets while a JSON object is parsed.
+ */
 final class SingleValue<T> {
   private Optional<T> value = Optional.empty();
 

@@ -2,7 +2,7 @@ package io.quorate.cli.data;
 
 import java.io.InputStream;
 
-/** The pairs that come in on a stream; they can be read only once. */
+/** Reads key-value pairs from stdin. The pairs can be read only once. */
 record StreamPairs(InputStream in, LineFormat format) implements Pairs {
   @Override
   public String name() {

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Reads a transaction from its JSON form, field by field, so that each mistake is told with its
- * line and column.
+ * Parses a transaction from JSON field by field, so that every error is reported with its line and
+ * column.
  */
 final class TransactionFile {
   private static final Map<String, Relation> RELATIONS =
@@ -30,10 +30,11 @@ final class TransactionFile {
   }
 
   /**
-   * The transaction that {@code text} describes.
+   * Parses a transaction.
    *
-   * @param name of the file, for messages
-   * @throws io.quorate.cli.CommandFailure naming line and column when it describes none
+   * @param name the file name to use in error messages
+   * @throws io.quorate.cli.CommandFailure if the text is not a valid transaction; the message
+   *     includes the line and column
    */
   static Transaction parse(String name, String text) throws IOException {
     try (var input = new JsonInput(name, text)) {
@@ -61,7 +62,7 @@ final class TransactionFile {
     var collection = new SingleValue<String>();
     var operand = new SingleValue<Operand>();
     var relation = new SingleValue<Relation>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object(
         "a comparison",
         concat(
@@ -76,7 +77,7 @@ final class TransactionFile {
                     "modify_index",
                     () -> set(operand, () -> new Operand.ModifyIndex(input.number()))),
                 new Field("lease", () -> set(operand, () -> new Operand.LeaseId(input.number()))),
-                new Field("exists", () -> set(operand, () -> new Operand.Exists(input.truth()))),
+                new Field("exists", () -> set(operand, () -> new Operand.Exists(input.bool()))),
                 new Field(
                     "value",
                     () -> set(operand, () -> new Operand.Value(Bytes.utf8(input.string())))),
@@ -84,10 +85,10 @@ final class TransactionFile {
                 new Field("is", () -> set(relation, this::relation)))));
     return new Compare(
         collection.get().orElse(""),
-        need(at, key, "a comparison needs a \"key\""),
+        require(position, key, "a comparison needs a \"key\""),
         relation.get().orElse(Relation.EQUAL),
-        need(
-            at,
+        require(
+            position,
             operand,
             "a comparison needs one of version, create_index, modify_index, lease, exists, value"));
   }
@@ -96,13 +97,13 @@ final class TransactionFile {
     var text = input.string();
     var relation = RELATIONS.get(text);
     if (relation == null)
-      throw input.mistake("\"is\" is one of =, !=, <, >; found \"" + text + "\"");
+      throw input.error("\"is\" must be one of =, !=, <, >; found \"" + text + "\"");
     return relation;
   }
 
   private Op operation() throws IOException {
     var operation = new SingleValue<Op>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object(
         "an operation",
         List.of(
@@ -112,16 +113,17 @@ final class TransactionFile {
             new Field("get", () -> set(operation, this::get)),
             new Field("put_documents", () -> set(operation, this::putDocuments)),
             new Field("delete_documents", () -> set(operation, this::deleteDocuments))));
-    return need(
-        at,
+    return require(
+        position,
         operation,
-        "an operation is one of put, delete, delete_range, get, put_documents, delete_documents");
+        "an operation must be one of put, delete, delete_range, get, put_documents,"
+            + " delete_documents");
   }
 
   private Op putDocuments() throws IOException {
     var collection = new SingleValue<String>();
     var documents = new ArrayList<Document>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object(
         "put_documents",
         List.of(
@@ -133,20 +135,20 @@ final class TransactionFile {
                         "documents",
                         () -> documents.add(DocumentParser.document("a document", input.any()))))));
     return new Op.PutDocuments(
-        need(at, collection, "put_documents needs a \"collection\""), documents);
+        require(position, collection, "put_documents needs a \"collection\""), documents);
   }
 
   private Op deleteDocuments() throws IOException {
     var collection = new SingleValue<String>();
     var ids = new ArrayList<String>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object(
         "delete_documents",
         List.of(
             new Field("collection", () -> set(collection, input::string)),
             new Field("ids", () -> input.list("ids", () -> ids.add(input.string())))));
     return new Op.DeleteDocuments(
-        need(at, collection, "delete_documents needs a \"collection\""), ids);
+        require(position, collection, "delete_documents needs a \"collection\""), ids);
   }
 
   private Op put() throws IOException {
@@ -154,17 +156,17 @@ final class TransactionFile {
     var value = new SingleValue<Bytes>();
     var lease = new SingleValue<Long>();
     var previous = new SingleValue<Boolean>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object(
         "a put",
         concat(
             concat(bytes("key", key), bytes("value", value)),
             List.of(
                 new Field("lease", () -> set(lease, () -> input.number())),
-                new Field("previous", () -> set(previous, () -> input.truth())))));
+                new Field("previous", () -> set(previous, () -> input.bool())))));
     return new Op.Put(
-        need(at, key, "a put needs a \"key\""),
-        need(at, value, "a put needs a \"value\""),
+        require(position, key, "a put needs a \"key\""),
+        require(position, value, "a put needs a \"value\""),
         lease.get().orElse(0L),
         previous.get().orElse(false));
   }
@@ -172,27 +174,28 @@ final class TransactionFile {
   private Op delete() throws IOException {
     var key = new SingleValue<Bytes>();
     var previous = new SingleValue<Boolean>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object(
         "a delete",
         concat(
             bytes("key", key),
-            List.of(new Field("previous", () -> set(previous, () -> input.truth())))));
-    return new Op.Delete(need(at, key, "a delete needs a \"key\""), previous.get().orElse(false));
+            List.of(new Field("previous", () -> set(previous, () -> input.bool())))));
+    return new Op.Delete(
+        require(position, key, "a delete needs a \"key\""), previous.get().orElse(false));
   }
 
   private Op get() throws IOException {
     var key = new SingleValue<Bytes>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object("a get", bytes("key", key));
-    return new Op.Get(need(at, key, "a get needs a \"key\""));
+    return new Op.Get(require(position, key, "a get needs a \"key\""));
   }
 
   private Op deleteRange() throws IOException {
     var start = new SingleValue<Bytes>();
     var end = new SingleValue<Bytes>();
     var limit = new SingleValue<Long>();
-    var at = input.here();
+    var position = input.currentPosition();
     input.object(
         "a delete_range",
         concat(
@@ -202,9 +205,12 @@ final class TransactionFile {
                 new Field("prefix", () -> prefix(Bytes.utf8(input.string()), start, end)),
                 new Field("prefix_base64", () -> prefix(base64(), start, end)))));
     if (isEmpty(start) || isEmpty(end))
-      throw input.mistake(at, "an empty \"start\", \"end\" or \"prefix\" would delete too much");
+      throw input.error(
+          position,
+          "\"start\", \"end\" and \"prefix\" must not be empty, because the range would be"
+              + " unbounded");
     return new Op.DeleteRange(
-        need(at, start, "a delete_range needs a \"start\" or a \"prefix\""),
+        require(position, start, "a delete_range needs a \"start\" or a \"prefix\""),
         end.get().orElse(Bytes.EMPTY),
         Math.toIntExact(Math.min(limit.get().orElse(0L), Integer.MAX_VALUE)));
   }
@@ -215,8 +221,8 @@ final class TransactionFile {
     if (!prefix.prefixEnd().isEmpty()) set(end, prefix::prefixEnd);
   }
 
-  private static boolean isEmpty(SingleValue<Bytes> border) {
-    return border.get().filter(Bytes::isEmpty).isPresent();
+  private static boolean isEmpty(SingleValue<Bytes> bound) {
+    return bound.get().filter(Bytes::isEmpty).isPresent();
   }
 
   private List<Field> bytes(String name, SingleValue<Bytes> target) {
@@ -227,9 +233,9 @@ final class TransactionFile {
 
   private Bytes base64() throws IOException {
     try {
-      return ByteEncoding.BASE64.read(input.string());
+      return ByteEncoding.BASE64.decode(input.string());
     } catch (IllegalArgumentException e) {
-      throw input.mistake(String.valueOf(e.getMessage()));
+      throw input.error(String.valueOf(e.getMessage()));
     }
   }
 
@@ -237,17 +243,18 @@ final class TransactionFile {
     return Stream.concat(first.stream(), second.stream()).toList();
   }
 
-  private <T> void set(SingleValue<T> target, Value<T> value) throws IOException {
-    if (target.get().isPresent()) throw input.mistake("only one field may say this");
+  private <T> void set(SingleValue<T> target, ValueReader<T> value) throws IOException {
+    if (target.get().isPresent())
+      throw input.error("this field conflicts with an earlier one; specify only one of them");
     target.set(value.read());
   }
 
-  /** A value at the input's place. */
-  private interface Value<T> {
+  /** Reads a value at the current position of the input. */
+  private interface ValueReader<T> {
     T read() throws IOException;
   }
 
-  private <T> T need(JsonInput.Place at, SingleValue<T> value, String message) {
-    return value.get().orElseThrow(() -> input.mistake(at, message));
+  private <T> T require(JsonInput.Position position, SingleValue<T> value, String message) {
+    return value.get().orElseThrow(() -> input.error(position, message));
   }
 }

@@ -12,26 +12,26 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate txn}. */
+/** Implements {@code quorate txn}. */
 @Command(
     name = "txn",
     description = {
-      "Carries out a transaction: if all comparisons hold, what stands under \"then\", or else what"
-          + " stands under \"else\".",
-      "Exit code 0 in both cases; \"succeeded\" tells which.",
+      "Runs a transaction.",
+      "If all comparisons are true, applies the \"then\" operations; otherwise, applies the"
+          + " \"else\" operations. Exits with 0 in both cases; \"succeeded\" shows which branch"
+          + " ran.",
       "",
-      "A comparison has a \"key\", one of \"version\", \"create_index\", \"modify_index\","
-          + " \"lease\", \"value\", \"exists\",",
-      "and how they relate, \"is\": = (unless given), !=, < or >. An absent key has version,"
-          + " indexes and lease 0.",
+      "A comparison has a \"key\"; one of \"version\", \"create_index\", \"modify_index\","
+          + " \"lease\", \"value\" or \"exists\"; and an operator \"is\": = (default), !=, < or >."
+          + " For a key that does not exist, the version, indexes and lease are 0.",
       "An operation is one of:",
       "  {\"put\":{\"key\",\"value\",\"lease\",\"previous\"}}     {\"get\":{\"key\"}}",
       "  {\"delete\":{\"key\",\"previous\"}}                 "
           + " {\"delete_range\":{\"start\",\"end\",\"limit\"} or {\"prefix\",\"limit\"}}",
       "  {\"put_documents\":{\"collection\",\"documents\"}} "
           + " {\"delete_documents\":{\"collection\",\"ids\"}}",
-      "With a \"collection\" a comparison's key is the id of a document.",
-      "Binary keys and values: \"key_base64\", \"value_base64\" and so on."
+      "If a comparison has a \"collection\", its key is a document ID.",
+      "For binary keys and values, use \"key_base64\", \"value_base64\" and so on."
     },
     footer = {
       "",
@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
       "         \"else\":[{\"get\":{\"key\":\"stock\"}}]}' | quorate txn -"
     })
 public final class TxnCommand extends ClientCommand {
-  @Parameters(paramLabel = "FILE", description = "The transaction, JSON; - for stdin.")
+  @Parameters(paramLabel = "FILE", description = "JSON file with the transaction, or - for stdin.")
   private String file = "";
 
   @Mixin private WriteOptions write = new WriteOptions();
@@ -49,17 +49,17 @@ public final class TxnCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) throws IOException {
     var transaction = TransactionFile.parse(file.equals("-") ? "stdin" : file, text());
-    var result = write.of(client.kv()).transaction(transaction);
+    var result = write.applyTo(client.kv()).transaction(transaction);
     var results = result.results().stream().map(OpResultJson::of).toList();
     if (output().json()) {
       var fields = Json.fields().add("succeeded", result.succeeded()).add("results", results);
       output().document(WriteOptions.add(fields, result.write()));
     } else {
-      var branch = result.succeeded() ? "succeeded: then" : "did not succeed: else";
-      output().line(branch + " took effect, " + WriteOptions.text(result.write()));
+      var branch = result.succeeded() ? "succeeded: then" : "comparison failed: else";
+      output().line(branch + " branch applied, " + WriteOptions.text(result.write()));
       results.forEach(each -> output().line("  " + Json.text(each)));
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private String text() throws IOException {

@@ -5,9 +5,9 @@ import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The writes that a recovery puts into force, by key. */
+/** Formats, by key, the uncommitted writes that a recovery will commit. */
 public final class UncommittedOutput {
-  private static final ByteEncodingOptions FORMS = new ByteEncodingOptions();
+  private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
 
   private UncommittedOutput() {}
 
@@ -24,18 +24,18 @@ public final class UncommittedOutput {
           .add("collection", target.collection())
           .add("id", target.key().isEmpty() ? null : target.key().utf8());
     }
-    var fields = FORMS.addKey(Json.fields(), target.key());
-    target.end().ifPresent(end -> fields.add("up_to", FORMS.addKey(Json.fields(), end)));
+    var fields = ENCODING.addKey(Json.fields(), target.key());
+    target.end().ifPresent(end -> fields.add("up_to", ENCODING.addKey(Json.fields(), end)));
     return fields;
   }
 
   public static List<String> lines(UncommittedWrites pending) {
     if (pending.operations() == 0) {
-      return List.of("All writes that the members who answer have logged are committed.");
+      return List.of("All writes in the logs of the reachable members are committed.");
     }
     var lines = new ArrayList<String>();
     lines.add(
-        "%d logged writes are not known to be committed. They come into force, although they may never have been acknowledged:"
+        "%d logged writes are not known to be committed. They will take effect, although they may never have been acknowledged:"
             .formatted(pending.operations()));
     pending.targets().forEach(target -> lines.add("  " + text(target)));
     if (pending.truncated()) lines.add("  and more");
@@ -48,7 +48,7 @@ public final class UncommittedOutput {
           + ": "
           + (target.key().isEmpty() ? "(any document)" : target.key().utf8());
     }
-    var key = FORMS.keyLine(target.key());
+    var key = ENCODING.keyLine(target.key());
     return target
         .end()
         .map(
@@ -56,7 +56,7 @@ public final class UncommittedOutput {
                 "keys from %s up to %s"
                     .formatted(
                         key.isEmpty() ? "the first" : key,
-                        end.isEmpty() ? "the last" : FORMS.keyLine(end)))
+                        end.isEmpty() ? "the last" : ENCODING.keyLine(end)))
         .orElse(key);
   }
 }

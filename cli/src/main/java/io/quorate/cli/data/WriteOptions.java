@@ -7,31 +7,39 @@ import io.quorate.client.WriteInfo;
 import io.quorate.json.Json;
 import picocli.CommandLine.Option;
 
-/** The option of every write: what it waits for. And how its acknowledgement is shown. */
+/**
+ * The write concern option shared by all write commands. Also formats write acknowledgments for
+ * output.
+ */
 final class WriteOptions {
   @Option(
       names = "--concern",
       converter = Converters.Concern.class,
       paramLabel = "CONCERN",
       description = {
-        "local (or primary), majority, all, or a number of members; by default what the",
-        "cluster's mode demands: a majority, or as many members as its primary waits for;",
-        "committed is the default without tentative answers;",
-        "followed by :applied, the same members have applied it too."
+        "Write concern: local (or primary), majority, committed, all, or a number of members.",
+        "The default is the write quorum of the cluster's mode: a majority, or the number of"
+            + " members that the primary waits for. committed is like the default, but never"
+            + " acknowledges a write before it is committed.",
+        "Append :applied to also wait until those members have applied the write."
       })
   private WriteConcern concern = WriteConcern.DEFAULT;
 
-  Kv of(Kv kv) {
-    return kv.withConcern(concern);
+  Kv applyTo(Kv kv) {
+    return kv.withWriteConcern(concern);
   }
 
-  /** For puts that are counted as done: tentative only if the user has asked for the primary. */
-  Kv lastingOf(Kv kv) {
-    return kv.withConcern(concern.equals(WriteConcern.DEFAULT) ? WriteConcern.COMMITTED : concern);
+  /**
+   * Returns a view of {@code kv} for puts that are recorded as complete, as in an import. Such puts
+   * are acknowledged before commit only if the user explicitly requested the primary concern.
+   */
+  Kv applyCommittedTo(Kv kv) {
+    return kv.withWriteConcern(
+        concern.equals(WriteConcern.DEFAULT) ? WriteConcern.COMMITTED : concern);
   }
 
-  DocumentCollection of(DocumentCollection collection) {
-    return collection.withConcern(concern);
+  DocumentCollection applyTo(DocumentCollection collection) {
+    return collection.withWriteConcern(concern);
   }
 
   static Json.Fields add(Json.Fields fields, WriteInfo write) {
@@ -44,8 +52,12 @@ final class WriteOptions {
         .add("node", write.node());
   }
 
-  /** {@code held by n1, n2 (majority)}. */
+  /** Formats an acknowledgment, such as {@code replicated to n1, n2 (majority)}. */
   static String text(WriteInfo write) {
-    return "held by " + String.join(", ", write.acknowledgedBy()) + " (" + write.concern() + ")";
+    return "replicated to "
+        + String.join(", ", write.acknowledgedBy())
+        + " ("
+        + write.concern()
+        + ")";
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Verbs on keys and values, leases and transactions.
+ * Commands that read and write data: keys, leases, transactions and documents.
  *
- * <p>Keys and values are UTF-8 text on the command line unless an option says otherwise; {@link
- * io.quorate.cli.data.ByteEncodingOptions} is the one place that knows how bytes are written and
- * read. {@code import}, {@code export} and {@code verify} share {@link io.quorate.cli.data.Pairs}:
- * a source of pairs that can be opened again and again, and two line formats that round-trip.
+ * <p>Keys and values on the command line are UTF-8 unless an option selects another encoding;
+ * {@link io.quorate.cli.data.ByteEncodingOptions} handles all encoding and decoding. {@code
+ * import}, {@code export} and {@code verify} share {@link io.quorate.cli.data.Pairs}, a rereadable
+ * source of key-value pairs, and two line formats that round-trip arbitrary bytes.
  */
 @NullMarked
 package io.quorate.cli.data;

@@ -25,14 +25,14 @@ public final class DrillCommand extends CommandGroup {
     public Integer call() {
       if (output().json()) {
         output().document(Arrays.stream(Drill.values()).map(ListDrills::json).toList());
-        return ExitCode.DONE;
+        return ExitCode.OK;
       }
       var table = new Table("DRILL", "WORKS ON", "WHAT HAPPENS");
       for (var drill : Drill.values()) {
         table.row(drill, drill.needsHost() ? "local clusters" : "any cluster", drill.description());
       }
       output().text(table.toString());
-      return ExitCode.DONE;
+      return ExitCode.OK;
     }
 
     private static Json.Fields json(Drill drill) {

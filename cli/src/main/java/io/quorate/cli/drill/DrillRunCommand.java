@@ -109,7 +109,7 @@ final class DrillRunCommand extends Subcommand {
       output().text(ReportText.of(found));
       if (report != null) output().note("report written to " + report);
     }
-    return found.passed() ? ExitCode.DONE : ExitCode.FAILED;
+    return found.passed() ? ExitCode.OK : ExitCode.FAILED;
   }
 
   private Optional<ReportFile> reportFile() {
@@ -142,7 +142,7 @@ final class DrillRunCommand extends Subcommand {
 
   private DrillRun.Order order(Drill drill, Path record) throws IOException {
     var local = LocalCluster.find(data.path(), terminal().environment());
-    var given = root().givenEndpoints();
+    var given = root().explicitEndpoints();
     var host = local.filter(cluster -> given.isEmpty() || isMeant(cluster, given.get()));
     if (drill.needsHost() && host.isEmpty()) throw noHost(drill, local, given);
     var files = new ArrayList<>(List.of(record));

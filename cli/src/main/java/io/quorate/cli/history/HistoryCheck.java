@@ -68,7 +68,7 @@ final class HistoryCheck extends Subcommand {
       text(history, reports, violations, unknowns);
     }
     if (!violations.isEmpty()) return ExitCode.FAILED;
-    return unknowns.isEmpty() ? ExitCode.DONE : ExitCode.UNKNOWN;
+    return unknowns.isEmpty() ? ExitCode.OK : ExitCode.UNKNOWN;
   }
 
   private History read() throws IOException {

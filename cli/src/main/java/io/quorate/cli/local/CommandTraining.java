@@ -62,9 +62,9 @@ public final class CommandTraining {
     public static void main(String[] endpoint) {
       for (var command : COMMANDS) {
         var line = (command + " --endpoints " + endpoint[0]).split(" ", -1);
-        if (Main.runProcess(line) != ExitCode.DONE) System.exit(ExitCode.FAILED);
+        if (Main.runProcess(line) != ExitCode.OK) System.exit(ExitCode.FAILED);
       }
-      System.exit(ExitCode.DONE);
+      System.exit(ExitCode.OK);
     }
   }
 }

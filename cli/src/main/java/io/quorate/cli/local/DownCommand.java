@@ -45,6 +45,6 @@ public final class DownCommand extends Subcommand {
       ends.forEach((node, end) -> output().line(node + " " + end));
       if (wipe) output().line("wiped " + data.path());
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

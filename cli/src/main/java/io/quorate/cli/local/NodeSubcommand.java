@@ -30,6 +30,6 @@ abstract class NodeSubcommand extends Subcommand {
     } else {
       output().line(name + " " + state + " (process " + pid + ")");
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

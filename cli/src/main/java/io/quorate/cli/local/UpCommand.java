@@ -141,12 +141,12 @@ public final class UpCommand extends Subcommand {
     if (known.isEmpty() || changed) cluster.writeConfigs();
     cluster.up(root().timeoutOr(DEFAULT_TIMEOUT));
     report(cluster, Duration.ofNanos(System.nanoTime() - startedAt));
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 
   private void restore(LocalCluster cluster, String place) throws IOException {
     try (var progress = new BackupProgress(terminal())) {
-      var backups = BackupStore.at(place, keyFile, progress);
+      var backups = BackupStore.open(place, keyFile, progress);
       var backup = BackupSelector.latest(backups, output());
       new RestoreJob(backups, backup)
           .into(NodeConfigFile.ofVoters(cluster.file(), terminal().environment()));
@@ -308,7 +308,7 @@ public final class UpCommand extends Subcommand {
                       node.intended() == IntendedRole.WITNESS
                               || (node.intended() == IntendedRole.LEARNER
                                   && !file.mode().equals(ClusterFile.PRIMARY_REPLICA))
-                          ? "  " + node.intended().word()
+                          ? "  " + node.intended().configName()
                           : ""));
     }
     output().text(next(file));

@@ -4,11 +4,9 @@ import io.quorate.cli.Terminal;
 import io.quorate.json.Json;
 import java.util.Locale;
 
-/**
- * Where a verb puts its result: on stdout, as text for people or as JSON for scripts, never both.
- */
+/** Prints a command's result to stdout, either as human-readable text or as JSON, never both. */
 public final class Output {
-  /** What {@code -o} accepts. */
+  /** The values that {@code -o} accepts. */
   public enum Format {
     TABLE,
     JSON;
@@ -36,25 +34,25 @@ public final class Output {
     line(Json.text(value));
   }
 
-  /** Prints data as it is, with a line end. */
+  /** Prints text followed by a newline. */
   public void line(String text) {
     terminal.out().print(text + "\n");
     terminal.out().flush();
   }
 
-  /** Prints data as it is, without a line end. */
+  /** Prints bytes unchanged, without a newline. */
   public void raw(byte[] bytes) {
     terminal.out().writeBytes(bytes);
     terminal.out().flush();
   }
 
-  /** Prints text that ends its lines itself. */
+  /** Prints text without adding a newline. */
   public void text(String text) {
     terminal.out().print(text);
     terminal.out().flush();
   }
 
-  /** Tells people something that is not data: on stderr, and only when they are the readers. */
+  /** Prints an informational message to stderr. Does nothing in JSON mode. */
   public void note(String message) {
     if (!json()) terminal.err().println(message);
   }

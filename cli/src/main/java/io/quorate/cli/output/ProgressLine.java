@@ -4,8 +4,8 @@ import io.quorate.cli.Terminal;
 import java.util.function.LongFunction;
 
 /**
- * One line on stderr that is drawn again and again while somebody watches; nothing at all when
- * nobody does.
+ * A progress indicator that redraws one line on stderr. Prints nothing unless the terminal is
+ * interactive.
  */
 public final class ProgressLine implements AutoCloseable {
   private static final long INTERVAL_NANOS = 200_000_000;

@@ -1,8 +1,10 @@
 /**
- * How results reach people and scripts: aligned tables or JSON on stdout, messages on stderr.
+ * Output formatting for the CLI. Results go to stdout as aligned tables or JSON, and messages go to
+ * stderr.
  *
- * <p>JSON is written by {@link io.quorate.json.Json} from plain maps and lists, so that each verb
- * shows the names of its fields at the place where it fills them. Nothing here knows the client.
+ * <p>{@link io.quorate.json.Json} writes JSON from plain maps and lists, so the field names
+ * of each command appear in the code that populates them. This package does not depend on the
+ * client library.
  */
 @NullMarked
 package io.quorate.cli.output;

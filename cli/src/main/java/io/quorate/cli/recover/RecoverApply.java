@@ -7,24 +7,26 @@ import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate recover apply}. */
+/** Implements {@code quorate recover apply}. */
 @Command(
     name = "apply",
     description = {
-      "The members that answer go on without the others, which follow when they are back.",
-      "Start every voter that can still be started first: with a majority nothing is lost."
+      "Forces the reachable members to continue without the missing ones, which rejoin as followers"
+          + " when they return.",
+      "First start every voter that can still be started: if a majority is available, no writes are"
+          + " lost."
     },
     footer = {"", "Example:", "  quorate recover plan && quorate recover apply --accept-loss"})
 final class RecoverApply extends ClientCommand {
   @Option(
       names = "--accept-loss",
-      description = "Writes that only the missing members have may be lost.")
+      description = "Accepts that writes stored only on the missing members may be lost.")
   private boolean acceptLoss;
 
   @Override
   protected int run(QuorateClient client) {
-    PromotionOutput.announce(output(), client.admin().planRecovery());
+    PromotionOutput.printPlan(output(), client.admin().planRecovery());
     PromotionOutput.print(output(), client.admin().recover(acceptLoss));
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

@@ -3,9 +3,9 @@ package io.quorate.cli.recover;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code quorate recover}. */
+/** Groups the {@code quorate recover} subcommands. */
 @Command(
     name = "recover",
-    description = "Goes on when most of the voters are gone for good.",
+    description = "Recovers a cluster that has permanently lost a majority of its voters.",
     subcommands = {RecoverPlan.class, RecoverApply.class, RecoverVerify.class})
 public final class RecoverCommand extends CommandGroup {}

@@ -6,12 +6,13 @@ import io.quorate.cli.replication.PromotionOutput;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 
-/** {@code quorate recover plan}. */
+/** Implements {@code quorate recover plan}. */
 @Command(
     name = "plan",
     description = {
-      "Says who would go on, and what may be lost. Changes nothing.",
-      "Lists up to 100 keys whose writes come into force, though they may not be acknowledged."
+      "Shows which members would continue and what may be lost, without changing anything.",
+      "Lists up to 100 keys with writes that would take effect although they may never have been"
+          + " acknowledged."
     },
     footer = {"", "Example:", "  quorate recover plan"})
 final class RecoverPlan extends ClientCommand {
@@ -21,9 +22,9 @@ final class RecoverPlan extends ClientCommand {
     if (!output().json()) {
       output()
           .line(
-              "Writes that only missing members have cannot be known until those return: then"
-                  + " `quorate rollback show` lists them by key.");
+              "Writes stored only on the missing members cannot be identified until those members"
+                  + " return; `quorate rollback show` then lists them by key.");
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
-/** {@code quorate recover verify}. */
+/** Implements {@code quorate recover verify}. */
 @Command(
     name = "verify",
     description = {
-      "Whether the cluster takes writes, and which members still have to come back.",
-      "Exit code 3 while something is missing."
+      "Checks that the cluster accepts writes, and lists the members that have not rejoined.",
+      "Exits with 3 if the cluster does not accept writes or a member is missing."
     },
     footer = {"", "Example:", "  quorate recover verify"})
 final class RecoverVerify extends ClientCommand {
@@ -23,7 +23,7 @@ final class RecoverVerify extends ClientCommand {
   protected int run(QuorateClient client) {
     var status = client.admin().status();
     var missing = missing(status);
-    var whole = status.writable() && missing.isEmpty();
+    var healthy = status.writable() && missing.isEmpty();
     if (output().json()) {
       output()
           .document(
@@ -36,14 +36,14 @@ final class RecoverVerify extends ClientCommand {
       output()
           .line(
               (status.writable()
-                      ? "%s leads in epoch %d, and writes are taken."
+                      ? "%s is the leader in epoch %d and accepts writes."
                           .formatted(status.leader(), status.epoch())
-                      : "No writes are taken: " + status.reason() + ".")
+                      : "The cluster does not accept writes: " + status.reason() + ".")
                   + (missing.isEmpty()
-                      ? " All members follow."
-                      : " Not back: " + String.join(", ", missing) + "."));
+                      ? " All members are running."
+                      : " Missing members: " + String.join(", ", missing) + "."));
     }
-    return whole ? ExitCode.DONE : ExitCode.UNHEALTHY;
+    return healthy ? ExitCode.OK : ExitCode.UNHEALTHY;
   }
 
   private static List<String> missing(ClusterStatus status) {

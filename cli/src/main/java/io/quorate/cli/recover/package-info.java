@@ -1,4 +1,7 @@
-/** {@code quorate recover}: going on after most of the voters are gone for good. */
+/**
+ * The {@code quorate recover} commands, which make a cluster writable again after it has
+ * permanently lost a majority of its voters.
+ */
 @NullMarked
 package io.quorate.cli.recover;
 

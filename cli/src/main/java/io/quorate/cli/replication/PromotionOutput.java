@@ -5,12 +5,12 @@ import io.quorate.cli.output.Output;
 import io.quorate.client.PromotionResult;
 import io.quorate.json.Json;
 
-/** Prints what became of the cluster's leadership, or would. */
+/** Prints the plan or the result of a promotion, recovery or mode change. */
 public final class PromotionOutput {
   private PromotionOutput() {}
 
-  /** The plan before the deed, for people. */
-  public static void announce(Output output, PromotionResult plan) {
+  /** Prints the plan to stderr before it is executed. Does nothing in JSON mode. */
+  public static void printPlan(Output output, PromotionResult plan) {
     output.note("Plan: " + plan.message() + ".");
   }
 
@@ -25,13 +25,13 @@ public final class PromotionOutput {
               .add("unavailable_ms", promotion.unavailable().toMillis())
               .add("message", promotion.message());
       promotion
-          .pending()
+          .uncommittedWrites()
           .ifPresent(pending -> fields.add("pending", UncommittedOutput.json(pending)));
       output.document(fields);
     } else {
       output.line(promotion.message() + ".");
       promotion
-          .pending()
+          .uncommittedWrites()
           .map(UncommittedOutput::lines)
           .ifPresent(lines -> lines.forEach(output::line));
     }

@@ -8,18 +8,22 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.ToLongFunction;
 
-/** A cluster as one node that orders the writes, and the others, which are its replicas. */
+/**
+ * Presents the cluster status in primary-replica terms: the leader is the primary, and the other
+ * data nodes are its replicas.
+ */
 record Replication(ClusterStatus cluster) {
   Optional<NodeStatus> primary() {
     return cluster.nodes().stream().filter(this::isPrimary).findFirst();
   }
 
-  /** A primary that does not answer is none of them. */
+  /** Returns the replicas. A designated primary is excluded even while it is unreachable. */
   List<NodeStatus> replicas() {
-    var appointed = cluster.replication().map(ClusterStatus.Replication::primary).orElse("");
+    var designatedPrimary =
+        cluster.replication().map(ClusterStatus.Replication::primary).orElse("");
     return cluster.nodes().stream()
-        .filter(node -> !node.id().equals(appointed))
-        .filter(node -> !isPrimary(node) && !node.role().equals("witness")) // which has no data
+        .filter(node -> !node.id().equals(designatedPrimary))
+        .filter(node -> !isPrimary(node) && !node.role().equals("witness")) // no data on a witness
         .toList();
   }
 
@@ -27,7 +31,10 @@ record Replication(ClusterStatus cluster) {
     return node.id().equals(cluster.leader());
   }
 
-  /** Connected, Syncing, Lagging, Disconnected; Unknown while nobody can tell. */
+  /**
+   * Returns the replica's state for display: Connected, Syncing, Lagging or Disconnected, or
+   * Unknown if no state was reported.
+   */
   static String state(NodeStatus replica) {
     var state = replica.replicaState();
     return state.isEmpty()
@@ -52,8 +59,11 @@ record Replication(ClusterStatus cluster) {
         .count();
   }
 
-  /** The largest of the replicas' values; empty = not known of any. */
-  OptionalLong most(ToLongFunction<NodeStatus> value) {
+  /**
+   * Returns the maximum of a value over all replicas, or empty if the value is unknown for all of
+   * them.
+   */
+  OptionalLong max(ToLongFunction<NodeStatus> value) {
     return replicas().stream().mapToLong(value).filter(known -> known >= 0).max();
   }
 }

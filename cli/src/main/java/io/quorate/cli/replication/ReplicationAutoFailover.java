@@ -6,28 +6,29 @@ import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate replication auto-failover}. */
+/** Implements {@code quorate replication auto-failover}. */
 @Command(
     name = "auto-failover",
     description = {
-      "on: the members elect their leader, and another one by themselves when it fails.",
-      "off: the one that leads stays the primary until `quorate replication promote`.",
-      "Nothing is lost. Needs three members that answer to be of use."
+      "Turns automatic failover on or off.",
+      "on: the members elect a leader, and automatically elect a new one if it fails.",
+      "off: the current leader remains the primary until you run `quorate replication promote`.",
+      "Changing this setting loses no writes. Automatic failover requires three reachable members."
     },
     footer = {"", "Example:", "  quorate replication auto-failover on"})
 final class ReplicationAutoFailover extends ClientCommand {
-  /** Whether members elect their leader. */
+  /** The values of the command's argument. */
   enum Switch {
     ON,
     OFF
   }
 
-  @Parameters(paramLabel = "on|off", description = "Whether another member takes over by itself.")
-  private Switch to = Switch.ON;
+  @Parameters(paramLabel = "on|off", description = "Whether to enable automatic failover.")
+  private Switch setting = Switch.ON;
 
   @Override
   protected int run(QuorateClient client) {
-    PromotionOutput.print(output(), client.replication().autoFailover(to == Switch.ON));
-    return ExitCode.DONE;
+    PromotionOutput.print(output(), client.replication().setAutoFailover(setting == Switch.ON));
+    return ExitCode.OK;
   }
 }

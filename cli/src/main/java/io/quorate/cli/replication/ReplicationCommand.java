@@ -3,10 +3,10 @@ package io.quorate.cli.replication;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code quorate replication}: the primary and its replicas. */
+/** Groups the {@code quorate replication} subcommands. */
 @Command(
     name = "replication",
-    description = "The replicas, and how far they are behind.",
+    description = "Monitors and manages replication.",
     subcommands = {
       ReplicationStatus.class,
       ReplicationReplicas.class,

@@ -12,12 +12,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate replication configure}. */
+/** Implements {@code quorate replication configure}. */
 @Command(
     name = "configure",
     description = {
-      "Keeps settings in a node's data folder, for its next start.",
-      "What is left out stays as the node's configuration has it."
+      "Saves replication settings in a node's data directory. They take effect at the node's next"
+          + " start.",
+      "Omitted options keep the values from the node's configuration."
     },
     footer = {
       "",
@@ -26,20 +27,20 @@ import picocli.CommandLine.Parameters;
       "  quorate replication configure 10.0.0.1:7400 --role primary --log-size 2000000"
     })
 final class ReplicationConfigure extends ClientCommand {
-  /** What a node may be in replication. */
+  /** The roles that {@code --role} accepts. */
   enum Role {
     PRIMARY,
     REPLICA
   }
 
-  @Parameters(paramLabel = "ADDRESS", description = "The node's gRPC address, HOST:PORT.")
+  @Parameters(paramLabel = "ADDRESS", description = "gRPC address of the node, as HOST:PORT.")
   private String address = "";
 
   @Option(
       names = "--role",
       required = true,
       paramLabel = "primary|replica",
-      description = "What the node is to be. A node that has data stays what it is.")
+      description = "Role of the node. A node that already has data keeps its current role.")
   private Role role = Role.PRIMARY;
 
   @Option(
@@ -51,27 +52,27 @@ final class ReplicationConfigure extends ClientCommand {
   @Option(
       names = "--bind",
       paramLabel = "HOST:PORT",
-      description = "gRPC address of the node; Raft and HTTP follow at + 1 and + 2.")
+      description = "gRPC address to listen on. Raft and HTTP use the next two ports.")
   private String bind = "";
 
   @Option(
       names = "--heartbeat",
       paramLabel = "DURATION",
       converter = Durations.class,
-      description = "Interval of a replica's signs of life, in whole seconds, such as 5s.")
+      description = "Heartbeat interval of a replica, in whole seconds, such as 5s.")
   private Duration heartbeat = Duration.ZERO;
 
   @Option(
       names = "--reconnect",
       paramLabel = "DURATION",
       converter = Durations.class,
-      description = "Pause between attempts to reach a node, in whole seconds.")
+      description = "Delay between reconnection attempts, in whole seconds.")
   private Duration reconnect = Duration.ZERO;
 
   @Option(
       names = "--log-size",
       paramLabel = "N",
-      description = "Operations kept for replicas that are away or behind.")
+      description = "Number of operations to retain for disconnected or lagging replicas.")
   private long logSize;
 
   @Override
@@ -93,6 +94,6 @@ final class ReplicationConfigure extends ClientCommand {
     } else {
       output().line(message);
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

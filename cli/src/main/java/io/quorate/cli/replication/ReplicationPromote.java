@@ -6,32 +6,33 @@ import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate replication promote}. */
+/** Implements {@code quorate replication promote}. */
 @Command(
     name = "promote",
     description = {
-      "Makes a replica the primary; the old primary becomes a replica, now or when it is back.",
-      "Nothing is lost while the old primary answers, or enough replicas do."
+      "Promotes a replica to primary.",
+      "The old primary becomes a replica, either immediately or when it rejoins. No writes are lost"
+          + " if the old primary or enough replicas are reachable."
     },
     footer = {
       "",
       "Examples:",
-      "  quorate replication promote --node n2 --plan   says what it would cost",
+      "  quorate replication promote --node n2 --plan   # show the impact first",
       "  quorate replication promote --node n2"
     })
 final class ReplicationPromote extends ClientCommand {
   @Option(
       names = "--node",
       paramLabel = "NODE",
-      description = "Name, id or address of the replica (default: the one that has most).")
+      description = "Name, ID or address of the replica (default: the most up-to-date replica).")
   private String node = "";
 
-  @Option(names = "--plan", description = "Only say what would happen.")
+  @Option(names = "--plan", description = "Shows what would happen, without changing anything.")
   private boolean plan;
 
   @Option(
       names = "--accept-loss",
-      description = "Go on where acknowledged writes are lost, or may be.")
+      description = "Proceeds even if acknowledged writes will or may be lost.")
   private boolean acceptLoss;
 
   @Override
@@ -39,10 +40,10 @@ final class ReplicationPromote extends ClientCommand {
     var replication = client.replication();
     var promotion = replication.planPromotion(node);
     if (!plan) {
-      PromotionOutput.announce(output(), promotion);
+      PromotionOutput.printPlan(output(), promotion);
       promotion = replication.promote(node, acceptLoss);
     }
     PromotionOutput.print(output(), promotion);
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

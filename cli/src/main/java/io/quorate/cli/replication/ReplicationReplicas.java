@@ -9,13 +9,13 @@ import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code quorate replication replicas}. */
+/** Implements {@code quorate replication replicas}. */
 @Command(
     name = "replicas",
     description = {
-      "Shows each replica: connected, syncing, lagging or disconnected, how far it is behind, and"
-          + " when it will have caught up.",
-      "A replica that lags too far gets no reads."
+      "Lists the replicas with their state, lag and estimated time to catch up.",
+      "The state is connected, syncing, lagging or disconnected. A replica that lags too far behind"
+          + " receives no reads."
     },
     footer = {
       "",
@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 final class ReplicationReplicas extends ClientCommand {
   @Option(
       names = "--check",
-      description = "Exit code 3 when a replica is disconnected, unreachable, syncing or lagging.")
+      description = "Exits with 3 if a replica is disconnected, unreachable, syncing or lagging.")
   private boolean check;
 
   @Override
@@ -43,7 +43,7 @@ final class ReplicationReplicas extends ClientCommand {
     } else {
       output().text(table(replication).toString());
     }
-    return check && !replication.isUpToDate() ? ExitCode.UNHEALTHY : ExitCode.DONE;
+    return check && !replication.isUpToDate() ? ExitCode.UNHEALTHY : ExitCode.OK;
   }
 
   private static Json.Fields json(NodeStatus replica) {

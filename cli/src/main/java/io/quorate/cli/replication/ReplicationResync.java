@@ -10,31 +10,31 @@ import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate replication resync}. */
+/** Implements {@code quorate replication resync}. */
 @Command(
     name = "resync",
     description = {
-      "Replaces the data of a node by the leader's: of one that has halted, or that you trust no"
-          + " more.",
-      "A node that serves goes on until the copy is there. Exit code 5 when it leads, or has the"
-          + " only copy."
+      "Replaces a node's data with a copy of the leader's data.",
+      "Use this command to repair a node that has halted or whose data is suspect. A node that is"
+          + " still serving continues to serve until the copy is complete.",
+      "Exits with 5 if the node is the leader or has the only copy of the data."
     },
     footer = {"", "Example:", "  quorate replication resync n2 && quorate scrub"})
 final class ReplicationResync extends ClientCommand {
-  private static final int POLL_MS = 500;
+  private static final int POLL_INTERVAL_MS = 500;
 
-  @Parameters(paramLabel = "NODE", description = "The node.")
+  @Parameters(paramLabel = "NODE", description = "Node to resync.")
   private String node = "";
 
   @Override
   protected int run(QuorateClient client) throws InterruptedException {
-    var resync = client.admin().beginResync(node);
+    var resync = client.admin().startResync(node);
     output().note(node + ": " + resync.message());
     try (var progress = new ProgressLine(terminal(), "%,d bytes copied"::formatted)) {
       while (resync.state() == ResyncStatus.State.RUNNING) {
         progress.show(resync.bytesReceived());
-        Thread.sleep(POLL_MS);
-        resync = client.admin().resync(node);
+        Thread.sleep(POLL_INTERVAL_MS);
+        resync = client.admin().resyncStatus(node);
       }
     }
     if (resync.state() != ResyncStatus.State.DONE) {
@@ -45,6 +45,6 @@ final class ReplicationResync extends ClientCommand {
     } else {
       output().line(node + ": " + resync.message());
     }
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

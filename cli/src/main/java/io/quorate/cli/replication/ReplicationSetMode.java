@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate replication mode}. */
+/** Implements {@code quorate replication mode}. */
 @Command(
     name = "mode",
     description = {
@@ -24,18 +24,21 @@ import picocli.CommandLine.Parameters;
 final class ReplicationSetMode extends ClientCommand {
   @Parameters(
       paramLabel = "async|semi-sync|sync",
-      description = "A write waits for no replica, for one, or for the sync quorum.")
+      description =
+          "New mode. A write waits for no replica (async), one replica (semi-sync), or the sync"
+              + " quorum (sync).")
   private String mode = "";
 
   @Option(
       names = "--sync-quorum",
       paramLabel = "N",
-      description = "Replicas that must store each write in mode sync (default: unchanged, or 1).")
+      description =
+          "Number of replicas that must store each write in sync mode (default: unchanged, or 1).")
   private @Nullable Integer syncQuorum;
 
   @Option(
       names = "--accept-loss",
-      description = "Proceed although an unreachable replica may have been promoted.")
+      description = "Proceeds even if an unreachable replica may have been promoted.")
   private boolean acceptLoss;
 
   @Override
@@ -45,6 +48,6 @@ final class ReplicationSetMode extends ClientCommand {
     }
     var quorum = syncQuorum == null ? 0 : syncQuorum;
     PromotionOutput.print(output(), client.replication().setMode(mode, quorum, acceptLoss));
-    return ExitCode.DONE;
+    return ExitCode.OK;
   }
 }

@@ -8,10 +8,10 @@ import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 
-/** {@code quorate replication stats}. */
+/** Implements {@code quorate replication stats}. */
 @Command(
     name = "stats",
-    description = "Shows what has gone from the primary to its replicas since it started.",
+    description = "Shows replication statistics since the primary started.",
     footer = {"", "Example:", "  quorate replication stats -o json"})
 final class ReplicationStats extends ClientCommand {
   @Override
@@ -26,9 +26,9 @@ final class ReplicationStats extends ClientCommand {
             .add(
                 "bytes_received",
                 replication.primary().map(NodeStatus::logBytesReceived).orElse(null))
-            .add("last_sync", Values.seconds(replication.most(NodeStatus::lastHeardMs).orElse(-1)))
-            .add("operations_pending", Values.orNull(replication.most(NodeStatus::lagOperations)))
-            .add("snapshot_size", Values.orNull(replication.most(NodeStatus::checkpointBytes)))
+            .add("last_sync", Values.seconds(replication.max(NodeStatus::lastHeardMs).orElse(-1)))
+            .add("operations_pending", Values.orNull(replication.max(NodeStatus::lagOperations)))
+            .add("snapshot_size", Values.orNull(replication.max(NodeStatus::checkpointBytes)))
             .add("connected_replicas", replication.connected())
             .add("current_offset", replication.primary().map(NodeStatus::operations).orElse(null));
     if (output().json()) {
@@ -38,6 +38,6 @@ final class ReplicationStats extends ClientCommand {
       stats.asMap().forEach((name, value) -> table.row(name, value == null ? "?" : value));
       output().text(table.toString());
     }
-    return replication.primary().isPresent() ? ExitCode.DONE : ExitCode.UNHEALTHY;
+    return replication.primary().isPresent() ? ExitCode.OK : ExitCode.UNHEALTHY;
   }
 }

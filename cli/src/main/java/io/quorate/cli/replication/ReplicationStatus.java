@@ -7,12 +7,12 @@ import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 
-/** {@code quorate replication status}. */
+/** Implements {@code quorate replication status}. */
 @Command(
     name = "status",
     description = {
       "Shows the primary, how many replicas are connected, and the largest lag.",
-      "Exit code 3 when there is no primary."
+      "Exits with 3 if there is no primary."
     },
     footer = {"", "Example:", "  quorate replication status"})
 final class ReplicationStatus extends ClientCommand {
@@ -20,7 +20,7 @@ final class ReplicationStatus extends ClientCommand {
   protected int run(QuorateClient client) {
     var replication = new Replication(client.admin().statusFromAllEndpoints());
     var primary = replication.primary();
-    var lag = replication.most(NodeStatus::lagMs);
+    var lag = replication.max(NodeStatus::lagMs);
     if (output().json()) {
       output()
           .document(
@@ -50,6 +50,6 @@ final class ReplicationStatus extends ClientCommand {
                       replication.replicas().size(),
                       Values.time(lag.orElse(-1))));
     }
-    return primary.isPresent() ? ExitCode.DONE : ExitCode.UNHEALTHY;
+    return primary.isPresent() ? ExitCode.OK : ExitCode.UNHEALTHY;
   }
 }

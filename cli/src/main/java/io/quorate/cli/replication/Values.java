@@ -3,7 +3,7 @@ package io.quorate.cli.replication;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Measured values, of which some are not known: below 0. */
+/** Formats measurements for output. A negative value means that the measurement is unknown. */
 final class Values {
   private Values() {}
 
@@ -15,7 +15,10 @@ final class Values {
     return value.isPresent() ? value.getAsLong() : null;
   }
 
-  /** Unix time in seconds. */
+  /**
+   * Converts a Unix timestamp from milliseconds to seconds. Returns null if the timestamp is
+   * unknown.
+   */
   static @Nullable Long seconds(long ms) {
     return ms < 0 ? null : ms / 1000;
   }

@@ -1,4 +1,7 @@
-/** {@code quorate replication}: how far the replicas are, from what the cluster says of itself. */
+/**
+ * The {@code quorate replication} commands. They report replica state and lag, derived from the
+ * cluster status, and they promote, resync and configure nodes.
+ */
 @NullMarked
 package io.quorate.cli.replication;
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.cli.JsonDocument;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -30,7 +30,7 @@ class BenchVerbsTest {
     cluster.close();
   }
 
-  private Ran bench(String verb, int seconds, String... more) {
+  private CliResult bench(String verb, int seconds, String... more) {
     var args = new ArrayList<>(List.of("bench", verb, "--seconds", Integer.toString(seconds)));
     args.addAll(List.of("--warm-up", "0", "--keys", "20", "--clients", "4"));
     args.addAll(List.of(more));
@@ -43,9 +43,9 @@ class BenchVerbsTest {
 
   @Test
   void aLoadIsMeasuredAndItsKeysAreDeleted() {
-    assertEquals(ExitCode.DONE, cluster.run("kv", "put", "bench/mine", "x").code());
+    assertEquals(ExitCode.OK, cluster.run("kv", "put", "bench/mine", "x").code());
     var ran = bench("mixed", 1, "--connections", "2", "--seed", "5", "-o", "json");
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+    assertEquals(ExitCode.OK, ran.code(), ran::toString);
     assertEquals("", ran.err());
     var json = JsonDocument.of(ran.out());
     assertTrue((long) json.get("operations") > 0, ran::toString);
@@ -69,10 +69,10 @@ class BenchVerbsTest {
   @Test
   void keysThatAreKeptAreThereForTheNextRunAndAfterIt() {
     var first = bench("get", 1, "--keep", "-o", "json");
-    assertEquals(ExitCode.DONE, first.code(), first::toString);
+    assertEquals(ExitCode.OK, first.code(), first::toString);
     assertEquals(20, keys().lines().count());
     var second = bench("get", 1, "--read-from", "follower", "-o", "json");
-    assertEquals(ExitCode.DONE, second.code(), second::toString);
+    assertEquals(ExitCode.OK, second.code(), second::toString);
     assertEquals("null", JsonDocument.of(second.out()).get("load"));
     assertEquals(20, keys().lines().count(), "they were there before");
     var other = bench("get", 1, "--value-size", "7", "-o", "json");
@@ -84,7 +84,7 @@ class BenchVerbsTest {
   void anOpenLoopSendsAtItsRate() {
     var args = "bench put --rate 50 --seconds 1 --warm-up 0 --keys 20".split(" ", -1);
     var ran = cluster.run(args);
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+    assertEquals(ExitCode.OK, ran.code(), ran::toString);
     assertTrue(ran.out().startsWith("OPERATION  COUNT"), ran::toString);
     assertTrue(ran.out().contains("\nput "), ran::toString);
     assertTrue(ran.err().contains("50.0 operations per second"), ran::toString);
@@ -164,7 +164,7 @@ class BenchVerbsTest {
         "mixed --read-share NaN"
       })
   void absurdArgumentsAreExitCode2AndNothingIsSent(String line) {
-    var ran = Ran.of(("bench " + line).strip().split(" ", -1));
+    var ran = CliResult.of(("bench " + line).strip().split(" ", -1));
     assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
     assertEquals("", ran.out());
     assertTrue(ran.err().startsWith("quorate: "), ran::toString);
@@ -172,8 +172,10 @@ class BenchVerbsTest {
 
   @Test
   void theErrorSaysWhatIsAllowed() {
-    assertTrue(Ran.of("bench", "put", "--clients", "0").err().contains("is 1 to 100,000; found 0"));
-    assertTrue(Ran.of("bench", "mixed", "--read-share", "2").err().contains("is 0 to 1; found 2"));
-    assertTrue(Ran.of("bench", "gte").err().contains("did you mean 'get'?"));
+    assertTrue(
+        CliResult.of("bench", "put", "--clients", "0").err().contains("is 1 to 100,000; found 0"));
+    assertTrue(
+        CliResult.of("bench", "mixed", "--read-share", "2").err().contains("is 0 to 1; found 2"));
+    assertTrue(CliResult.of("bench", "gte").err().contains("did you mean 'get'?"));
   }
 }

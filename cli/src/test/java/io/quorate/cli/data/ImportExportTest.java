@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.client.Bytes;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -28,17 +28,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ImportExportTest {
   private final FakeCluster cluster = new FakeCluster();
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @AfterEach
   void close() {
     cluster.close();
   }
 
-  private Ran done(String... args) {
-    var ran = cluster.run(args);
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
-    return ran;
+  private CliResult runOk(String... args) {
+    var result = cluster.run(args);
+    assertEquals(ExitCode.OK, result.code(), result::toString);
+    return result;
   }
 
   private Path write(String name, LineFormat format, int pairs) throws IOException {
@@ -49,30 +49,30 @@ class ImportExportTest {
       random.nextBytes(value);
       lines.add(format.write(Bytes.utf8("key\t%05d".formatted(i)), Bytes.of(value)));
     }
-    return Files.write(folder.resolve(name), lines);
+    return Files.write(directory.resolve(name), lines);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"pairs.tsv", "pairs.jsonl"})
-  void whatIsImportedIsExportedAgain(String name) throws Exception {
+  void importAndExportRoundTrip(String name) throws Exception {
     var file = write(name, LineFormat.of(name, null, false), 1_000);
-    var ran = done("kv", "import", file.toString(), "-o", "json");
-    assertTrue(ran.out().startsWith("{\"keys\":1000,"), ran::toString);
-    assertFalse(Files.exists(folder.resolve(name + ".progress")));
-    var copy = folder.resolve("copy-" + name);
-    done("kv", "export", copy.toString());
+    var result = runOk("kv", "import", file.toString(), "-o", "json");
+    assertTrue(result.out().startsWith("{\"keys\":1000,"), result::toString);
+    assertFalse(Files.exists(directory.resolve(name + ".progress")));
+    var copy = directory.resolve("copy-" + name);
+    runOk("kv", "export", copy.toString());
     assertEquals(Files.readAllLines(file), Files.readAllLines(copy));
-    assertEquals(ExitCode.DONE, cluster.run("kv", "verify", file.toString()).code());
+    assertEquals(ExitCode.OK, cluster.run("kv", "verify", file.toString()).code());
   }
 
   @Test
-  void pipesConnectTwoClusters() throws Exception {
+  void exportCanBePipedIntoAnotherCluster() throws Exception {
     var file = write("a.jsonl", LineFormat.JSONL, 20);
-    done("kv", "import", file.toString());
-    var exported = done("kv", "export", "--prefix", "key").out();
+    runOk("kv", "import", file.toString());
+    var exported = runOk("kv", "export", "--prefix", "key").out();
     assertEquals(String.join("\n", Files.readAllLines(file)) + "\n", exported);
     try (var other = new FakeCluster()) {
-      var ran =
+      var result =
           other.run(
               exported.getBytes(java.nio.charset.StandardCharsets.UTF_8),
               "kv",
@@ -80,50 +80,50 @@ class ImportExportTest {
               "--format",
               "jsonl",
               "-");
-      assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+      assertEquals(ExitCode.OK, result.code(), result::toString);
       assertEquals(exported, other.run("kv", "export").out());
     }
   }
 
   @Test
-  void aMalformedLineEndsItAfterTheLinesBefore() throws Exception {
+  void importStopsAtAMalformedLineAndKeepsEarlierLines() throws Exception {
     var file =
-        Files.write(folder.resolve("bad.tsv"), List.of("a\t1", "b\t2", "", "no tab", "c\t3"));
-    var ran = cluster.run("kv", "import", file.toString());
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("bad.tsv:4: "), ran::toString);
-    assertEquals("a\t1\nb\t2\n", done("kv", "scan").out());
+        Files.write(directory.resolve("bad.tsv"), List.of("a\t1", "b\t2", "", "no tab", "c\t3"));
+    var result = cluster.run("kv", "import", file.toString());
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains("bad.tsv:4: "), result::toString);
+    assertEquals("a\t1\nb\t2\n", runOk("kv", "scan").out());
   }
 
   @Test
-  void aRepairedFileGoesOnWhereItEnded() throws Exception {
-    var file = Files.write(folder.resolve("bad.tsv"), List.of("a\t1", "b\t2", "no tab"));
+  void importResumesAfterTheFileIsRepaired() throws Exception {
+    var file = Files.write(directory.resolve("bad.tsv"), List.of("a\t1", "b\t2", "no tab"));
     assertEquals(ExitCode.USAGE, cluster.run("kv", "import", file.toString()).code());
     Files.write(file, List.of("a\t1", "b\t2", "c\t3"));
-    var ran = done("kv", "import", file.toString(), "-o", "json");
-    assertTrue(ran.out().startsWith("{\"keys\":1,\"resumed_after\":2,"), ran::toString);
+    var result = runOk("kv", "import", file.toString(), "-o", "json");
+    assertTrue(result.out().startsWith("{\"keys\":1,\"resumed_after\":2,"), result::toString);
     assertEquals("version 1", version("a"));
   }
 
   private String version(String key) {
-    var out = done("kv", "get", key, "-o", "json").out();
+    var out = runOk("kv", "get", key, "-o", "json").out();
     return "version " + out.replaceAll(".*\"version\":(\\d+).*\n", "$1");
   }
 
   @Test
-  void aFileThatChangedBeforeIsRefused() throws Exception {
-    var file = Files.write(folder.resolve("bad.tsv"), List.of("a\t1", "b\t2", "no tab"));
+  void rejectsResumingIfImportedLinesChanged() throws Exception {
+    var file = Files.write(directory.resolve("bad.tsv"), List.of("a\t1", "b\t2", "no tab"));
     cluster.run("kv", "import", file.toString());
     Files.write(file, List.of("a\t9", "b\t2", "c\t3"));
-    var ran = cluster.run("kv", "import", file.toString());
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("--restart"), ran::toString);
-    done("kv", "import", file.toString(), "--restart");
-    assertEquals("9\n", done("kv", "get", "a").out());
+    var result = cluster.run("kv", "import", file.toString());
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains("--restart"), result::toString);
+    runOk("kv", "import", file.toString(), "--restart");
+    assertEquals("9\n", runOk("kv", "get", "a").out());
   }
 
   @Test
-  void tentativeAnswersAreTakenOnlyWithConcernPrimary() throws Exception {
+  void acceptsTentativeResponsesOnlyWithConcernPrimary() throws Exception {
     var file = write("a.tsv", LineFormat.TSV, 3).toString();
     var accepting = new AtomicInteger();
     cluster.failWith(
@@ -131,15 +131,15 @@ class ImportExportTest {
           if (request.getWrite().getAcceptTentative()) accepting.incrementAndGet();
           return Optional.empty();
         });
-    done("kv", "import", file);
-    done("kv", "import", file, "--concern", "default");
+    runOk("kv", "import", file);
+    runOk("kv", "import", file, "--concern", "default");
     assertEquals(0, accepting.get());
-    done("kv", "import", file, "--concern", "primary");
+    runOk("kv", "import", file, "--concern", "primary");
     assertTrue(accepting.get() >= 3);
   }
 
   @Test
-  void aFailedPutIsNamedAndTheSameCommandGoesOn() throws Exception {
+  void reportsAFailedPutAndResumesFromIt() throws Exception {
     var file = write("many.tsv", LineFormat.TSV, 500);
     cluster.failWith(
         request ->
@@ -151,25 +151,25 @@ class ImportExportTest {
                         .setMessage("the value is too large")
                         .build())
                 : Optional.empty());
-    var ran = cluster.run("kv", "import", file.toString());
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("many.tsv:401: the value is too large"), ran::toString);
+    var result = cluster.run("kv", "import", file.toString());
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains("many.tsv:401: the value is too large"), result::toString);
     cluster.failWith(request -> Optional.empty());
-    var again = done("kv", "import", file.toString(), "-o", "json");
+    var again = runOk("kv", "import", file.toString(), "-o", "json");
     assertTrue(again.out().startsWith("{\"keys\":100,\"resumed_after\":400,"), again::toString);
-    assertEquals(500, done("kv", "scan").out().lines().count());
+    assertEquals(500, runOk("kv", "scan").out().lines().count());
   }
 
   @Test
-  void verifyFindsWhatOneNodeHasOtherwise() throws Exception {
-    var file = Files.write(folder.resolve("a.tsv"), List.of("a\t1", "b\t2", "c\t3"));
-    done("kv", "import", file.toString());
-    done("kv", "verify", file.toString());
+  void verifyDetectsDifferentAndMissingValues() throws Exception {
+    var file = Files.write(directory.resolve("a.tsv"), List.of("a\t1", "b\t2", "c\t3"));
+    runOk("kv", "import", file.toString());
+    runOk("kv", "verify", file.toString());
     cluster.corrupt("n2", "b", "wrong");
-    var ran = cluster.run("kv", "verify", file.toString());
-    assertEquals(ExitCode.FAILED, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("n2: has another value of b"), ran::toString);
-    done("kv", "delete", "c");
+    var result = cluster.run("kv", "verify", file.toString());
+    assertEquals(ExitCode.FAILED, result.code(), result::toString);
+    assertTrue(result.err().contains("n2: has a different value for key b"), result::toString);
+    runOk("kv", "delete", "c");
     var missing = cluster.run("kv", "verify", file.toString(), "-o", "json");
     assertEquals(ExitCode.FAILED, missing.code());
     assertTrue(
@@ -178,21 +178,21 @@ class ImportExportTest {
   }
 
   @Test
-  void verifyAsksAgainWhileANodeCannotAnswer() throws Exception {
-    var file = Files.write(folder.resolve("a.tsv"), List.of("a\t1", "b\t2", "c\t3"));
-    done("kv", "import", file.toString());
+  void verifyRetriesWhileANodeIsUnavailable() throws Exception {
+    var file = Files.write(directory.resolve("a.tsv"), List.of("a\t1", "b\t2", "c\t3"));
+    runOk("kv", "import", file.toString());
     var failures = new AtomicInteger(5);
     cluster.failWith(
         request ->
             request.hasRead() && failures.getAndDecrement() > 0
                 ? Optional.of(starting())
                 : Optional.empty());
-    done("kv", "verify", file.toString());
-    assertTrue(failures.get() < 0, "no read failed, so none was repeated");
+    runOk("kv", "verify", file.toString());
+    assertTrue(failures.get() < 0, "no read failed, so none was retried");
     cluster.failWith(request -> request.hasRead() ? Optional.of(starting()) : Optional.empty());
-    var ran = cluster.run("kv", "verify", file.toString(), "--timeout", "300ms");
-    assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("this node is starting"), ran::toString);
+    var result = cluster.run("kv", "verify", file.toString(), "--timeout", "300ms");
+    assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
+    assertTrue(result.err().contains("this node is starting"), result::toString);
   }
 
   private static Error starting() {
@@ -204,7 +204,7 @@ class ImportExportTest {
   }
 
   @Test
-  void theRunningJdkIsASource() throws Exception {
+  void readsClassFilesFromTheRunningJdk() throws Exception {
     try (var cursor = new JrtPairs("jdk/").open()) {
       var first = cursor.next().orElseThrow();
       assertTrue(first.key().utf8().startsWith("jdk/"), first::toString);
@@ -216,7 +216,7 @@ class ImportExportTest {
   }
 
   @Test
-  void anInterruptedImportIsExitCode3OnlyIfNothingWasWritten() {
+  void interruptedImportExitsWith3OnlyIfNothingWasWritten() {
     var lines = "a\t1\nb\t2\n".getBytes(StandardCharsets.UTF_8);
     for (var rejected : new String[] {"[ab]", "a", "b"}) {
       cluster.failWith(
@@ -224,9 +224,9 @@ class ImportExportTest {
               request.getWrite().getOperation().getPut().getKey().toStringUtf8().matches(rejected)
                   ? Optional.of(starting())
                   : Optional.empty());
-      var ran = cluster.run(lines, "kv", "import", "-", "--timeout", "500ms");
+      var result = cluster.run(lines, "kv", "import", "-", "--timeout", "500ms");
       var expected = rejected.equals("[ab]") ? ExitCode.UNHEALTHY : ExitCode.UNKNOWN;
-      assertEquals(expected, ran.code(), ran::toString);
+      assertEquals(expected, result.code(), result::toString);
     }
   }
 }

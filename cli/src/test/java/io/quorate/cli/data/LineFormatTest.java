@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LineFormatTest {
   @ParameterizedTest
   @EnumSource(LineFormat.class)
-  void readsWhatItWrites(LineFormat format) throws Exception {
+  void roundTripsArbitraryBytes(LineFormat format) throws Exception {
     var random = new Random(11);
     for (var i = 0; i < 500; i++) {
       var key = i % 2 == 0 ? Bytes.utf8("käy\t\"" + i) : bytes(random);
@@ -44,14 +44,14 @@ class LineFormatTest {
     "JSONL,'{\"key\":\"a\",\"value_base64\":\"?\"}'",
     "JSONL,'{\"key\":\"a\",\"value\":\"b\"} x'"
   })
-  void aMalformedLineIsNamed(LineFormat format, String line) {
+  void reportsThePositionOfAMalformedLine(LineFormat format, String line) {
     var failure = assertThrows(CommandFailure.class, () -> format.read("users", 123, line));
     assertEquals(ExitCode.USAGE, failure.exitCode());
     assertTrue(failure.getMessage().startsWith("users:123:"), failure.getMessage());
   }
 
   @Test
-  void theFilesNameTellsTheFormat() {
+  void infersTheFormatFromTheFileName() {
     assertEquals(LineFormat.JSONL, LineFormat.of("a.jsonl", null, false));
     assertEquals(LineFormat.TSV, LineFormat.of("a.tsv", null, false));
     assertEquals(LineFormat.TSV_BASE64, LineFormat.of("a.tsv", null, true));

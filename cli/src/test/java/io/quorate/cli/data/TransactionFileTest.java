@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class TransactionFileTest {
   @Test
-  void readsAllThatATransactionCanSay() throws Exception {
+  void parsesComparisonsAndOperations() throws Exception {
     var transaction =
         TransactionFile.parse(
             "t.json",
@@ -81,19 +81,19 @@ class TransactionFileTest {
         "{\"compare\": [{\"key\": \"a\", \"version\": -1}]} |1:38| from 0",
         "{\"compare\": [{\"key\": \"a\", \"version\": 1, \"is\": \"==\"}]} |1:47| one of =",
         "{\"compare\": [{\"key\": \"a\", \"version\": 1, \"exists\": true}]} |1:51| only one",
-        "{\"then\": [], \"then\": []}                  |1:14| there twice",
+        "{\"then\": [], \"then\": []}                  |1:14| duplicate field",
         "{\"then\": [] } x                             |1:15| nrecognized",
         "{\"then\": [                                  |1:|"
       })
-  void everyMistakeIsToldWithLineAndColumn(String json, String place, String message) {
+  void reportsErrorsWithLineAndColumn(String json, String position, String message) {
     var failure = assertThrows(CommandFailure.class, () -> TransactionFile.parse("t.json", json));
     assertEquals(ExitCode.USAGE, failure.exitCode());
-    assertTrue(failure.getMessage().startsWith("t.json:" + place), failure.getMessage());
+    assertTrue(failure.getMessage().startsWith("t.json:" + position), failure.getMessage());
     assertTrue(message == null || failure.getMessage().contains(message), failure.getMessage());
   }
 
   @Test
-  void theLineIsCounted() {
+  void reportsTheLineInMultilineInput() {
     var failure =
         assertThrows(
             CommandFailure.class,

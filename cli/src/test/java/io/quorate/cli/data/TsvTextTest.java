@@ -17,7 +17,7 @@ class TsvTextTest {
   }
 
   @Test
-  void whatIsNoTextIsWrittenByteByByte() {
+  void escapesInvalidUtf8ByteByByte() {
     assertEquals("a\\xff\\x00b", TsvText.escape(Bytes.of(new byte[] {'a', -1, 0, 'b'})));
   }
 
@@ -39,7 +39,7 @@ class TsvTextTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"\\", "a\\q", "\\x", "\\x1", "\\xzz"})
-  void unknownEscapesAreRefused(String cell) {
+  void rejectsInvalidEscapeSequences(String cell) {
     assertThrows(IllegalArgumentException.class, () -> TsvText.unescape(cell));
   }
 }

@@ -173,14 +173,14 @@ class DrillRunTest {
 
   @Test
   void oneOnAClusterWhoseNodeHasJustComeBackWaitsForIt() throws Exception {
-    cluster.admin().comeBackAfter(3);
+    cluster.admin().rejectOkToStop(3);
     var report = run(failingAt("nowhere"));
     assertTrue(report.passed(), report.reasons()::toString);
   }
 
   @Test
   void oneNodeThatDoesNotKnowOfItYetIsNoReasonToRefuse() throws Exception {
-    cluster.admin().flicker("n2");
+    cluster.admin().flap("n2");
     var report = run(failingAt("nowhere"));
     assertTrue(report.passed(), report.reasons()::toString);
   }

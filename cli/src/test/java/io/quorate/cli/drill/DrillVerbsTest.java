@@ -8,7 +8,7 @@ import io.quorate.checker.history.History;
 import io.quorate.checker.history.Operation;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.cli.JsonDocument;
 import io.quorate.harness.drill.Drill;
 import io.quorate.history.OperationKind;
@@ -33,7 +33,7 @@ class DrillVerbsTest {
     cluster.close();
   }
 
-  private Ran drill(String name, String... more) {
+  private CliResult drill(String name, String... more) {
     var args = new ArrayList<>(List.of("drill", "run", name));
     args.addAll(List.of("--data", folder.resolve("none").toString()));
     args.addAll(List.of("--history", history().toString()));
@@ -66,7 +66,7 @@ class DrillVerbsTest {
   void aHandOverIsMeasuredOnAnyClusterAndItsNumbersAreThoseOfTheHistory() throws Exception {
     var report = folder.resolve("report.json");
     var ran = drill("step-down", "-o", "json", "--seed", "5", "--report", report.toString());
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+    assertEquals(ExitCode.OK, ran.code(), ran::toString);
     var json = JsonDocument.of(ran.out());
     assertEquals("step-down", json.text("drill"));
     assertEquals(5L, json.get("seed"));
@@ -120,7 +120,7 @@ class DrillVerbsTest {
 
   @Test
   void aClusterThatLacksAVoterIsLeftAlone() {
-    cluster.admin().lose("n2");
+    cluster.admin().disconnect("n2");
     var ran = drill("step-down");
     assertEquals(ExitCode.REFUSED, ran.code(), ran::toString);
     assertTrue(ran.err().contains("n2 cannot be reached"), ran::toString);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,19 +24,19 @@ class HistoryCheckTest {
   private static final String STALE =
       GOOD.replace("\"value\":1,\"time\":4", "\"value\":null,\"time\":4");
 
-  private static Ran check(String history, String... args) {
+  private static CliResult check(String history, String... args) {
     var all = new String[args.length + 3];
     all[0] = "history";
     all[1] = "check";
     all[2] = "-";
     System.arraycopy(args, 0, all, 3, args.length);
-    return Ran.of(Map.of(), history.getBytes(UTF_8), all);
+    return CliResult.of(Map.of(), history.getBytes(UTF_8), all);
   }
 
   @Test
   void aGoodHistoryIsExitCode0() {
     var ran = check(GOOD);
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+    assertEquals(ExitCode.OK, ran.code(), ran::toString);
     assertTrue(ran.out().startsWith("linearizable: 2 operations"), ran::toString);
     assertTrue(
         check(GOOD, "-o", "json")
@@ -83,8 +83,8 @@ class HistoryCheckTest {
     var lines = STALE.lines().toList();
     var writes = Files.write(folder.resolve("writes"), lines.subList(0, 2)).toString();
     var reads = Files.write(folder.resolve("reads"), lines.subList(2, 4)).toString();
-    assertEquals(ExitCode.DONE, Ran.of("history", "check", reads).code());
-    var both = Ran.of("history", "check", writes, reads);
+    assertEquals(ExitCode.OK, CliResult.of("history", "check", reads).code());
+    var both = CliResult.of("history", "check", writes, reads);
     assertEquals(ExitCode.FAILED, both.code(), both::toString);
   }
 
@@ -92,6 +92,6 @@ class HistoryCheckTest {
   void keysThatExistedBeforeAreNoViolationWhenThatIsSaid() {
     var read = GOOD.lines().skip(2).reduce("", (all, line) -> all + line + "\n");
     assertEquals(ExitCode.FAILED, check(read).code());
-    assertEquals(ExitCode.DONE, check(read, "--initial", "unknown").code());
+    assertEquals(ExitCode.OK, check(read, "--initial", "unknown").code());
   }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.NodeConfigFile;
 import java.net.InetAddress;
@@ -29,7 +29,7 @@ class LocalCommandsTest {
       var port = taken.getLocalPort();
       var data = folder.resolve("cluster");
       var ran =
-          Ran.of(
+          CliResult.of(
               "up", "--data", data.toString(), "--nodes", "1", "--base-port", String.valueOf(port));
       assertEquals(ExitCode.FAILED, ran.code(), ran::toString);
       assertTrue(ran.err().contains("port " + port), ran::toString);
@@ -41,7 +41,7 @@ class LocalCommandsTest {
   void anExistingClusterKeepsItsShape() throws Exception {
     ClusterFile.of(folder, 3, 0, 7400, Map.of()).save();
     for (var other : List.of("--nodes=5", "--learners=1")) {
-      var ran = Ran.of("up", "--data", folder.toString(), other);
+      var ran = CliResult.of("up", "--data", folder.toString(), other);
       assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
       assertTrue(ran.err().contains("--data DIR"), ran::toString);
     }
@@ -54,7 +54,7 @@ class LocalCommandsTest {
   })
   void anExistingClusterKeepsWhatItsDataSays(String setting, String why) throws Exception {
     ClusterFile.of(folder, 3, 0, 7400, Map.of()).save();
-    var ran = Ran.of("up", "--data", folder.toString(), "--set", setting);
+    var ran = CliResult.of("up", "--data", folder.toString(), "--set", setting);
     assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
     assertTrue(ran.err().contains(why), ran::toString);
   }
@@ -73,7 +73,8 @@ class LocalCommandsTest {
     ClusterFile.of(folder, 3, 0, 7400, Map.of("preset", "wan")).save();
     var before = Files.readString(folder.resolve("cluster.json"));
     for (var data : List.of(folder, folder.resolve("new"))) {
-      var ran = Ran.of("up", "--data", data.toString(), "--set", "preset=lan", "--set", setting);
+      var ran =
+          CliResult.of("up", "--data", data.toString(), "--set", "preset=lan", "--set", setting);
       assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
       assertTrue(ran.err().contains(why), ran::toString);
       assertFalse(ran.err().contains("wipe"), ran::toString);
@@ -88,7 +89,7 @@ class LocalCommandsTest {
   void aWitnessIsNoneOfTheReplicasThatWritesWaitFor() {
     var up = List.of("up", "--nodes", "2", "--witness", "--data", folder.resolve("new").toString());
     var settings = List.of("--set", "replication.mode=sync", "--set", "replication.sync_quorum=2");
-    var ran = Ran.of(Stream.concat(up.stream(), settings.stream()).toArray(String[]::new));
+    var ran = CliResult.of(Stream.concat(up.stream(), settings.stream()).toArray(String[]::new));
     assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
     assertTrue(ran.err().contains("a witness is none"), ran::toString);
   }
@@ -97,7 +98,7 @@ class LocalCommandsTest {
   void aQuorumAboveTheNumberOfReplicasStartsNothing() {
     var data = folder.resolve("new");
     var ran =
-        Ran.of(
+        CliResult.of(
             "up",
             "--data=" + data,
             "--set=replication.mode=sync",
@@ -118,24 +119,24 @@ class LocalCommandsTest {
           file.withSettings(Map.of("preset", "ci"), List.of("raft.heartbeat_interval")).settings());
       file.save();
       var data = folder.toString();
-      var unknown = Ran.of("up", "--data", data, "--unset", "raft.request_timeout");
+      var unknown = CliResult.of("up", "--data", data, "--unset", "raft.request_timeout");
       assertEquals(ExitCode.USAGE, unknown.code(), unknown::toString);
       assertTrue(unknown.err().contains("preset, raft.heartbeat_interval"), unknown::toString);
-      var mended = Ran.of("up", "--data", data, "--unset", "raft.heartbeat_interval");
+      var mended = CliResult.of("up", "--data", data, "--unset", "raft.heartbeat_interval");
       assertTrue(mended.err().contains("is in use"), mended::toString);
     }
   }
 
   @Test
   void unknownNodesAndFoldersAreNamed() throws Exception {
-    var nowhere = Ran.of("down", "--data", folder.resolve("nowhere").toString());
+    var nowhere = CliResult.of("down", "--data", folder.resolve("nowhere").toString());
     assertEquals(ExitCode.FAILED, nowhere.code());
     assertTrue(nowhere.err().contains("no local cluster"), nowhere::toString);
     ClusterFile.of(folder, 3, 0, 7400, Map.of()).save();
-    var unknown = Ran.of("kill", "n9", "--data", folder.toString());
+    var unknown = CliResult.of("kill", "n9", "--data", folder.toString());
     assertEquals(ExitCode.FAILED, unknown.code());
     assertTrue(unknown.err().contains("there are n1, n2, n3"), unknown::toString);
-    var down = Ran.of("pause", "n1", "--data", folder.toString());
+    var down = CliResult.of("pause", "n1", "--data", folder.toString());
     assertEquals(ExitCode.FAILED, down.code());
     assertTrue(down.err().contains("n1 is not running"), down::toString);
   }
@@ -149,7 +150,7 @@ class LocalCommandsTest {
       NodeConfigFile.write(file, node);
     }
     var mine = Files.writeString(folder.resolve("mine.txt"), "x");
-    assertEquals(ExitCode.DONE, Ran.of("down", "--wipe", "--data", folder.toString()).code());
+    assertEquals(ExitCode.OK, CliResult.of("down", "--wipe", "--data", folder.toString()).code());
     try (var rest = Files.list(folder)) {
       assertEquals(List.of(mine), rest.toList());
     }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeProcess;
@@ -50,10 +50,10 @@ class LocalProcessTest {
     return started;
   }
 
-  private Ran run(String... args) {
+  private CliResult run(String... args) {
     var all = new java.util.ArrayList<>(java.util.List.of(args));
     all.addAll(java.util.List.of("--data", folder.toString()));
-    return Ran.of(all.toArray(String[]::new));
+    return CliResult.of(all.toArray(String[]::new));
   }
 
   private char state() throws IOException {
@@ -63,7 +63,7 @@ class LocalProcessTest {
 
   @Test
   void pauseFreezesAndResumeLetsGoOn() throws Exception {
-    assertEquals(ExitCode.DONE, run("pause", "n1").code());
+    assertEquals(ExitCode.OK, run("pause", "n1").code());
     org.awaitility.Awaitility.await().until(this::state, state -> state == 'T');
     assertTrue(run("start", "n1").err().contains("n1 is paused; `quorate resume n1`"));
     assertEquals(
@@ -74,7 +74,7 @@ class LocalProcessTest {
 
   @Test
   void killIsKill() throws Exception {
-    assertEquals(ExitCode.DONE, run("kill", "n1").code());
+    assertEquals(ExitCode.OK, run("kill", "n1").code());
     assertEquals(128 + 9, process.waitFor());
     assertEquals(0, ClusterFile.load(folder).orElseThrow().nodes().getFirst().pid());
     assertEquals(ExitCode.FAILED, run("kill", "n1").code());

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.proto.internal.v1.Look;
 import io.quorate.proto.internal.v1.TakeOverReply;
@@ -33,148 +33,168 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The verb against real nodes in this JVM: the primary n1, n2, and n3 whose disk is full. */
+/**
+ * Tests {@code replication promote} against real in-process nodes: the primary n1, the replica n2,
+ * and the replica n3, whose disk is full.
+ */
 @Timeout(120)
 @Tag("integration")
 class ReplicationPromoteTest {
   private static final String APPEND = "RaftServerImpl.appendEntries";
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final List<Node> nodes = new ArrayList<>();
   private final NodeChannels channels = new NodeChannels();
-  private final List<CompletableFuture<Boolean>> deaf = new ArrayList<>();
-  @TempDir private Path folder;
+  private final List<CompletableFuture<Boolean>> appendGates = new ArrayList<>();
+  @TempDir private Path directory;
 
   @AfterEach
   void close() {
-    deaf.forEach(hears -> hears.complete(true));
+    appendGates.forEach(gate -> gate.complete(true));
     CodeInjectionForTesting.remove(APPEND);
     channels.close();
     nodes.parallelStream().forEach(Node::close);
   }
 
   @Test
-  void badInputChangesNothingAndGoodInputIsPlannedAndDone() throws Exception {
+  void rejectsInvalidPromotionsAndExecutesAValidOne() throws Exception {
     var n1 = start("n1", "", Map.of());
     var n2 = start("n2", n1, Map.of());
     var n3 = start("n3", n1, Map.of("disk.min_free_bytes", "1TiB"));
-    var stranger = start("stranger", "", Map.of());
+    var outsider = start("stranger", "", Map.of());
     var members = List.of(n1, n2, n3);
-    try (var client = QuorateClient.builder().endpoints(n1).timeout(SOON).build()) {
-      await().atMost(SOON).until(() -> look(n1).getInDoubtList().getFirst().getMembersCount() == 3);
+    try (var client = QuorateClient.builder().endpoints(n1).timeout(TIMEOUT).build()) {
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> inspect(n1).getInDoubtList().getFirst().getMembersCount() == 3);
 
-      assertEnds(ExitCode.USAGE, "no member is called n9; there are n1, n2, n3", promote(n1, "n9"));
-      assertEnds(ExitCode.USAGE, "no member is called " + stranger, promote(n1, stranger));
+      assertExit(
+          ExitCode.USAGE, "no member is named n9; the members are n1, n2, n3", promote(n1, "n9"));
+      assertExit(ExitCode.USAGE, "no member is named " + outsider, promote(n1, outsider));
       for (var member : List.of("n2", n2)) {
-        assertEnds(ExitCode.USAGE, "no member is called " + member, promote(stranger, member));
+        assertExit(ExitCode.USAGE, "no member is named " + member, promote(outsider, member));
       }
-      assertUnchanged(1, List.of(stranger));
-      assertEnds(ExitCode.REFUSED, "n1 is the primary already", promote(n2, "n1"));
-      if (Files.getFileStore(folder).getUsableSpace() < 1L << 40) { // no more can be demanded
-        assertEnds(
+      assertUnchanged(1, List.of(outsider));
+      assertExit(ExitCode.REFUSED, "n1 is already the primary", promote(n2, "n1"));
+      if (Files.getFileStore(directory).getUsableSpace()
+          < 1L << 40) { // 1 TiB is the setting's maximum
+        assertExit(
             ExitCode.REFUSED, "n3 cannot be the primary: its disk is full", promote(n1, "n3"));
       }
-      var seal = TakeOverRequest.newBuilder().setClusterId(look(stranger).getGroup().getGroupId());
+      var seal =
+          TakeOverRequest.newBuilder().setClusterId(inspect(outsider).getGroup().getGroupId());
       seal.getSealBuilder().getBallotBuilder().setEpoch(2).setId(seal.getClusterId());
-      assertEquals(ErrorCode.WRONG_CLUSTER, ask(n1, seal).getError().getCode());
-      var recover = Ran.of("recover", "apply", "--accept-loss", "--endpoints", n1);
-      assertEnds(ExitCode.REFUSED, "quorate replication promote", recover);
+      assertEquals(ErrorCode.WRONG_CLUSTER, send(n1, seal).getError().getCode());
+      var recover = CliResult.of("recover", "apply", "--accept-loss", "--endpoints", n1);
+      assertExit(ExitCode.REFUSED, "quorate replication promote", recover);
       assertUnchanged(1, members);
 
-      var hears = deafen(n2, client, 110);
-      var first = // waits for n2
+      var gate = blockAppends(n2, client, 110);
+      var first = // blocks until n2 catches up
           CompletableFuture.supplyAsync(
               () -> promote(n1, "n2"), Thread.ofPlatform().daemon()::start);
-      await().atMost(SOON).until(() -> look(n1).getPromoting());
-      for (var through : List.of(n1, n3)) {
-        assertEnds(ExitCode.REFUSED, "another promotion is under way", promote(through, "n2"));
+      await().atMost(TIMEOUT).until(() -> inspect(n1).getPromoting());
+      for (var endpoint : List.of(n1, n3)) {
+        assertExit(ExitCode.REFUSED, "another promotion is in progress", promote(endpoint, "n2"));
       }
       assertUnchanged(1, members);
 
-      hears.complete(true);
+      gate.complete(true);
       var done = first.join();
-      assertEnds(ExitCode.DONE, "Plan: n2 takes over from n1. Nothing acknowledged is lost.", done);
-      assertTrue(done.out().startsWith("n2 is the primary now, in epoch "), done::toString);
+      assertExit(
+          ExitCode.OK,
+          "Plan: n2 will replace n1 as the primary. No acknowledged writes will be lost.",
+          done);
+      assertTrue(done.out().startsWith("n2 is now the primary, in epoch "), done::toString);
       assertEquals("v110", client.kv().get("key").valueString().orElseThrow());
 
       awaitEpochOf(n2, List.of(n1, n3));
-      var obstacle = Files.createDirectory(folder.resolve("n1/node.json.new"));
-      assertEnds(ExitCode.FAILED, "n2 is the primary now", promote(n2, "n1"));
+      var obstacle = Files.createDirectory(directory.resolve("n1/node.json.new"));
+      assertExit(ExitCode.FAILED, "n2 is now the primary", promote(n2, "n1"));
       Files.delete(obstacle);
 
       var epoch = awaitEpochOf(n2, List.of(n1, n3));
-      var _ = deafen(n1, client, 1010);
-      assertEnds(ExitCode.REFUSED, "n1 lacks 1,0", promote(n2, "n1", "--timeout", "5s"));
+      var _ = blockAppends(n1, client, 1010);
+      assertExit(ExitCode.REFUSED, "n1 is 1,0", promote(n2, "n1", "--timeout", "5s"));
       assertUnchanged(epoch, List.of(n2, n1, n3));
     }
   }
 
   private long awaitEpochOf(String primary, List<String> replicas) {
-    var epoch = look(primary).getGroup().getEpoch();
+    var epoch = inspect(primary).getGroup().getEpoch();
     for (var replica : replicas) {
-      await().atMost(SOON).until(() -> look(replica).getLastTerm() == look(primary).getLastTerm());
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> inspect(replica).getLastTerm() == inspect(primary).getLastTerm());
     }
     return epoch;
   }
 
-  private static Ran promote(String through, String node, String... options) {
+  private static CliResult promote(String endpoint, String node, String... options) {
     var line = new ArrayList<>(List.of("replication", "promote", "--node", node));
-    line.addAll(List.of("--endpoints", through));
+    line.addAll(List.of("--endpoints", endpoint));
     line.addAll(options.length > 0 ? List.of(options) : List.of("--timeout", "60s"));
-    return Ran.of(line.toArray(String[]::new));
+    return CliResult.of(line.toArray(String[]::new));
   }
 
-  private static void assertEnds(int code, String words, Ran ran) {
-    assertEquals(code, ran.code(), ran::toString);
-    assertTrue(ran.err().contains(words), ran::toString);
+  private static void assertExit(int code, String message, CliResult result) {
+    assertEquals(code, result.code(), result::toString);
+    assertTrue(result.err().contains(message), result::toString);
   }
 
-  /** The first member is the primary. */
+  /**
+   * Asserts that the members are unsealed and still in the given epoch, and that the first member
+   * is the primary.
+   */
   private void assertUnchanged(long epoch, List<String> members) {
     for (var member : members) {
-      var reply = look(member);
+      var reply = inspect(member);
       assertEquals(epoch, reply.getPromised().getEpoch(), reply::toString);
       assertFalse(reply.getSealed(), reply::toString);
       assertEquals(member.equals(members.getFirst()), reply.getServes(), reply::toString);
     }
   }
 
-  /** The node answers everything else, and misses so many entries until the result is completed. */
-  private CompletableFuture<Boolean> deafen(String node, QuorateClient client, int entries) {
-    var id = look(node).getNodeId();
-    var hears = new CompletableFuture<Boolean>();
-    deaf.add(hears);
+  /**
+   * Blocks appends on a node and then writes the given number of entries. The node still serves
+   * other requests, and resumes appending when the returned future is completed.
+   */
+  private CompletableFuture<Boolean> blockAppends(String node, QuorateClient client, int entries) {
+    var id = inspect(node).getNodeId();
+    var gate = new CompletableFuture<Boolean>();
+    appendGates.add(gate);
     CodeInjectionForTesting.put(
-        APPEND, (local, remote, arguments) -> !id.equals(String.valueOf(local)) || hears.join());
+        APPEND, (local, remote, arguments) -> !id.equals(String.valueOf(local)) || gate.join());
     for (var i = 1; i <= entries; i++) {
       client.kv().put("key", "v" + i);
     }
-    return hears;
+    return gate;
   }
 
-  private TakeOverReply look(String node) {
-    var who = ask(node, TakeOverRequest.newBuilder().setLook(Look.newBuilder().setBriefly(true)));
-    return ask(
+  private TakeOverReply inspect(String node) {
+    var identity =
+        send(node, TakeOverRequest.newBuilder().setLook(Look.newBuilder().setBriefly(true)));
+    return send(
         node,
         TakeOverRequest.newBuilder()
-            .setClusterId(who.getGroup().getGroupId())
+            .setClusterId(identity.getGroup().getGroupId())
             .setLook(Look.getDefaultInstance()));
   }
 
-  private TakeOverReply ask(String node, TakeOverRequest.Builder request) {
-    return new PromotionClient(channels).ask(node, request.build(), SOON).join();
+  private TakeOverReply send(String node, TakeOverRequest.Builder request) {
+    return new PromotionClient(channels).send(node, request.build(), TIMEOUT).join();
   }
 
   /**
-   * Answers its address.
+   * Starts a node and returns its gRPC address.
    *
-   * @param primary empty = it is one
+   * @param primary the address of the primary, or empty to start the node as a primary
    */
-  private String start(String name, String primary, Map<String, String> more)
+  private String start(String name, String primary, Map<String, String> overrides)
       throws IOException, InterruptedException {
-    var settings = new TreeMap<>(more);
+    var settings = new TreeMap<>(overrides);
     settings.put("node.name", name);
-    settings.put("node.data_dir", folder.resolve(name).toString());
+    settings.put("node.data_dir", directory.resolve(name).toString());
     settings.put("preset", "ci");
     settings.put("membership.found_after", "0s");
     settings.put("replication.mode", "async");
@@ -193,7 +213,7 @@ class ReplicationPromoteTest {
     var node = new Node(config);
     nodes.add(node);
     node.start();
-    await().atMost(SOON).until(() -> node.notReadyReason().isEmpty());
+    await().atMost(TIMEOUT).until(() -> node.notReadyReason().isEmpty());
     return config.grpcAddress();
   }
 }

@@ -30,18 +30,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** {@link Admin} over the Cluster service. */
+/** Implements {@link Admin} with blocking calls to the gRPC Cluster service. Thread-safe. */
 record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implements Admin {
 
   @Override
-  public Admin withTimeout(Duration bound) {
-    return new AdminImpl(unary, bound, clientName);
+  public Admin withTimeout(Duration newTimeout) {
+    return new AdminImpl(unary, newTimeout, clientName);
   }
 
   @Override
   public ClusterStatus status() {
-    var request = StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverMs(timeout)).build();
-    return DecodeStatus.cluster(unary.ask(ClusterGrpc.getStatusMethod(), request, timeout));
+    var request =
+        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
+    return DecodeStatus.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout));
   }
 
   @Override
@@ -51,49 +52,51 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
 
   @Override
   public NodeStatus localStatus(String endpoint) {
-    var request = StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverMs(timeout)).build();
+    var request =
+        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
     return DecodeStatus.node(
-        unary.askOf(endpoint, ClusterGrpc.getLocalStatusMethod(), request, timeout));
+        unary.queryNode(endpoint, ClusterGrpc.getLocalStatusMethod(), request, timeout));
   }
 
   @Override
   public PromotionResult planRecovery() {
-    return new PromotionCalls(unary, timeout).ask(recovery().setPlan(true));
+    return new PromotionCalls(unary, timeout).send(recoveryRequest().setPlan(true));
   }
 
   @Override
   public PromotionResult recover(boolean acceptLoss) {
-    return new PromotionCalls(unary, timeout).ask(recovery().setAcceptLoss(acceptLoss));
+    return new PromotionCalls(unary, timeout).send(recoveryRequest().setAcceptLoss(acceptLoss));
   }
 
-  private static PromotionRequest.Builder recovery() {
+  private static PromotionRequest.Builder recoveryRequest() {
     return PromotionRequest.newBuilder().setReign(Reign.ELECTED).setRecovery(true);
   }
 
   @Override
-  public LeaderChange transferLeadership(String node, Duration bound) {
+  public LeaderChange transferLeadership(String node, Duration transferTimeout) {
     var request =
         TransferRequest.newBuilder()
             .setTarget(node)
-            .setTimeoutMs(UnaryCalls.serverMs(bound))
+            .setTimeoutMs(UnaryCalls.serverTimeoutMs(transferTimeout))
             .setBy(clientName)
             .setTrigger("transfer")
             .build();
-    return change(unary.send(ClusterGrpc.getTransferLeadershipMethod(), request, bound));
+    return toLeaderChange(
+        unary.send(ClusterGrpc.getTransferLeadershipMethod(), request, transferTimeout));
   }
 
   @Override
   public LeaderChange stepDown() {
     var request =
         StepDownRequest.newBuilder()
-            .setTimeoutMs(UnaryCalls.serverMs(timeout))
+            .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout))
             .setBy(clientName)
             .setTrigger("step_down")
             .build();
-    return change(unary.send(ClusterGrpc.getStepDownMethod(), request, timeout));
+    return toLeaderChange(unary.send(ClusterGrpc.getStepDownMethod(), request, timeout));
   }
 
-  private static LeaderChange change(io.quorate.proto.v1.LeaderChange reply) {
+  private static LeaderChange toLeaderChange(io.quorate.proto.v1.LeaderChange reply) {
     return new LeaderChange(
         reply.getLeader(),
         reply.getPrevious(),
@@ -104,7 +107,10 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   @Override
   public List<Election> elections(int limit) {
     var request = ElectionsRequest.newBuilder().setLimit(limit).build();
-    return unary.ask(ClusterGrpc.getElectionsMethod(), request, timeout).getElectionsList().stream()
+    return unary
+        .query(ClusterGrpc.getElectionsMethod(), request, timeout)
+        .getElectionsList()
+        .stream()
         .map(
             election ->
                 new Election(
@@ -131,9 +137,9 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
         AddNodeRequest.newBuilder()
             .setAddress(address)
             .setAs(as)
-            .setTimeoutMs(UnaryCalls.serverMs(timeout))
+            .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout))
             .build();
-    return membership(unary.send(ClusterGrpc.getAddNodeMethod(), request, timeout));
+    return toMembershipChange(unary.send(ClusterGrpc.getAddNodeMethod(), request, timeout));
   }
 
   @Override
@@ -143,27 +149,27 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
 
   @Override
   public MembershipChange removeNode(String node, boolean force) {
-    return node(ClusterGrpc.getRemoveNodeMethod(), request(node).setForce(force));
+    return sendNodeRequest(ClusterGrpc.getRemoveNodeMethod(), request(node).setForce(force));
   }
 
   @Override
   public MembershipChange promoteNode(String node) {
-    return node(ClusterGrpc.getPromoteNodeMethod(), request(node));
+    return sendNodeRequest(ClusterGrpc.getPromoteNodeMethod(), request(node));
   }
 
   @Override
   public MembershipChange demoteNode(String node) {
-    return node(ClusterGrpc.getDemoteNodeMethod(), request(node));
+    return sendNodeRequest(ClusterGrpc.getDemoteNodeMethod(), request(node));
   }
 
   @Override
   public MembershipChange drainNode(String node, boolean undo) {
-    return node(ClusterGrpc.getDrainNodeMethod(), request(node).setUndo(undo));
+    return sendNodeRequest(ClusterGrpc.getDrainNodeMethod(), request(node).setUndo(undo));
   }
 
   @Override
   public OkToStopResult okToStop(String node) {
-    var reply = unary.ask(ClusterGrpc.getOkToStopMethod(), request(node).build(), timeout);
+    var reply = unary.query(ClusterGrpc.getOkToStopMethod(), request(node).build(), timeout);
     return new OkToStopResult(
         reply.getOk(),
         reply.getReason(),
@@ -172,39 +178,42 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   @Override
-  public ResyncStatus beginResync(String node) {
+  public ResyncStatus startResync(String node) {
     return resync(node, true);
   }
 
   @Override
-  public ResyncStatus resync(String node) {
+  public ResyncStatus resyncStatus(String node) {
     return resync(node, false);
   }
 
-  /** To begin one that is under way does nothing, so both may be asked again. */
+  /**
+   * Starts or polls a resync of the node. Starting a resync that is already in progress has no
+   * effect, so the request is safe to retry either way.
+   */
   private ResyncStatus resync(String node, boolean begin) {
     var address =
         status().nodes().stream()
-            .filter(each -> each.id().equals(node) || each.nodeId().equals(node))
+            .filter(member -> member.id().equals(node) || member.nodeId().equals(node))
             .map(NodeStatus::address)
             .findFirst()
             .orElseThrow(
                 () -> new IllegalArgumentException("no node " + node + " in this cluster"));
     var request = ResyncRequest.newBuilder().setBegin(begin).build();
     return DecodeStatus.resync(
-        unary.askOf(address, ClusterGrpc.getResyncMethod(), request, timeout));
+        unary.queryNode(address, ClusterGrpc.getResyncMethod(), request, timeout));
   }
 
   @Override
   public long planRestore(RestorePoint backup) {
     var request = new InPlaceRestore(unary, timeout, backup).request().setPlan(true).build();
-    return unary.ask(ClusterGrpc.getPromoteReplicaMethod(), request, timeout).getKeptIndex();
+    return unary.query(ClusterGrpc.getPromoteReplicaMethod(), request, timeout).getKeptIndex();
   }
 
   @Override
   public PromotionResult restore(
       RestorePoint backup, Consumer<Map<String, ResyncStatus>> progress) {
-    planRestore(backup); // before anybody copies anything
+    planRestore(backup); // fail before any node copies data
     var nodes =
         status().nodes().stream()
             .filter(node -> node.reachable() && !node.role().equals("witness"))
@@ -213,34 +222,37 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   @Override
-  public ScrubReport beginScrub(String node) {
+  public ScrubReport startScrub(String node) {
     return scrub(ScrubRequest.newBuilder().setBegin(true).setNode(node));
   }
 
   @Override
-  public ScrubReport scrub() {
+  public ScrubReport scrubReport() {
     return scrub(ScrubRequest.newBuilder());
   }
 
-  /** To begin one that is under way does nothing, so both may be asked again. */
+  /**
+   * Starts or polls a scrub. Starting a scrub that is already in progress has no effect, so the
+   * request is safe to retry either way.
+   */
   private ScrubReport scrub(ScrubRequest.Builder request) {
     return DecodeStatus.scrub(
-        unary.ask(
+        unary.query(
             ClusterGrpc.getScrubMethod(),
-            request.setTimeoutMs(UnaryCalls.serverMs(timeout)).build(),
+            request.setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build(),
             timeout));
   }
 
-  private MembershipChange node(
+  private MembershipChange sendNodeRequest(
       MethodDescriptor<NodeRequest, MembershipReply> method, NodeRequest.Builder request) {
-    return membership(unary.send(method, request.build(), timeout));
+    return toMembershipChange(unary.send(method, request.build(), timeout));
   }
 
   private NodeRequest.Builder request(String node) {
-    return NodeRequest.newBuilder().setNode(node).setTimeoutMs(UnaryCalls.serverMs(timeout));
+    return NodeRequest.newBuilder().setNode(node).setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout));
   }
 
-  private static MembershipChange membership(MembershipReply reply) {
+  private static MembershipChange toMembershipChange(MembershipReply reply) {
     return new MembershipChange(
         reply.getNode(),
         reply.getVotersList(),

@@ -24,88 +24,89 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** {@link DocumentCalls} for users who do not wait. */
-record AsyncCollectionImpl(ClientContext core, DocumentCalls calls, CallOptions view)
+/** Implements the asynchronous collection API on top of {@link DocumentCalls}. Thread-safe. */
+record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptions callOptions)
     implements AsyncDocumentCollection {
 
-  private AsyncDocumentCollection with(CallOptions changed) {
-    return new AsyncCollectionImpl(core, calls, changed);
+  private AsyncDocumentCollection with(CallOptions newOptions) {
+    return new AsyncCollectionImpl(context, calls, newOptions);
   }
 
   @Override
   public AsyncDocumentCollection withConsistency(Consistency consistency) {
-    return with(view.with(consistency));
+    return with(callOptions.with(consistency));
   }
 
   @Override
   public AsyncDocumentCollection withToken(ConsistencyToken token) {
-    return with(view.seeing(token));
+    return with(callOptions.withToken(token));
   }
 
   @Override
-  public AsyncDocumentCollection withPreference(ReadPreference preference) {
-    return with(view.with(preference));
+  public AsyncDocumentCollection withReadPreference(ReadPreference preference) {
+    return with(callOptions.with(preference));
   }
 
   @Override
-  public AsyncDocumentCollection withConcern(WriteConcern concern) {
-    return with(view.with(concern));
+  public AsyncDocumentCollection withWriteConcern(WriteConcern concern) {
+    return with(callOptions.with(concern));
   }
 
   @Override
   public AsyncDocumentCollection withTimeout(Duration timeout) {
-    return with(view.with(timeout));
+    return with(callOptions.with(timeout));
   }
 
   private <T> CompletableFuture<T> run(long bytes, Function<CallScope, CompletableFuture<T>> body) {
-    return core.async(view.timeout(), bytes, body);
+    return context.async(callOptions.timeout(), bytes, body);
   }
 
   @Override
   public CompletableFuture<CollectionInfo> create(CollectionOptions options) {
-    return run(0, scope -> calls.create(view, options, scope));
+    return run(0, scope -> calls.create(callOptions, options, scope));
   }
 
   @Override
   public CompletableFuture<CollectionInfo> createIfAbsent(CollectionOptions options) {
-    return run(0, scope -> calls.createIfAbsent(view, options, scope));
+    return run(0, scope -> calls.createIfAbsent(callOptions, options, scope));
   }
 
   @Override
   public CompletableFuture<Optional<CollectionInfo>> describe() {
-    return run(0, scope -> calls.describe(view, scope));
+    return run(0, scope -> calls.describe(callOptions, scope));
   }
 
   @Override
   public CompletableFuture<CollectionInfo> drop() {
-    return run(0, scope -> calls.drop(view, scope));
+    return run(0, scope -> calls.drop(callOptions, scope));
   }
 
   @Override
   public CompletableFuture<DocumentPage> getAll(List<String> ids) {
     return Batches.gets(ids)
-        .sendAsync(batch -> run(0, scope -> calls.get(view, batch, scope)))
+        .sendAsync(batch -> run(0, scope -> calls.get(callOptions, batch, scope)))
         .thenApply(Batches::page);
   }
 
   @Override
   public CompletableFuture<Optional<Document>> get(String id) {
-    return run(0, scope -> calls.get(view, List.of(id), scope).thenApply(DocumentPage::first));
+    return run(
+        0, scope -> calls.get(callOptions, List.of(id), scope).thenApply(DocumentPage::first));
   }
 
   @Override
   public CompletableFuture<DeleteDocumentsResult> delete(List<String> ids) {
-    return run(0, scope -> calls.delete(view, ids, scope));
+    return run(0, scope -> calls.delete(callOptions, ids, scope));
   }
 
   @Override
   public CompletableFuture<DeleteDocumentsResult> deleteWhere(Filter filter) {
-    return run(0, scope -> calls.delete(view, filter, scope));
+    return run(0, scope -> calls.delete(callOptions, filter, scope));
   }
 
   @Override
   public CompletableFuture<DocumentPage> query(DocumentQuery query) {
-    return run(0, scope -> calls.query(view, query, scope));
+    return run(0, scope -> calls.query(callOptions, query, scope));
   }
 
   @Override
@@ -123,13 +124,13 @@ record AsyncCollectionImpl(ClientContext core, DocumentCalls calls, CallOptions 
       float[] vector, String text, SearchOptions options) {
     return run(
         4L * vector.length + text.length(),
-        scope -> calls.search(view, vector, text, options, scope));
+        scope -> calls.search(callOptions, vector, text, options, scope));
   }
 
   private CompletableFuture<WriteDocumentsResult> put(
       List<Document> documents, Precondition precondition) {
     PutDocuments put = DocumentCodec.put(calls.name(), documents);
-    return run(put.getSerializedSize(), scope -> calls.put(view, put, precondition, scope));
+    return run(put.getSerializedSize(), scope -> calls.put(callOptions, put, precondition, scope));
   }
 
   @Override
@@ -150,7 +151,7 @@ record AsyncCollectionImpl(ClientContext core, DocumentCalls calls, CallOptions 
   @Override
   public CompletableFuture<WriteDocumentsResult> updateMetadata(
       String id, Map<String, ?> set, List<String> remove) {
-    return run(0, scope -> calls.updateMetadata(view, id, set, remove, scope));
+    return run(0, scope -> calls.updateMetadata(callOptions, id, set, remove, scope));
   }
 
   @Override

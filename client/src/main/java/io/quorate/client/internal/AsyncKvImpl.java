@@ -26,70 +26,70 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** {@link KvCalls} for users who do not wait. */
-record AsyncKvImpl(ClientContext core, KvCalls kv, CallOptions view) implements AsyncKv {
+/** Implements the asynchronous key-value API on top of {@link KvCalls}. Thread-safe. */
+record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implements AsyncKv {
 
-  private AsyncKv with(CallOptions changed) {
-    return new AsyncKvImpl(core, kv, changed);
+  private AsyncKv with(CallOptions newOptions) {
+    return new AsyncKvImpl(context, kv, newOptions);
   }
 
   @Override
   public AsyncKv withConsistency(Consistency consistency) {
-    return with(view.with(consistency));
+    return with(callOptions.with(consistency));
   }
 
   @Override
   public AsyncKv withToken(ConsistencyToken token) {
-    return with(view.seeing(token));
+    return with(callOptions.withToken(token));
   }
 
   @Override
-  public AsyncKv withPreference(ReadPreference preference) {
-    return with(view.with(preference));
+  public AsyncKv withReadPreference(ReadPreference preference) {
+    return with(callOptions.with(preference));
   }
 
   @Override
-  public AsyncKv withConcern(WriteConcern concern) {
-    return with(view.with(concern));
+  public AsyncKv withWriteConcern(WriteConcern concern) {
+    return with(callOptions.with(concern));
   }
 
   @Override
   public AsyncKv withTimeout(Duration timeout) {
-    return with(view.with(timeout));
+    return with(callOptions.with(timeout));
   }
 
   private <T> CompletableFuture<T> run(long bytes, Function<CallScope, CompletableFuture<T>> body) {
-    return core.async(view.timeout(), bytes, body);
+    return context.async(callOptions.timeout(), bytes, body);
   }
 
   @Override
   public CompletableFuture<PutResult> put(Bytes key, Bytes value, PutOptions options) {
-    return run(key.size() + value.size(), scope -> kv.put(view, key, value, options, scope));
+    return run(key.size() + value.size(), scope -> kv.put(callOptions, key, value, options, scope));
   }
 
   @Override
   public CompletableFuture<GetResult> get(Bytes key) {
-    return run(key.size(), scope -> kv.get(view, key, scope));
+    return run(key.size(), scope -> kv.get(callOptions, key, scope));
   }
 
   @Override
   public CompletableFuture<MultiGetResult> multiGet(List<Bytes> keys) {
-    return run(Sizes.of(keys), scope -> kv.multiGet(view, keys, scope));
+    return run(Sizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
   public CompletableFuture<DeleteResult> delete(Bytes key, DeleteOptions options) {
-    return run(key.size(), scope -> kv.delete(view, key, options, scope));
+    return run(key.size(), scope -> kv.delete(callOptions, key, options, scope));
   }
 
   @Override
   public CompletableFuture<DeleteRangeResult> deleteRange(Bytes start, Bytes end) {
-    return delete(KvCalls.border(start), KvCalls.border(end));
+    return delete(KvCalls.requireNonEmptyBound(start), KvCalls.requireNonEmptyBound(end));
   }
 
   @Override
   public CompletableFuture<DeleteRangeResult> deleteFrom(Bytes start) {
-    return delete(KvCalls.border(start), Bytes.EMPTY);
+    return delete(KvCalls.requireNonEmptyBound(start), Bytes.EMPTY);
   }
 
   @Override
@@ -98,23 +98,23 @@ record AsyncKvImpl(ClientContext core, KvCalls kv, CallOptions view) implements 
   }
 
   private CompletableFuture<DeleteRangeResult> delete(Bytes start, Bytes end) {
-    return run(start.size() + end.size(), scope -> kv.deleteRange(view, start, end, scope));
+    return run(start.size() + end.size(), scope -> kv.deleteRange(callOptions, start, end, scope));
   }
 
   @Override
   public CompletableFuture<ScanPage> scanPage(ScanOptions options) {
-    return run(options.start().size(), scope -> kv.scanPage(view, options, null, scope));
+    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, null, scope));
   }
 
   @Override
   public CompletableFuture<ScanPage> scanPage(ScanOptions options, String page) {
     var token = PageToken.parse(page);
-    return run(options.start().size(), scope -> kv.scanPage(view, options, token, scope));
+    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, token, scope));
   }
 
   @Override
   public CompletableFuture<TransactionResult> transaction(Transaction transaction) {
-    return run(Sizes.of(transaction), scope -> kv.transaction(view, transaction, scope));
+    return run(Sizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
   }
 
   @Override

@@ -9,17 +9,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** {@link LeaseCalls} for users who do not wait. */
-record AsyncLeasesImpl(ClientContext core, LeaseCalls leases, CallOptions view)
+/** Implements the asynchronous lease API on top of {@link LeaseCalls}. Thread-safe. */
+record AsyncLeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOptions)
     implements AsyncLeases {
 
   @Override
   public AsyncLeases withTimeout(Duration timeout) {
-    return new AsyncLeasesImpl(core, leases, view.with(timeout));
+    return new AsyncLeasesImpl(context, leases, callOptions.with(timeout));
   }
 
   private <T> CompletableFuture<T> run(Function<CallScope, CompletableFuture<T>> body) {
-    return core.async(view.timeout(), 0, body);
+    return context.async(callOptions.timeout(), 0, body);
   }
 
   @Override
@@ -29,26 +29,26 @@ record AsyncLeasesImpl(ClientContext core, LeaseCalls leases, CallOptions view)
 
   @Override
   public CompletableFuture<Lease> grant(long id, Duration ttl) {
-    return run(scope -> leases.grant(view, id, ttl, scope));
+    return run(scope -> leases.grant(callOptions, id, ttl, scope));
   }
 
   @Override
   public CompletableFuture<Lease> keepAlive(long id) {
-    return run(scope -> leases.keepAlive(view, id, scope));
+    return run(scope -> leases.keepAlive(callOptions, id, scope));
   }
 
   @Override
   public CompletableFuture<Long> revoke(long id) {
-    return run(scope -> leases.revoke(view, id, scope));
+    return run(scope -> leases.revoke(callOptions, id, scope));
   }
 
   @Override
   public CompletableFuture<List<LeaseInfo>> list() {
-    return run(scope -> leases.list(view, scope));
+    return run(scope -> leases.list(callOptions, scope));
   }
 
   @Override
   public CompletableFuture<Optional<LeaseInfo>> get(long id) {
-    return run(scope -> leases.get(view, id, scope));
+    return run(scope -> leases.get(callOptions, id, scope));
   }
 }

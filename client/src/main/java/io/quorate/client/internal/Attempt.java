@@ -1,37 +1,39 @@
 package io.quorate.client.internal;
 
-/** One sending of a {@link Call} over one {@link Connection}. Only touched by the loop. */
+/**
+ * A single attempt to send a {@link Call} over a {@link Connection}. Confined to the event loop.
+ */
 final class Attempt {
   private static final long NOT_SENT = 0;
 
   final Call call;
-  final Connection link;
-  final long began;
+  final Connection connection;
+  final long startNanos;
 
-  /** When silence stops being normal; moved when the node proves to be alive. */
-  long expires;
+  /** The {@link System#nanoTime} at which the response is overdue. Extended each time it passes. */
+  long overdueAtNanos;
 
-  /** Nobody waits for it any more. */
-  boolean forgotten;
+  /** Whether the call has completed, so that this attempt's response is no longer needed. */
+  boolean abandoned;
 
-  /** Its number on the stream. */
+  /** The request ID on the gRPC stream, assigned when the attempt is sent. */
   private long id = NOT_SENT;
 
-  private long sent;
+  private long sentNanos;
 
-  Attempt(Call call, Connection link, long began, long patience) {
+  Attempt(Call call, Connection connection, long startNanos, long timeoutNanos) {
     this.call = call;
-    this.link = link;
-    this.began = began;
-    this.expires = began + patience;
+    this.connection = connection;
+    this.startNanos = startNanos;
+    this.overdueAtNanos = startNanos + timeoutNanos;
   }
 
-  void send(long number, long now) {
-    id = number;
-    sent = now;
+  void markSent(long requestId, long now) {
+    id = requestId;
+    sentNanos = now;
   }
 
-  /** Whether it was handed to the transport: from then on the node may have got it. */
+  /** Returns whether the request was passed to gRPC, after which the node may have received it. */
   boolean isSent() {
     return id != NOT_SENT;
   }
@@ -40,7 +42,7 @@ final class Attempt {
     return id;
   }
 
-  long sent() {
-    return sent;
+  long sentNanos() {
+    return sentNanos;
   }
 }

@@ -3,19 +3,22 @@ package io.quorate.client.internal;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Exponential waiting times, jittered between half and the whole. */
+/** Computes exponential backoff delays, each jittered to between 50% and 100% of its value. */
 final class Backoff {
-  private final long first;
-  private final long most;
+  private final long initialNanos;
+  private final long maxNanos;
 
-  Backoff(long firstMs, long mostMs) {
-    first = TimeUnit.MILLISECONDS.toNanos(firstMs);
-    most = TimeUnit.MILLISECONDS.toNanos(mostMs);
+  Backoff(long initialMs, long maxMs) {
+    initialNanos = TimeUnit.MILLISECONDS.toNanos(initialMs);
+    maxNanos = TimeUnit.MILLISECONDS.toNanos(maxMs);
   }
 
-  /** In nanoseconds, for the {@code count}-th failure in a row, from 0. */
+  /**
+   * Returns the delay in nanoseconds after the {@code count}-th consecutive failure, counting from
+   * 0.
+   */
   long delay(int count) {
-    return jitter(Math.min(most, first << Math.min(count, 20)));
+    return jitter(Math.min(maxNanos, initialNanos << Math.min(count, 20)));
   }
 
   static long jitter(long nanos) {

@@ -3,37 +3,47 @@ package io.quorate.client.internal;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Whether a frame waits for more requests. It costs a node far more than a request in it, so to one
- * that is slow to answer few large frames are better than many small ones: requests that come one
- * by one would else make it slower still.
+ * Decides whether to delay a frame so that more requests can be batched into it.
+ *
+ * <p>A node spends far more on each frame than on each request within a frame. A node that is
+ * already responding slowly is therefore better served by a few large frames; sending requests one
+ * at a time would slow it down further.
  */
 final class BatchPolicy {
-  /** A node that answers sooner has processors to spare. */
+  /**
+   * The round-trip time below which a node is assumed to have spare CPU, so frames are not delayed.
+   */
   static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Where the way is long, or the disk slow, few large frames gain nothing. */
-  static final long MOST_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
+  /**
+   * The maximum batching delay. Larger frames do not help when the latency comes from the network
+   * or a slow disk.
+   */
+  static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
-  /** Of what the node has to answer already: as much may go at once. */
-  private static final int ENOUGH = 8;
+  /**
+   * A frame is sent without delay once the queued requests number at least 1/8 of the in-flight
+   * requests.
+   */
+  private static final int IN_FLIGHT_DIVISOR = 8;
 
-  /** Of the round trip. */
-  private static final int PATIENCE = 4;
+  /** The batching delay is at most 1/4 of the round-trip time. */
+  private static final int ROUND_TRIP_DIVISOR = 4;
 
   private BatchPolicy() {}
 
   /**
-   * Nanoseconds that the requests wait for others; 0 = none.
+   * Returns how many nanoseconds to wait for more requests, or 0 to send the frame now.
    *
-   * @param waiting requests that would leave now
-   * @param unanswered requests that left before
-   * @param roundTrip smoothed, in nanoseconds
-   * @param since nanoseconds since the last frame left
+   * @param queued the number of requests queued for the next frame
+   * @param inFlight the number of requests already sent and awaiting a response
+   * @param roundTrip the smoothed round-trip time in nanoseconds
+   * @param sinceLastFrame the nanoseconds elapsed since the last frame was sent
    */
-  static long waitNanos(int waiting, int unanswered, long roundTrip, long since) {
-    if (roundTrip < SLOW_NANOS || waiting * ENOUGH >= unanswered) {
+  static long waitNanos(int queued, int inFlight, long roundTrip, long sinceLastFrame) {
+    if (roundTrip < SLOW_NANOS || queued * IN_FLIGHT_DIVISOR >= inFlight) {
       return 0;
     }
-    return Math.max(0, Math.min(MOST_NANOS, roundTrip / PATIENCE) - since);
+    return Math.max(0, Math.min(MAX_DELAY_NANOS, roundTrip / ROUND_TRIP_DIVISOR) - sinceLastFrame);
   }
 }

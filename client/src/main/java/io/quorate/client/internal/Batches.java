@@ -130,7 +130,7 @@ final class Batches<T, R> {
   private void succeeded(List<T> batch, R result) {
     results.add(result);
     done += batch.size();
-    limit = Math.min(maxItems, limit + limit / 8 + 1); // the expensive items may have been few
+    limit = Math.min(maxItems, limit + limit / 8 + 1); // grow back: costly items may be rare
   }
 
   private void shrinkOrThrow(List<T> batch, QuorateException failure) {
@@ -164,7 +164,7 @@ final class Batches<T, R> {
     return new DocumentPage(
         parts.stream().flatMap(part -> part.documents().stream()).toList(),
         Optional.empty(),
-        last(parts).evidence());
+        last(parts).header());
   }
 
   static List<Optional<KeyValue>> values(List<MultiGetResult> parts) {

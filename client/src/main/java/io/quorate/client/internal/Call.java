@@ -9,52 +9,55 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request on its way to an answer, over however many attempts. Only touched by the loop, but
- * for the finals.
+ * The state of one request across all of its attempts. Confined to the event loop, except for the
+ * final fields.
  */
 final class Call {
-  private static final int HISTORY = 16;
+  private static final int MAX_HISTORY = 16;
 
-  /** No retry is planned. */
+  /** The value of {@link #retryAt} when no retry is scheduled. */
   static final long NEVER = Long.MAX_VALUE;
 
   final Request request;
   final CallScope scope;
-  final CompletableFuture<Response> answer = new CompletableFuture<>();
+  final CompletableFuture<Response> response = new CompletableFuture<>();
   final long started = System.nanoTime();
 
-  /** Attempts that may still be answered, oldest first. */
-  final List<Attempt> live = new ArrayList<>(1);
+  /** The attempts that are still awaiting a response, oldest first. */
+  final List<Attempt> pendingAttempts = new ArrayList<>(1);
 
   private final ArrayDeque<String> history = new ArrayDeque<>(0);
 
-  /** An attempt was sent and may have had, or still get, its effect; only ever set for writes. */
+  /**
+   * Whether an earlier attempt of this write may have been applied, or may still be. Always false
+   * for reads.
+   */
   boolean uncertain;
 
   boolean done;
   int retries;
   int redirects;
-  int losses;
+  int connectionLosses;
   int hedges;
 
-  /** When to try again, as nanoseconds from {@link #started}. */
+  /** The time of the next retry, in nanoseconds after {@link #started}. */
   long retryAt = NEVER;
 
-  /** News of the cluster may wake it before {@link #retryAt}. */
+  /** Whether a new leader or a reconnected node may trigger the retry before {@link #retryAt}. */
   boolean wakeable;
 
   @Nullable Session session;
   long sequence;
 
-  /** Other threads read it, too. */
+  /** The write's session ID and sequence number. Volatile because other threads read it. */
   private volatile @Nullable OperationId operationId;
 
   @Nullable Error lastError;
 
-  /** Where the last attempt went; the next one goes elsewhere if it can. */
+  /** The node that received the last attempt. The next attempt prefers a different node. */
   @Nullable Endpoint lastNode;
 
-  /** When something is due though nothing has come, as nanoseconds from {@link #started}. */
+  /** When the timer must next check this call, in nanoseconds after {@link #started}. */
   long dueAt;
 
   Call(Request request, CallScope scope) {
@@ -67,22 +70,25 @@ final class Call {
     return request instanceof Request.Write;
   }
 
-  boolean isLong() {
+  boolean isLongRunning() {
     return request instanceof Request.Page
-        || (request instanceof Request.Read read && read.isLong());
+        || (request instanceof Request.Read read && read.isLongRunning());
   }
 
   long elapsed() {
     return System.nanoTime() - started;
   }
 
-  /** On the scale of {@link #elapsed}. */
+  /**
+   * Returns the deadline in nanoseconds after the start of the call, comparable to {@link
+   * #elapsed}.
+   */
   long deadline() {
     return scope.deadline() - started;
   }
 
-  void note(String attempt) {
-    if (history.size() == HISTORY) {
+  void addHistory(String attempt) {
+    if (history.size() == MAX_HISTORY) {
       history.removeFirst();
     }
     history.addLast(attempt);
@@ -93,17 +99,17 @@ final class Call {
   }
 
   boolean mayHaveBeenSent() {
-    return uncertain || (isWrite() && live.stream().anyMatch(Attempt::isSent));
+    return uncertain || (isWrite() && pendingAttempts.stream().anyMatch(Attempt::isSent));
   }
 
-  /** Once. */
-  void enter(Session entered, long given) {
-    session = entered;
-    sequence = given;
-    operationId = new OperationId(entered.id(), given);
+  /** Assigns the call its session and sequence number. Must be called at most once. */
+  void assignSession(Session assignedSession, long assignedSequence) {
+    session = assignedSession;
+    sequence = assignedSequence;
+    operationId = new OperationId(assignedSession.id(), assignedSequence);
   }
 
-  /** Null until it has entered a session. For all threads. */
+  /** Returns the operation ID, or null if no session has been assigned yet. Thread-safe. */
   @Nullable OperationId operationId() {
     return operationId;
   }

@@ -17,33 +17,37 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /*
- * The life of a call:
+ * Lifecycle of a call:
  *
- *   submit ─ begin ─┬─► attempt ──► answered ─────────────► finish
- *                   │      ▲  │ error, link lost, silence      ▲
- *                   │      │  ▼                                │
- *                   └─► waiting (a node, a session, back-off) ─┘ deadline, cancel, close
+ * <pre>
+ * submit ─ begin ─┬─► attempt ──► response ─────────────► finish
+ *                 │      ▲  │ error, disconnect, overdue     ▲
+ *                 │      │  ▼                                │
+ *                 └─► waiting (for node, session, backoff) ──┘ deadline, cancel, close
+ * </pre>
  *
- * Each call is due at whatever comes first: its deadline, its next retry, the end of the patience with its last attempt.
- * So whatever the nodes do, and whatever is forgotten here, the deadline ends it.
+ * The timer checks each call at the earliest of its deadline, its next retry, and the time at
+ * which its last attempt becomes overdue. Every call therefore completes by its deadline,
+ * regardless of how the nodes behave or of cases that this class fails to handle.
  *
- * What is known of a write follows from its attempts. One that was handed to the transport and not answered, or answered with UNKNOWN,
- * makes it uncertain, and no later refusal makes it certain again: the first sending may still arrive. Only what the replicated
- * session recorded for the sequence (a result, a failed precondition, an abandonment) settles it.
+ * The outcome of a write is derived from its attempts. If an attempt was passed to gRPC and got no
+ * response, or got an UNKNOWN outcome, the write is uncertain. A later rejection does not change
+ * that, because the earlier attempt may still arrive. Only the result that the replicated session
+ * recorded for the sequence number (success, a failed precondition, or an abort) is conclusive.
  */
 /**
- * Carries calls through attempts to an answer. All but {@link #submit} and {@link #cancel} only on
- * the loop.
+ * Drives each call through routing, retries and hedging until it completes. All methods except
+ * {@link #submit} and {@link #cancel} must run on the event loop.
  */
 final class CallDispatcher implements Connection.Events {
-  private static final int MOST_REDIRECTS = 3;
-  private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final int MAX_REDIRECTS = 3;
+  private static final long SHORT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private static final Error NO_ANSWER =
+  private static final Error MISMATCHED_RESPONSE =
       Error.newBuilder()
           .setCode(ErrorCode.INTERNAL)
           .setOutcome(Outcome.UNKNOWN)
-          .setMessage("the node answered something else than was asked")
+          .setMessage("the node's response does not match the request type")
           .build();
 
   private final ClientEventLoop loop;
@@ -54,9 +58,9 @@ final class CallDispatcher implements Connection.Events {
   private final LostWriteCheck lostWrites;
   private final RetryPolicy retries = new RetryPolicy(System.nanoTime());
   private final ConcurrentLinkedQueue<Call> inbox = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean awake = new AtomicBoolean();
-  private final SharedTimer alarm;
-  private final Set<Call> open = new LinkedHashSet<>();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private final SharedTimer timer;
+  private final Set<Call> outstanding = new LinkedHashSet<>();
   private final Set<Call> waiting = new LinkedHashSet<>();
   private boolean closed;
 
@@ -64,11 +68,11 @@ final class CallDispatcher implements Connection.Events {
       ClientSettings settings, ClientEventLoop loop, Channels channels, SessionToken token) {
     this.loop = loop;
     this.token = token;
-    alarm = new SharedTimer(loop, this::ringWhoeverIsDue);
+    timer = new SharedTimer(loop, this::checkDueCalls);
     members = new Members(settings.endpoints(), settings.discover(), loop, channels, this);
     router = new Router(members, settings.region());
     sessions = new Sessions(settings, this);
-    lostWrites = new LostWriteCheck(this, token, channels.group);
+    lostWrites = new LostWriteCheck(this, token, channels.identity);
   }
 
   Members members() {
@@ -80,81 +84,88 @@ final class CallDispatcher implements Connection.Events {
   }
 
   /**
-   * Any thread. The future completes on the loop, exceptionally with a QuorateException; nothing
-   * that blocks may depend on it.
+   * Submits a request. May be called from any thread. The future completes on the event loop, with
+   * a {@link QuorateException} on failure, so dependent stages must not block.
    */
   CompletableFuture<Response> submit(Request request, CallScope scope) {
     var call = new Call(request, scope);
-    scope.enter(call);
+    scope.setCurrent(call);
     inbox.add(call);
-    if (awake.compareAndSet(false, true)) {
+    if (drainScheduled.compareAndSet(false, true)) {
       wake(scope);
     }
-    return call.answer;
+    return call.response;
   }
 
   private void wake(CallScope scope) {
     try {
-      if (!loop.later(this::drain)) {
+      if (!loop.tryExecute(this::drain)) {
         drainClosed();
       }
-    } catch (Throwable noThread) {
-      // The caller is told so: when the next call wakes the loop, this one must not be sent.
+    } catch (Throwable e) {
+      // The caller gets this exception, so the call must not be sent when a later call wakes the
+      // event loop.
       var unused = scope.cancel();
-      awake.set(false);
-      throw noThread;
+      drainScheduled.set(false);
+      throw e;
     }
   }
 
-  /** Any thread. Ends the scope's call with {@link io.quorate.client.CancelledException}. */
+  /**
+   * Fails the scope's current call with {@link io.quorate.client.CancelledException}. May be called
+   * from any thread.
+   */
   void cancel(CallScope scope) {
     var unused =
-        loop.later(
+        loop.tryExecute(
             () -> {
               var call = scope.cancel();
-              if (call != null && open.contains(call)) {
+              if (call != null && outstanding.contains(call)) {
                 finish(call, CallFailure.cancelled(call));
               }
             });
   }
 
   private void drain() {
-    awake.set(false);
+    drainScheduled.set(false);
     for (var call = inbox.poll(); call != null; call = inbox.poll()) {
-      guarded(call, this::begin);
+      runGuarded(call, this::begin);
     }
   }
 
-  /** What goes wrong with one call ends it, and it alone. */
-  private void guarded(Call call, Consumer<Call> step) {
+  /** Runs a step of a call. If the step throws, only that call fails. */
+  private void runGuarded(Call call, Consumer<Call> step) {
     try {
       step.accept(call);
-    } catch (Throwable bug) {
-      finish(call, new CallFailure(ClientContext.bug(bug)));
+    } catch (Throwable e) {
+      finish(call, new CallFailure(ClientContext.internalError(e)));
     }
   }
 
-  /** The loop has ended, so nobody else touches the calls. */
+  /**
+   * Fails all queued calls after the event loop has stopped. Safe on the caller's thread, because
+   * no other thread uses these calls.
+   */
   private void drainClosed() {
-    awake.set(false);
+    drainScheduled.set(false);
     for (var call = inbox.poll(); call != null; call = inbox.poll()) {
       call.done = true;
-      call.answer.completeExceptionally(CallFailure.closed(call).exception());
+      call.response.completeExceptionally(CallFailure.closed(call).exception());
     }
   }
 
   private void begin(Call call) {
     if (closed) {
       call.done = true;
-      call.answer.completeExceptionally(CallFailure.closed(call).exception());
+      call.response.completeExceptionally(CallFailure.closed(call).exception());
       return;
     }
-    open.add(call);
-    retries.earn();
+    outstanding.add(call);
+    retries.onCall();
     members.start();
     if (call.scope.isCancelled()) {
       finish(call, CallFailure.cancelled(call));
-    } else if (RequestEncoder.size(call.request) > RequestEncoder.MOST_BYTES) {
+    } else if (RequestEncoder.size(call.request) > RequestEncoder.MAX_REQUEST_BYTES) {
       finish(call, CallFailure.tooLarge(call));
     } else {
       attempt(call);
@@ -162,7 +173,8 @@ final class CallDispatcher implements Connection.Events {
   }
 
   /**
-   * Sends the call to the best node, or lets it wait for one; nothing when it has ended meanwhile.
+   * Sends the call to the best available node, or parks the call until a node is available. Does
+   * nothing if the call has already completed.
    */
   void attempt(Call call) {
     if (call.done) {
@@ -176,51 +188,56 @@ final class CallDispatcher implements Connection.Events {
       return;
     }
     var node = router.pick(call);
-    var link = node == null ? null : node.link;
-    if (link == null) {
-      var stranger = members.stranger();
-      if (stranger == null) {
+    var connection = node == null ? null : node.connection;
+    if (connection == null) {
+      var wrongCluster = members.wrongClusterError();
+      if (wrongCluster == null) {
         park(call, retries.delayWithoutNode(call), true);
       } else {
-        finish(call, CallFailure.refused(call, stranger, false));
+        finish(call, CallFailure.rejected(call, wrongCluster, false));
       }
       return;
     }
-    if (lostWrites.holds(call)
+    if (lostWrites.holdIfUnverified(call)
         || (call.request instanceof Request.Write write
             && write.inSession()
-            && !sessions.enter(call, now))) {
-      arm(call);
+            && !sessions.assignSequence(call, now))) {
+      scheduleCheck(call);
       return;
     }
     if (call.request instanceof Request.Connection) {
-      link.handOut();
-      complete(call, new Response(Reply.getDefaultInstance(), link, null));
+      connection.handOut();
+      complete(call, new Response(Reply.getDefaultInstance(), connection, null));
       return;
     }
-    send(call, link, now);
+    send(call, connection, now);
   }
 
-  private void send(Call call, Connection link, long now) {
-    var third = call.deadline() / 3;
-    var usual = call.isLong() ? third : Math.min(third, link.node().roundTrip.patience());
-    var patience = usual << Math.min(4, call.hedges);
-    var attempt = new Attempt(call, link, now, patience);
-    call.live.add(attempt);
-    call.scope.attempted();
-    call.lastNode = link.node();
-    link.send(attempt);
-    arm(call);
+  private void send(Call call, Connection connection, long now) {
+    var thirdOfTimeout = call.deadline() / 3;
+    var baseTimeout =
+        call.isLongRunning()
+            ? thirdOfTimeout
+            : Math.min(thirdOfTimeout, connection.node().roundTrip.timeoutNanos());
+    var attemptTimeout = baseTimeout << Math.min(4, call.hedges);
+    var attempt = new Attempt(call, connection, now, attemptTimeout);
+    call.pendingAttempts.add(attempt);
+    call.scope.countAttempt();
+    call.lastNode = connection.node();
+    connection.send(attempt);
+    scheduleCheck(call);
   }
 
   private void park(Call call, long delay, boolean wakeable) {
     call.retryAt = call.elapsed() + delay;
     call.wakeable = wakeable;
     waiting.add(call);
-    arm(call);
+    scheduleCheck(call);
   }
 
-  /** Something changed for the better: those who wait for nothing in particular try at once. */
+  /**
+   * Immediately retries all wakeable calls, after a node has connected or a new leader is known.
+   */
   private void wakeAll() {
     for (var call : List.copyOf(waiting)) {
       if (call.wakeable) {
@@ -230,94 +247,94 @@ final class CallDispatcher implements Connection.Events {
     }
   }
 
-  // ---- the timer
+  // ---- timer
 
-  private void arm(Call call) {
+  private void scheduleCheck(Call call) {
     if (call.done) {
       return;
     }
     var at = Math.min(call.deadline(), call.retryAt);
-    if (!call.live.isEmpty()) {
-      var last = call.live.get(call.live.size() - 1);
-      at = Math.min(at, last.expires - call.started);
+    if (!call.pendingAttempts.isEmpty()) {
+      var last = call.pendingAttempts.get(call.pendingAttempts.size() - 1);
+      at = Math.min(at, last.overdueAtNanos - call.started);
     }
     call.dueAt = at;
-    alarm.by(call.started + at);
+    timer.runBy(call.started + at);
   }
 
-  private void ringWhoeverIsDue() {
-    var soonest = Call.NEVER;
+  private void checkDueCalls() {
+    var earliest = Call.NEVER;
     var now = System.nanoTime();
-    for (var call : List.copyOf(open)) {
-      var left = call.started + call.dueAt - now;
-      if (left <= 0) {
-        guarded(call, this::ring);
+    for (var call : List.copyOf(outstanding)) {
+      var remaining = call.started + call.dueAt - now;
+      if (remaining <= 0) {
+        runGuarded(call, this::checkCall);
       } else {
-        soonest = Math.min(soonest, left);
+        earliest = Math.min(earliest, remaining);
       }
     }
-    if (soonest != Call.NEVER) {
-      alarm.by(now + soonest);
+    if (earliest != Call.NEVER) {
+      timer.runBy(now + earliest);
     }
   }
 
-  private void ring(Call call) {
+  private void checkCall(Call call) {
     if (call.done) {
       return;
     }
     var now = System.nanoTime();
     if (now - call.scope.deadline() >= 0) {
-      sessions.explain(call);
+      sessions.copyOpenErrors(call);
       if (call.history().isEmpty()) {
-        members.troubles().forEach(call::note);
-        call.lastError = members.refusal();
+        members.downReasons().forEach(call::addHistory);
+        call.lastError = members.rejection();
       }
       finish(call, CallFailure.timedOut(call));
     } else if (now - call.started >= call.retryAt) {
       attempt(call);
-    } else if (!call.live.isEmpty()) {
-      var last = call.live.get(call.live.size() - 1);
-      if (now - last.expires >= 0) {
-        silent(call, last, now);
+    } else if (!call.pendingAttempts.isEmpty()) {
+      var last = call.pendingAttempts.get(call.pendingAttempts.size() - 1);
+      if (now - last.overdueAtNanos >= 0) {
+        onOverdue(call, last, now);
       }
     }
-    arm(call);
+    scheduleCheck(call);
   }
 
   /**
-   * The attempt is unanswered for longer than usual. It stays alive, its answer would still do; but
-   * another node is asked too.
+   * Handles an attempt whose response is overdue by hedging: the request is also sent to another
+   * node. The original attempt stays pending, and its response is still accepted.
    */
-  private void silent(Call call, Attempt attempt, long now) {
-    var node = attempt.link.node();
-    var quiet = attempt.link.received() - attempt.began < 0;
-    call.note(
-        "%s: no answer for %d ms"
-            .formatted(node, TimeUnit.NANOSECONDS.toMillis(now - attempt.began)));
-    if (quiet) {
+  private void onOverdue(Call call, Attempt attempt, long now) {
+    var node = attempt.connection.node();
+    var unresponsive = attempt.connection.lastReceivedNanos() - attempt.startNanos < 0;
+    call.addHistory(
+        "%s: no response for %d ms"
+            .formatted(node, TimeUnit.NANOSECONDS.toMillis(now - attempt.startNanos)));
+    if (unresponsive) {
       members.suspect(node);
     }
-    attempt.expires = now + (attempt.expires - attempt.began);
+    attempt.overdueAtNanos = now + (attempt.overdueAtNanos - attempt.startNanos);
     call.hedges++;
     var other = router.pick(call);
-    var link = other == null || other == node ? null : other.link;
-    if (link != null && (quiet || retries.mayHedge(now))) {
-      send(call, link, now);
+    var connection = other == null || other == node ? null : other.connection;
+    if (connection != null && (unresponsive || retries.mayHedge(now))) {
+      send(call, connection, now);
     }
   }
 
-  // ---- what links tell
+  // ---- connection events
 
   @Override
-  public void onUp(Connection link) {
-    members.up(link);
+  public void onUp(Connection connection) {
+    members.onConnected(connection);
     wakeAll();
   }
 
   @Override
-  public void onTopology(Connection link, Topology topology) {
-    lostWrites.told(topology.getTerm());
-    if (members.update(link, topology)) {
+  public void onTopology(Connection connection, Topology topology) {
+    lostWrites.onTerm(topology.getTerm());
+    if (members.update(connection, topology)) {
       wakeAll();
     }
   }
@@ -325,52 +342,52 @@ final class CallDispatcher implements Connection.Events {
   @Override
   public void onReply(Attempt attempt, Reply reply) {
     var call = attempt.call;
-    var node = attempt.link.node();
-    var took = attempt.link.received() - attempt.sent();
-    if (!call.isLong()) {
-      node.roundTrip.sample(took);
+    var node = attempt.connection.node();
+    var latency = attempt.connection.lastReceivedNanos() - attempt.sentNanos();
+    if (!call.isLongRunning()) {
+      node.roundTrip.sample(latency);
       if (!call.isWrite()) {
-        node.reads.sample(took);
+        node.readRoundTrip.sample(latency);
       }
     }
-    members.answered(node);
-    token.saw(reply);
-    call.live.remove(attempt);
+    members.onResponse(node);
+    token.observe(reply);
+    call.pendingAttempts.remove(attempt);
     if (call.done) {
       return;
     }
     if (reply.hasError()) {
-      failed(call, attempt, reply.getError(), false);
+      onError(call, attempt, reply.getError(), false);
     } else if (reply.hasWrite() && reply.getWrite().getResult().hasRejected()) {
       var write = reply.getWrite();
       var rejected = write.getResult().getRejected();
-      failed(call, attempt, Failures.error(rejected, write.getNode()), true);
-    } else if (reply.hasRead() && lostWrites.holdsAnswered(call)) {
-      arm(call);
+      onError(call, attempt, Failures.error(rejected, write.getNode()), true);
+    } else if (reply.hasRead() && lostWrites.holdReadIfUnverified(call)) {
+      scheduleCheck(call);
     } else if (call.isWrite() ? reply.hasWrite() : reply.hasRead()) {
-      complete(call, new Response(reply, attempt.link, call.operationId()));
+      complete(call, new Response(reply, attempt.connection, call.operationId()));
     } else {
-      failed(call, attempt, NO_ANSWER, false);
+      onError(call, attempt, MISMATCHED_RESPONSE, false);
     }
   }
 
   @Override
-  public void onDown(Connection link, String why, List<Attempt> pending) {
-    if (link.node() == members.leader()) {
-      lostWrites.leaderLost();
+  public void onDown(Connection connection, String reason, List<Attempt> pending) {
+    if (connection.node() == members.leader()) {
+      lostWrites.onLeaderLost();
     }
-    members.down(link.node(), why);
+    members.onDisconnected(connection.node(), reason);
     for (var attempt : pending) {
       var call = attempt.call;
-      call.live.remove(attempt);
+      call.pendingAttempts.remove(attempt);
       if (call.done) {
         continue;
       }
       call.uncertain |= call.isWrite() && attempt.isSent();
-      call.note(link.node() + ": " + why);
-      if (closed || !call.live.isEmpty()) {
-        arm(call);
-      } else if (call.losses++ == 0) {
+      call.addHistory(connection.node() + ": " + reason);
+      if (closed || !call.pendingAttempts.isEmpty()) {
+        scheduleCheck(call);
+      } else if (call.connectionLosses++ == 0) {
         attempt(call);
       } else {
         retryLater(call);
@@ -380,20 +397,20 @@ final class CallDispatcher implements Connection.Events {
 
   // ---- errors
 
-  private void failed(Call call, Attempt attempt, Error error, boolean replicated) {
-    call.note(attempt.link.node() + ": " + Failures.text(error));
+  private void onError(Call call, Attempt attempt, Error error, boolean replicated) {
+    call.addHistory(attempt.connection.node() + ": " + Failures.text(error));
     call.lastError = error;
     call.uncertain |= call.isWrite() && Failures.outcome(error) == Outcome.UNKNOWN;
     if (!error.getLeader().isEmpty()) {
-      members.hint(error.getLeader());
+      members.applyLeaderHint(error.getLeader());
     }
-    if (!RetryPolicy.isRetried(call, error.getCode())) {
-      finish(call, CallFailure.refused(call, error, replicated));
+    if (!RetryPolicy.shouldRetry(call, error.getCode())) {
+      finish(call, CallFailure.rejected(call, error, replicated));
     } else if (error.getCode() == ErrorCode.OVERLOADED) {
       if (replicated && call.session != null) {
-        call.session.giveUpHolders(); // it is full of results that nobody has acknowledged
+        call.session.abandonBlockingUnknowns(); // unacknowledged results fill the session
       }
-      overloaded(call, error);
+      onOverloaded(call, error);
     } else if (isRedirect(call, attempt, error)) {
       call.redirects++;
       attempt(call);
@@ -407,26 +424,26 @@ final class CallDispatcher implements Connection.Events {
     return error.getCode() == ErrorCode.NOT_LEADER
         && leader != null
         && leader.isUp()
-        && leader != attempt.link.node()
-        && call.redirects < MOST_REDIRECTS;
+        && leader != attempt.connection.node()
+        && call.redirects < MAX_REDIRECTS;
   }
 
-  private void overloaded(Call call, Error error) {
-    var asked = TimeUnit.MILLISECONDS.toNanos(error.getRetryAfterMs());
-    if (call.elapsed() + asked >= call.deadline()) {
-      finish(call, CallFailure.refused(call, error, false));
+  private void onOverloaded(Call call, Error error) {
+    var retryAfterNanos = TimeUnit.MILLISECONDS.toNanos(error.getRetryAfterMs());
+    if (call.elapsed() + retryAfterNanos >= call.deadline()) {
+      finish(call, CallFailure.rejected(call, error, false));
       return;
     }
     if (call.isWrite()) {
-      call.lastNode = null; // all end at the leader; a read had better go elsewhere
+      call.lastNode = null; // all writes reach the leader; only reads should switch nodes
     }
-    park(call, retries.delayAfterOverload(call, asked), false);
+    park(call, retries.delayAfterOverload(call, retryAfterNanos), false);
   }
 
-  /** Nothing when it has ended meanwhile. */
+  /** Retries the call after a short delay, unless it has already completed. */
   void attemptSoon(Call call) {
     if (!call.done) {
-      park(call, SOON_NANOS, true);
+      park(call, SHORT_RETRY_NANOS, true);
     }
   }
 
@@ -434,55 +451,58 @@ final class CallDispatcher implements Connection.Events {
     park(call, retries.delay(call, System.nanoTime()), true);
   }
 
-  /** No session could be opened for it: it tries again later, or ends when that is no use. */
-  void sessionRefused(Call call, QuorateException why) {
+  /**
+   * Handles a failure to open a session for the call: retries later if the error is retryable, and
+   * fails the call otherwise.
+   */
+  void onSessionFailure(Call call, QuorateException cause) {
     if (call.done) {
       return;
     }
-    if (why.retryable()) {
+    if (cause.retryable()) {
       retryLater(call);
     } else {
-      finish(call, CallFailure.withoutSession(call, why));
+      finish(call, CallFailure.withoutSession(call, cause));
     }
   }
 
-  // ---- the end
+  // ---- completion
 
-  /** Ends a call that was never sent. */
-  void fail(Call call, QuorateException why) {
-    finish(call, new CallFailure(why));
+  /** Fails a call that was never sent. */
+  void fail(Call call, QuorateException cause) {
+    finish(call, new CallFailure(cause));
   }
 
-  private void complete(Call call, Response answer) {
-    if (end(call)) {
-      sessions.ended(call, false);
-      call.answer.complete(answer);
+  private void complete(Call call, Response response) {
+    if (markDone(call)) {
+      sessions.onCallDone(call, false);
+      call.response.complete(response);
     }
   }
 
-  private void finish(Call call, CallFailure verdict) {
-    if (end(call)) {
-      sessions.ended(call, verdict.isUnknown());
-      call.answer.completeExceptionally(verdict.exception());
+  private void finish(Call call, CallFailure failure) {
+    if (markDone(call)) {
+      sessions.onCallDone(call, failure.isUnknown());
+      call.response.completeExceptionally(failure.exception());
     }
   }
 
-  private boolean end(Call call) {
+  private boolean markDone(Call call) {
     if (call.done) {
       return false;
     }
     call.done = true;
-    open.remove(call);
+    outstanding.remove(call);
     waiting.remove(call);
-    call.live.forEach(attempt -> attempt.link.forget(attempt));
-    call.live.clear();
+    call.pendingAttempts.forEach(attempt -> attempt.connection.abandon(attempt));
+    call.pendingAttempts.clear();
     return true;
   }
 
-  /** Ends all calls and links. */
+  /** Fails all outstanding calls and closes all connections. */
   void close() {
     closed = true;
-    for (var call : List.copyOf(open)) {
+    for (var call : List.copyOf(outstanding)) {
       finish(call, CallFailure.closed(call));
     }
     members.close();

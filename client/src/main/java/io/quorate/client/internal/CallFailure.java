@@ -10,30 +10,33 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** How a call that did not succeed ended, and what is known of its effect. */
+/**
+ * Builds the exception for a failed call, including its outcome: whether the write was applied, was
+ * not applied, or may have been applied.
+ */
 record CallFailure(QuorateException exception) {
 
   boolean isUnknown() {
     return exception.outcome() == Outcome.UNKNOWN;
   }
 
-  /** A node answered with an error that is not retried. */
-  static CallFailure refused(Call call, Error error, boolean replicated) {
+  /** Returns the failure for an error response that will not be retried. */
+  static CallFailure rejected(Call call, Error error, boolean replicated) {
     var code = Failures.code(error.getCode());
     var outcome = outcome(call, code, Failures.outcome(error), replicated);
     return of(call, code, outcome, error.getMessage(), error);
   }
 
   private static Outcome outcome(
-      Call call, ErrorCode code, io.quorate.proto.v1.Outcome said, boolean replicated) {
+      Call call, ErrorCode code, io.quorate.proto.v1.Outcome reported, boolean replicated) {
     if (!call.isWrite()) {
       return Outcome.NOT_APPLIED;
     }
-    if (said == io.quorate.proto.v1.Outcome.APPLIED) {
+    if (reported == io.quorate.proto.v1.Outcome.APPLIED) {
       return Outcome.APPLIED;
     }
-    // What the session recorded for the sequence holds for all its attempts; anything else speaks
-    // of one attempt only.
+    // A result recorded in the session applies to every attempt with this sequence number. Any
+    // other error describes only one attempt.
     var recorded =
         switch (code) {
           case ABANDONED, PRECONDITION_FAILED -> true;
@@ -43,19 +46,20 @@ record CallFailure(QuorateException exception) {
     if (recorded) {
       return Outcome.NOT_APPLIED;
     }
-    return said == io.quorate.proto.v1.Outcome.UNKNOWN || call.mayHaveBeenSent()
+    return reported == io.quorate.proto.v1.Outcome.UNKNOWN || call.mayHaveBeenSent()
         ? Outcome.UNKNOWN
         : Outcome.NOT_APPLIED;
   }
 
   /**
-   * The deadline passed. If the last thing heard was a refusal and nothing is uncertain, the
-   * refusal is what it ends with.
+   * Returns the failure for a call whose deadline has passed. If no attempt is pending and the
+   * outcome is known, the failure carries the code of the last error response.
    */
   static CallFailure timedOut(Call call) {
-    var within = "not done within " + TimeUnit.NANOSECONDS.toMillis(call.scope.timeout()) + " ms";
-    if (outcome(call) == Outcome.UNKNOWN || !call.live.isEmpty()) {
-      return of(call, ErrorCode.TIMEOUT, outcome(call), within, call.lastError);
+    var timeoutText =
+        "timed out after " + TimeUnit.NANOSECONDS.toMillis(call.scope.timeout()) + " ms";
+    if (outcome(call) == Outcome.UNKNOWN || !call.pendingAttempts.isEmpty()) {
+      return of(call, ErrorCode.TIMEOUT, outcome(call), timeoutText, call.lastError);
     }
     var error = call.lastError;
     if (error != null) {
@@ -63,27 +67,27 @@ record CallFailure(QuorateException exception) {
           call,
           Failures.code(error.getCode()),
           outcome(call),
-          within + "; " + error.getMessage(),
+          timeoutText + "; " + error.getMessage(),
           error);
     }
     return of(
         call,
         ErrorCode.UNAVAILABLE,
         outcome(call),
-        within + "; no suitable node could be reached",
+        timeoutText + "; no suitable node could be reached",
         null);
   }
 
   static CallFailure tooLarge(Call call) {
     var message =
-        "a request of %d bytes; at most %d can be sent, and a value has at most 1 MiB; split it"
-            .formatted(RequestEncoder.size(call.request), RequestEncoder.MOST_BYTES);
+        "request of %d bytes exceeds the limit of %d bytes; split it into smaller requests (each value is limited to 1 MiB)"
+            .formatted(RequestEncoder.size(call.request), RequestEncoder.MAX_REQUEST_BYTES);
     return of(call, ErrorCode.TOO_LARGE, Outcome.NOT_APPLIED, message, null);
   }
 
-  static CallFailure withoutSession(Call call, QuorateException why) {
+  static CallFailure withoutSession(Call call, QuorateException cause) {
     return of(
-        call, why.code(), outcome(call), "no session could be opened: " + why.getMessage(), null);
+        call, cause.code(), outcome(call), "could not open a session: " + cause.getMessage(), null);
   }
 
   static CallFailure cancelled(Call call) {
@@ -91,7 +95,7 @@ record CallFailure(QuorateException exception) {
   }
 
   static CallFailure closed(Call call) {
-    return of(call, ErrorCode.UNAVAILABLE, outcome(call), "this client was closed", null, false);
+    return of(call, ErrorCode.UNAVAILABLE, outcome(call), "the client is closed", null, false);
   }
 
   private static Outcome outcome(Call call) {
@@ -99,32 +103,33 @@ record CallFailure(QuorateException exception) {
   }
 
   private static CallFailure of(
-      Call call, ErrorCode code, Outcome outcome, String what, @Nullable Error error) {
-    return of(call, code, outcome, what, error, isRetryable(code));
+      Call call, ErrorCode code, Outcome outcome, String summary, @Nullable Error error) {
+    return of(call, code, outcome, summary, error, isRetryable(code));
   }
 
   private static CallFailure of(
       Call call,
       ErrorCode code,
       Outcome outcome,
-      String what,
+      String summary,
       @Nullable Error error,
       boolean retryable) {
     var operation = Optional.ofNullable(call.operationId());
     var history = call.history();
-    var message = new StringBuilder(what);
+    var message = new StringBuilder(summary);
     if (history.size() > 1 || (error == null && !history.isEmpty())) {
       var last = history.get(history.size() - 1);
-      // Who said it is told, and its text not twice.
-      var said = error != null && what.endsWith(error.getMessage()) ? error.getMessage() : "";
-      message.append(" (").append(last.replace(said, "").strip()).append(')');
+      // Name the node that returned the error, without repeating the error's text.
+      var duplicateText =
+          error != null && summary.endsWith(error.getMessage()) ? error.getMessage() : "";
+      message.append(" (").append(last.replace(duplicateText, "").strip()).append(')');
     }
     if (outcome == Outcome.UNKNOWN && operation.isPresent()) {
-      message.append("; it may have been applied");
+      message.append("; the write may have been applied");
       if (code == ErrorCode.SESSION_EXPIRED) {
-        message.append("; its session is gone, so nobody knows any more");
+        message.append(", but its session has expired, so the outcome cannot be resolved");
       } else {
-        message.append(": resolve(").append(operation.get()).append(") settles it");
+        message.append(": call resolve(").append(operation.get()).append(") to find out");
       }
     }
     var retryAfterMs = error == null ? 0 : error.getRetryAfterMs();

@@ -8,7 +8,10 @@ import io.quorate.client.WriteConcern;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** What a view of the client asks of its reads and writes. */
+/**
+ * The timeout, consistency level, read preference and write concern that apply to a call.
+ * Immutable.
+ */
 record CallOptions(
     Duration timeout,
     Consistency consistency,
@@ -20,33 +23,37 @@ record CallOptions(
     return new CallOptions(
         settings.timeout(),
         settings.consistency(),
-        settings.preference(),
-        settings.concern(),
+        settings.readPreference(),
+        settings.writeConcern(),
         null);
   }
 
-  CallOptions with(Consistency wanted) {
-    return new CallOptions(timeout, wanted, preference, concern, token);
+  CallOptions with(Consistency requested) {
+    return new CallOptions(timeout, requested, preference, concern, token);
   }
 
-  /** Reads see at least {@code seen}: besides what SESSION demands, instead of anything else. */
-  CallOptions seeing(ConsistencyToken seen) {
-    var wanted = consistency.equals(Consistency.SESSION) ? consistency : Consistency.atLeast(seen);
-    return new CallOptions(timeout, wanted, preference, concern, seen);
+  /**
+   * Returns options whose reads reflect at least the given token. With SESSION consistency the
+   * token is an additional requirement; any other level is replaced by AT_LEAST.
+   */
+  CallOptions withToken(ConsistencyToken minToken) {
+    var requested =
+        consistency.equals(Consistency.SESSION) ? consistency : Consistency.atLeast(minToken);
+    return new CallOptions(timeout, requested, preference, concern, minToken);
   }
 
-  CallOptions with(ReadPreference wanted) {
-    return new CallOptions(timeout, consistency, wanted, concern, token);
+  CallOptions with(ReadPreference requested) {
+    return new CallOptions(timeout, consistency, requested, concern, token);
   }
 
-  CallOptions with(WriteConcern wanted) {
-    return new CallOptions(timeout, consistency, preference, wanted, token);
+  CallOptions with(WriteConcern requested) {
+    return new CallOptions(timeout, consistency, preference, requested, token);
   }
 
-  CallOptions with(Duration bound) {
-    if (bound.isNegative() || bound.isZero()) {
-      throw new IllegalArgumentException("a timeout is more than nothing; found " + bound);
+  CallOptions with(Duration newTimeout) {
+    if (newTimeout.isNegative() || newTimeout.isZero()) {
+      throw new IllegalArgumentException("timeout must be positive; found " + newTimeout);
     }
-    return new CallOptions(bound, consistency, preference, concern, token);
+    return new CallOptions(newTimeout, consistency, preference, concern, token);
   }
 }

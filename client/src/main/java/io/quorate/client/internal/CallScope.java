@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of the user's, possibly made of several requests: its deadline, and the way to give it
- * up. For all threads.
+ * The deadline and cancellation state of one API call, which may consist of several requests.
+ * Thread-safe.
  */
 final class CallScope {
   private final long timeout;
@@ -19,12 +19,12 @@ final class CallScope {
     deadline = System.nanoTime() + timeoutNanos;
   }
 
-  /** What the user allowed for all of it, in nanoseconds. */
+  /** Returns the timeout of the entire API call, in nanoseconds. */
   long timeout() {
     return timeout;
   }
 
-  /** On the scale of {@link System#nanoTime}. */
+  /** Returns the deadline as a {@link System#nanoTime} value. */
   long deadline() {
     return deadline;
   }
@@ -36,12 +36,14 @@ final class CallScope {
     deadline = System.nanoTime() + timeout;
   }
 
-  void enter(Call call) {
+  void setCurrent(Call call) {
     current = call;
   }
 
-  /** All is done: whoever keeps the scope need not keep the call's answer with it. */
-  void leave() {
+  /**
+   * Clears the current call, so that holding on to this scope does not retain the call's response.
+   */
+  void clearCurrent() {
     current = null;
   }
 
@@ -49,12 +51,12 @@ final class CallScope {
     return current;
   }
 
-  /** A request of it was handed to a link, for the first time or again. */
-  void attempted() {
+  /** Counts one attempt, whether it is the first or a retry. */
+  void countAttempt() {
     attempts.incrementAndGet();
   }
 
-  /** How often its requests were handed to links so far. */
+  /** Returns the number of attempts made so far, across all requests of this API call. */
   long attempts() {
     return attempts.get();
   }
@@ -63,7 +65,7 @@ final class CallScope {
     return cancelled;
   }
 
-  /** After this no request of the scope starts any more; answers the one that runs. */
+  /** Prevents further requests from starting, and returns the current call, if any. */
   @Nullable Call cancel() {
     cancelled = true;
     return current;

@@ -11,11 +11,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts the calls of a channel that have begun and not ended. Thread-safe. */
+/** Counts the gRPC calls that are in flight on a channel. Thread-safe. */
 final class CallsInFlight implements ClientInterceptor {
   private final AtomicInteger count = new AtomicInteger();
 
-  boolean isNone() {
+  boolean isEmpty() {
     return count.get() == 0;
   }
 

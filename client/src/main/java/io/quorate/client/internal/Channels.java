@@ -11,19 +11,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Makes channels. One channel is one connection and is thrown away when it breaks: gRPC's own
- * reconnecting backs off up to two minutes, which would hide a restarted node. Thread-safe: links
- * are opened by the loop, connections for one question by whoever asks.
+ * Creates gRPC channels. Each channel represents a single connection and is discarded when that
+ * connection breaks, because gRPC's own reconnect backoff of up to two minutes would delay noticing
+ * a restarted node.
+ *
+ * <p>Thread-safe. The event loop opens the streaming connections, and application threads open
+ * channels for one-off requests.
  */
 final class Channels {
-  static final String UNRESOLVED = "the name cannot be resolved; correct it, or add it to DNS";
+  static final String UNRESOLVED_MESSAGE =
+      "the host name cannot be resolved; check its spelling, or add it to DNS";
 
-  private static final int MOST_CONNECT_MS = 30_000;
+  private static final int MAX_CONNECT_TIMEOUT_MS = 30_000;
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final int WINDOW_BYTES = 4 << 20;
 
-  /** Of every call on them. */
-  final ClusterIdentity group = new ClusterIdentity();
+  /** The interceptor that attaches the cluster's identity to every call on these channels. */
+  final ClusterIdentity identity = new ClusterIdentity();
 
   private final ClientEventLoop loop;
   private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();
@@ -33,39 +37,42 @@ final class Channels {
   }
 
   /**
-   * Nothing is connected yet.
+   * Creates a channel. The channel does not connect until it is first used.
    *
-   * @param address {@code host:port}
-   * @param patienceMs for the connection to be of use; half of it for each address of the host
+   * @param address the node's address as {@code host:port}
+   * @param timeoutMs the time allowed for the connection to become usable; each IP address of the
+   *     host gets half of it
    */
-  ManagedChannel open(String address, long patienceMs) {
+  ManagedChannel open(String address, long timeoutMs) {
     opened.removeIf(ManagedChannel::isTerminated);
-    var channel = build(address, (int) Math.min(MOST_CONNECT_MS, Math.max(1, patienceMs / 2)));
+    var channel =
+        build(address, (int) Math.min(MAX_CONNECT_TIMEOUT_MS, Math.max(1, timeoutMs / 2)));
     opened.add(channel);
     return channel;
   }
 
-  /** Whether everything that was opened and shut down has come to its end. */
-  boolean isQuiet() {
+  /** Returns whether every channel created by this instance has terminated. */
+  boolean allTerminated() {
     return opened.stream().allMatch(ManagedChannel::isTerminated);
   }
 
   /**
-   * What gRPC would do, but log a warning at each attempt for as long as the client lives. Blocks
-   * for as long as the system's resolver takes: only for threads of {@link ClientEventLoop#names}.
+   * Resolves the host name of an address. gRPC would do this itself, but it logs a warning for
+   * every failed attempt. Blocks for as long as the system resolver takes, so it must run on {@link
+   * ClientEventLoop#dnsExecutor}.
    */
   static InetAddress resolve(String address) throws UnknownHostException {
     return InetAddress.getByName(address.substring(0, address.lastIndexOf(':')));
   }
 
   private ManagedChannel build(String address, int connectMs) {
-    var path = address.replace("[", "%5B").replace("]", "%5D"); // of an IPv6 address
+    var path = address.replace("[", "%5B").replace("]", "%5D"); // escape IPv6 brackets
     return NettyChannelBuilder.forTarget("dns:///" + path)
         .eventLoopGroup(loop.group())
         .channelType(NioSocketChannel.class)
-        .intercept(group)
+        .intercept(identity)
         .directExecutor()
-        .offloadExecutor(loop.names())
+        .offloadExecutor(loop.dnsExecutor())
         .proxyDetector(target -> null)
         .disableServiceConfigLookUp()
         .disableRetry()

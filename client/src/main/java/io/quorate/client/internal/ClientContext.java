@@ -21,11 +21,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What all views share: the calls, and the two ways to wait for them. */
+/**
+ * Holds the state shared by all API objects of one client, and runs their calls in blocking or
+ * asynchronous style. Used by application threads.
+ */
 final class ClientContext {
   /**
-   * How much longer than its deadline a blocking call waits for the loop, which a stalled machine
-   * may delay.
+   * How long past its deadline a blocking call waits for the event loop, which may be delayed on a
+   * stalled machine.
    */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -35,35 +38,36 @@ final class ClientContext {
   final CallDispatcher calls;
   final SessionToken token = new SessionToken();
 
-  /** How many are open: they share the memory that pages may take. */
-  final AtomicInteger scans = new AtomicInteger();
+  /** The number of open scans, which share one memory budget for their pages. */
+  final AtomicInteger openScans = new AtomicInteger();
 
-  /** Those that have not ended. */
-  final Set<LeaseRenewer> keepers = ConcurrentHashMap.newKeySet();
+  /** The lease renewers that are still running. */
+  final Set<LeaseRenewer> renewers = ConcurrentHashMap.newKeySet();
 
-  private final InFlightLimiter admission;
+  private final InFlightLimiter limiter;
 
   ClientContext(ClientSettings settings, @Nullable Executor callbacks) {
     this.settings = settings;
     loop = new ClientEventLoop(callbacks);
     channels = new Channels(loop);
     calls = new CallDispatcher(settings, loop, channels, token);
-    admission = new InFlightLimiter(settings);
+    limiter = new InFlightLimiter(settings);
   }
 
   /**
-   * Starts it, fails at once when too much is in flight, and completes the result where users may
-   * depend on it.
+   * Starts an asynchronous call. The returned future completes on the callback executor, so it is
+   * safe to expose to the application. It fails immediately if the in-flight limit has been
+   * reached.
    */
   <T> CompletableFuture<T> async(
       Duration timeout, long bytes, Function<CallScope, CompletableFuture<T>> body) {
     var scope = new CallScope(timeout.toNanos());
-    var shown = new Shown<T>(scope);
+    var future = new CallFuture<T>(scope);
     try {
-      admission.enter(bytes);
-    } catch (QuorateException full) {
-      shown.completeExceptionally(full);
-      return shown;
+      limiter.acquireNow(bytes);
+    } catch (QuorateException e) {
+      future.completeExceptionally(e);
+      return future;
     }
     var unused =
         begin(
@@ -71,45 +75,46 @@ final class ClientContext {
             scope,
             body,
             (result, failure) ->
-                loop.callBack(
+                loop.runCallback(
                     () -> {
                       if (failure == null) {
-                        shown.complete(result);
+                        future.complete(result);
                       } else {
-                        shown.completeExceptionally(unwrap(failure));
+                        future.completeExceptionally(unwrap(failure));
                       }
                     }));
-    return shown;
+    return future;
   }
 
   /**
-   * Begins what was admitted; its room is free again when it ends, or cannot even begin.
+   * Starts a call that the in-flight limiter has admitted, and releases its permits when the call
+   * completes or fails to start.
    *
-   * @param then hears the end after that
+   * @param onComplete the callback to run after the permits have been released
    */
   private <T> CompletableFuture<T> begin(
       long bytes,
       CallScope scope,
       Function<CallScope, CompletableFuture<T>> body,
-      BiConsumer<T, @Nullable Throwable> then) {
+      BiConsumer<T, @Nullable Throwable> onComplete) {
     try {
       return body.apply(scope)
           .whenComplete(
               (result, failure) -> {
-                admission.leave(bytes);
-                then.accept(result, failure);
+                limiter.release(bytes);
+                onComplete.accept(result, failure);
               });
-    } catch (Throwable unfit) {
-      admission.leave(bytes);
-      throw unfit;
+    } catch (Throwable e) {
+      limiter.release(bytes);
+      throw e;
     }
   }
 
-  /** What the user holds: cancelling it gives the call up. */
-  private final class Shown<T> extends CompletableFuture<T> {
+  /** The future returned to the application. Cancelling it also cancels the underlying call. */
+  private final class CallFuture<T> extends CompletableFuture<T> {
     private final CallScope scope;
 
-    Shown(CallScope scope) {
+    CallFuture(CallScope scope) {
       this.scope = scope;
     }
 
@@ -123,25 +128,26 @@ final class ClientContext {
     }
   }
 
-  /** Runs it and waits. */
+  /** Runs a call and blocks until it completes. */
   <T> T block(Duration timeout, long bytes, Function<CallScope, CompletableFuture<T>> body) {
     return begin(timeout, bytes, body).await();
   }
 
   /**
-   * A call that somebody will wait for. Not for users' eyes: {@code result} completes on the loop.
+   * A started call that a thread will later block on. {@code result} completes on the event loop
+   * and must not be exposed to the application.
    */
-  record Pending<T>(ClientContext core, CallScope scope, CompletableFuture<T> result) {
+  record Pending<T>(ClientContext context, CallScope scope, CompletableFuture<T> result) {
     T await() {
       try {
         return get(result, scope);
       } catch (InterruptedException interrupted) {
-        // The loop ends the call at once, and knows what became of it.
-        core.calls.cancel(scope);
+        // The event loop completes a cancelled call promptly and reports its outcome.
+        context.calls.cancel(scope);
         try {
           return result.join();
         } catch (CompletionException failed) {
-          throw rethrown(failed);
+          throw withCallerStack(failed);
         } finally {
           Thread.currentThread().interrupt();
         }
@@ -149,15 +155,16 @@ final class ClientContext {
     }
   }
 
-  /** Begins it, and waits for no more than room for it. */
+  /** Starts a call, blocking only until the in-flight limiter admits it. */
   <T> Pending<T> begin(
       Duration timeout, long bytes, Function<CallScope, CompletableFuture<T>> body) {
     var scope = new CallScope(timeout.toNanos());
     try {
-      admission.await(bytes, scope);
+      limiter.acquire(bytes, scope);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw ended(ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "interrupted before it was sent");
+      throw error(
+          ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "interrupted before the request was sent");
     }
     return new Pending<>(this, scope, begin(bytes, scope, body, (value, failure) -> {}));
   }
@@ -169,8 +176,8 @@ final class ClientContext {
       try {
         return result.get(deadline - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS);
       } catch (ExecutionException failed) {
-        throw rethrown(failed);
-      } catch (TimeoutException late) {
+        throw withCallerStack(failed);
+      } catch (TimeoutException e) {
         if (scope.deadline() == deadline) { // otherwise the timeout was restarted
           throw stalled(scope.current());
         }
@@ -178,7 +185,9 @@ final class ClientContext {
     }
   }
 
-  /** The loop did not even end the call. */
+  /**
+   * Returns the timeout error for a call that the event loop failed to complete by its deadline.
+   */
   private static QuorateException stalled(@Nullable Call call) {
     return Failures.exception(
         new ErrorDetails(
@@ -194,14 +203,16 @@ final class ClientContext {
             null));
   }
 
-  /** The failure, with the stack of the caller instead of the loop's. */
-  static QuorateException rethrown(Throwable failed) {
+  /**
+   * Converts a failure for rethrowing, replacing the event loop's stack trace with the caller's.
+   */
+  static QuorateException withCallerStack(Throwable failed) {
     var cause = unwrap(failed);
-    if (cause instanceof QuorateException known) {
-      known.setStackTrace(Thread.currentThread().getStackTrace());
-      return known;
+    if (cause instanceof QuorateException exception) {
+      exception.setStackTrace(Thread.currentThread().getStackTrace());
+      return exception;
     }
-    return bug(cause);
+    return internalError(cause);
   }
 
   static Throwable unwrap(Throwable failure) {
@@ -212,12 +223,12 @@ final class ClientContext {
         : failure;
   }
 
-  static QuorateException bug(Throwable cause) {
+  static QuorateException internalError(Throwable cause) {
     return Failures.exception(
         new ErrorDetails(
             ErrorCode.INTERNAL,
             Outcome.UNKNOWN,
-            "a bug in the client, please report it: " + cause,
+            "internal error in the client (please report this bug): " + cause,
             false,
             Optional.empty(),
             "",
@@ -226,7 +237,7 @@ final class ClientContext {
             cause));
   }
 
-  private static QuorateException ended(ErrorCode code, Outcome outcome, String why) {
-    return Failures.exception(ErrorDetails.of(code, outcome, why));
+  private static QuorateException error(ErrorCode code, Outcome outcome, String message) {
+    return Failures.exception(ErrorDetails.of(code, outcome, message));
   }
 }

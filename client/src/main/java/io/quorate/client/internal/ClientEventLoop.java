@@ -16,32 +16,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread that a client's calls, links and timers live on, which is also the thread of its
- * sockets; plus a thread for futures that users see, so that nothing of theirs can stall it, and
- * one for name resolution. All are daemons.
+ * Owns a client's threads, all of which are daemon threads. A single event loop runs all calls,
+ * connections, timers and socket I/O. A separate callback thread completes the application's
+ * futures, so that application code cannot stall the event loop. DNS lookups also run on their own
+ * threads.
  */
 final class ClientEventLoop {
   private static final Logger log = LoggerFactory.getLogger(ClientEventLoop.class);
 
-  private final EventLoop loop = group(threads("quorate-client-io")).next();
-  private final ExecutorService names =
-      Executors.newCachedThreadPool(threads("quorate-client-dns"));
-  private final ExecutorService ownCallbacks =
-      Executors.newSingleThreadExecutor(threads("quorate-client-callbacks"));
+  private final EventLoop loop = group(daemonThreads("quorate-client-io")).next();
+  private final ExecutorService dnsExecutor =
+      Executors.newCachedThreadPool(daemonThreads("quorate-client-dns"));
+  private final ExecutorService defaultCallbacks =
+      Executors.newSingleThreadExecutor(daemonThreads("quorate-client-callbacks"));
   private final Executor callbacks;
 
-  /** {@code callbacks}: null for a thread of our own. */
+  /** Creates the threads. If {@code callbacks} is null, callbacks run on a dedicated thread. */
   ClientEventLoop(@Nullable Executor callbacks) {
-    this.callbacks = callbacks == null ? ownCallbacks : callbacks;
+    this.callbacks = callbacks == null ? defaultCallbacks : callbacks;
   }
 
-  /** Netty 4.2 has a newer way; the gRPC of Spring Boot 4.1.0 brings 4.1. */
+  /**
+   * Creates the event loop group with an API that Netty 4.2 deprecates, because the gRPC version in
+   * Spring Boot 4.1.0 still uses Netty 4.1.
+   */
   @SuppressWarnings("deprecation")
   private static EventLoopGroup group(ThreadFactory threads) {
     return new NioEventLoopGroup(1, threads);
   }
 
-  private static ThreadFactory threads(String name) {
+  private static ThreadFactory daemonThreads(String name) {
     return task -> {
       var thread = new Thread(task, name);
       thread.setDaemon(true);
@@ -53,78 +57,78 @@ final class ClientEventLoop {
     return loop;
   }
 
-  Executor names() {
-    return names;
+  Executor dnsExecutor() {
+    return dnsExecutor;
   }
 
   /**
-   * Completes what users see. When the executor does not take it, it is done here: a future must
-   * not be forgotten.
+   * Runs a task that completes an application's future on the callback executor. If the executor
+   * rejects the task, it runs on the current thread so that the future always completes.
    */
-  void callBack(Runnable task) {
+  void runCallback(Runnable task) {
     try {
       callbacks.execute(task);
-    } catch (Throwable refused) {
+    } catch (Throwable e) {
       task.run();
     }
   }
 
-  boolean here() {
+  boolean inEventLoop() {
     return loop.inEventLoop();
   }
 
-  /** Runs it here if this is the loop's thread, else later there. */
+  /** Runs the task immediately if called on the event loop, and queues it otherwise. */
   void run(Runnable task) {
-    if (here()) {
+    if (inEventLoop()) {
       task.run();
     } else {
-      later(task);
+      tryExecute(task);
     }
   }
 
-  /** Runs it after what the loop has to do already; false when the loop has ended. */
-  boolean later(Runnable task) {
+  /** Queues the task on the event loop. Returns false if the event loop has shut down. */
+  boolean tryExecute(Runnable task) {
     try {
-      loop.execute(() -> guarded(task));
+      loop.execute(() -> runGuarded(task));
       return true;
-    } catch (RejectedExecutionException ended) {
+    } catch (RejectedExecutionException e) {
       return false;
     }
   }
 
-  /** Only from the loop's thread. */
+  /** Runs the task after a delay. Must be called on the event loop. */
   Future<?> schedule(Runnable task, long nanos) {
-    return loop.schedule(() -> guarded(task), Math.max(0, nanos), TimeUnit.NANOSECONDS);
+    return loop.schedule(() -> runGuarded(task), Math.max(0, nanos), TimeUnit.NANOSECONDS);
   }
 
   /**
-   * The top of the thread: whatever goes wrong in one task must not end the others; their deadlines
-   * still end the calls.
+   * Runs a task and logs any exception, so that one failing task does not affect the others. The
+   * affected calls still complete at their deadlines.
    */
-  private static void guarded(Runnable task) {
+  private static void runGuarded(Runnable task) {
     try {
       task.run();
-    } catch (RuntimeException | AssertionError bug) {
-      log.error("a bug in the client; please report it", bug);
+    } catch (RuntimeException | AssertionError e) {
+      log.error("internal error in the client; please report this bug", e);
     }
   }
 
   /**
-   * Ends the threads once {@code quiet}, or after a second. Callbacks that are queued still run.
-   * What connects when this begins is given up, but not at once, and until then it needs the loop
-   * and the resolution of names. Only from the loop's thread.
+   * Stops the threads once {@code canStop} returns true, or after one second. Queued callbacks
+   * still run. The delay is needed because aborting a connection attempt is asynchronous and still
+   * uses the event loop and the DNS executor. Must be called on the event loop.
    */
-  void close(BooleanSupplier quiet) {
-    close(quiet, System.nanoTime() + TimeUnit.SECONDS.toNanos(1));
+  void close(BooleanSupplier canStop) {
+    close(canStop, System.nanoTime() + TimeUnit.SECONDS.toNanos(1));
   }
 
-  private void close(BooleanSupplier quiet, long latest) {
-    if (!quiet.getAsBoolean() && System.nanoTime() - latest < 0) {
-      var unused = schedule(() -> close(quiet, latest), TimeUnit.MILLISECONDS.toNanos(5));
+  private void close(BooleanSupplier canStop, long deadline) {
+    if (!canStop.getAsBoolean() && System.nanoTime() - deadline < 0) {
+      var unused = schedule(() -> close(canStop, deadline), TimeUnit.MILLISECONDS.toNanos(5));
       return;
     }
-    names.shutdown();
+    dnsExecutor.shutdown();
     var unused = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-    ownCallbacks.shutdown();
+    defaultCallbacks.shutdown();
   }
 }

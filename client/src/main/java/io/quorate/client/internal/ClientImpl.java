@@ -24,86 +24,90 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Wires the parts together. Made by {@link io.quorate.client.QuorateClientBuilder} only. */
+/**
+ * Implements {@link QuorateClient} by wiring the internal components together. Created only by
+ * {@link io.quorate.client.QuorateClientBuilder}. Thread-safe.
+ */
 public final class ClientImpl implements QuorateClient {
   /**
-   * How long closing waits for the session to be closed on the server too; otherwise it expires
-   * there.
+   * How long {@link #close} waits for the server to close the session. A session that is not closed
+   * in time expires on the server.
    */
-  private static final Duration FAREWELL = Duration.ofMillis(250);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(250);
 
-  private static final Bytes ANY_KEY = Bytes.utf8("ready");
+  private static final Bytes PROBE_KEY = Bytes.utf8("ready");
 
   private final @Nullable HistoryLog log;
-  private final ClientContext core;
+  private final ClientContext context;
   private final KvCalls kvCalls;
-  private final CallOptions view;
+  private final CallOptions callOptions;
   private final UnaryCalls unary;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   public ClientImpl(
       ClientSettings settings, @Nullable Executor callbacks, @Nullable HistoryRecording recording) {
-    // First, because it may fail, and then no thread has been started.
+    // Open the history file first, so that no thread has been started if it fails.
     log = recording == null ? null : new HistoryLog(recording, settings);
-    core = new ClientContext(settings, callbacks);
-    kvCalls = log == null ? new KvCalls(core) : new RecordedKvCalls(core, log);
-    view = CallOptions.of(settings);
-    unary = new UnaryCalls(core);
+    context = new ClientContext(settings, callbacks);
+    kvCalls = log == null ? new KvCalls(context) : new RecordedKvCalls(context, log);
+    callOptions = CallOptions.of(settings);
+    unary = new UnaryCalls(context);
   }
 
   @Override
   public Kv kv() {
-    return new KvImpl(core, kvCalls, view);
+    return new KvImpl(context, kvCalls, callOptions);
   }
 
   @Override
   public DocumentCollection collection(String name) {
-    return new CollectionImpl(core, new DocumentCalls(kvCalls, name), view);
+    return new CollectionImpl(context, new DocumentCalls(kvCalls, name), callOptions);
   }
 
   @Override
   public List<CollectionInfo> collections() {
-    return core.block(view.timeout(), 0, scope -> DocumentCalls.list(kvCalls, view, scope));
+    return context.block(
+        callOptions.timeout(), 0, scope -> DocumentCalls.list(kvCalls, callOptions, scope));
   }
 
   @Override
   public Leases leases() {
-    return new LeasesImpl(core, new LeaseCalls(kvCalls), view);
+    return new LeasesImpl(context, new LeaseCalls(kvCalls), callOptions);
   }
 
   @Override
   public Admin admin() {
-    return new AdminImpl(unary, core.settings.timeout(), core.settings.clientName());
+    return new AdminImpl(unary, context.settings.timeout(), context.settings.clientName());
   }
 
   @Override
   public Replication replication() {
-    var kv = new KvImpl(core, kvCalls, view.with(Consistency.LINEARIZABLE));
-    return new ReplicationImpl(unary, kv, core.settings.timeout());
+    var kv = new KvImpl(context, kvCalls, callOptions.with(Consistency.LINEARIZABLE));
+    return new ReplicationImpl(unary, kv, context.settings.timeout());
   }
 
   @Override
   public void awaitReady(Duration timeout) {
     var unused =
         kv().withConsistency(Consistency.LINEARIZABLE)
-            .withPreference(ReadPreference.PRIMARY)
+            .withReadPreference(ReadPreference.PRIMARY)
             .withTimeout(timeout)
-            .get(ANY_KEY);
+            .get(PROBE_KEY);
   }
 
   @Override
   public OperationOutcome resolve(OperationId operation) {
-    return core.block(view.timeout(), 0, scope -> kvCalls.resolve(operation, scope));
+    return context.block(callOptions.timeout(), 0, scope -> kvCalls.resolve(operation, scope));
   }
 
   @Override
   public CompletableFuture<OperationOutcome> resolveAsync(OperationId operation) {
-    return core.async(view.timeout(), 0, scope -> kvCalls.resolve(operation, scope));
+    return context.async(callOptions.timeout(), 0, scope -> kvCalls.resolve(operation, scope));
   }
 
   @Override
   public Topology topology() {
-    return core.calls.members().topology();
+    return context.calls.members().topology();
   }
 
   @Override
@@ -111,41 +115,42 @@ public final class ClientImpl implements QuorateClient {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
-    var farewell = new CountDownLatch(1);
-    var asked = core.loop.later(() -> closeSession(farewell));
-    await(asked ? farewell : new CountDownLatch(0), FAREWELL);
-    var ended = new CountDownLatch(1);
-    if (core.loop.later(
+    var sessionClosed = new CountDownLatch(1);
+    var submitted = context.loop.tryExecute(() -> closeSession(sessionClosed));
+    await(submitted ? sessionClosed : new CountDownLatch(0), CLOSE_TIMEOUT);
+    var stopped = new CountDownLatch(1);
+    if (context.loop.tryExecute(
         () -> {
           try {
-            core.calls.close();
+            context.calls.close();
           } finally {
-            core.loop.close(core.channels::isQuiet);
-            ended.countDown();
+            context.loop.close(context.channels::allTerminated);
+            stopped.countDown();
           }
         })) {
-      await(ended, FAREWELL);
+      await(stopped, CLOSE_TIMEOUT);
     }
-    // Now a renewal that begins finds the client closed; the others wait for timers that are gone.
-    core.keepers.forEach(LeaseRenewer::close);
+    // New renewals now fail because the client is closed. Existing renewers must be closed
+    // explicitly, since their timers will never fire.
+    context.renewers.forEach(LeaseRenewer::close);
     if (log != null) {
       log.close();
     }
   }
 
   private void closeSession(CountDownLatch done) {
-    var closing = core.calls.sessions().close(FAREWELL.toNanos());
+    var closing = context.calls.sessions().close(CLOSE_TIMEOUT.toNanos());
     if (closing == null) {
       done.countDown();
     } else {
-      var unused = closing.whenComplete((answer, failure) -> done.countDown());
+      var unused = closing.whenComplete((response, failure) -> done.countDown());
     }
   }
 
-  /** An interrupt only shortens the farewell. */
-  private static void await(CountDownLatch latch, Duration patience) {
+  /** Waits for the latch. An interrupt only cuts the wait short. */
+  private static void await(CountDownLatch latch, Duration timeout) {
     try {
-      var unused = latch.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+      var unused = latch.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }

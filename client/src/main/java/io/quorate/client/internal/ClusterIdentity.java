@@ -15,8 +15,9 @@ import io.quorate.proto.v1.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster that this client belongs to: that of the node which answered first, in the latest
- * epoch that any node has told. Each call says so (group.proto), and other nodes refuse it.
+ * Tracks which cluster this client is bound to: the cluster of the first node that responded, at
+ * the highest epoch that any node has reported. Every gRPC call carries this identity in a header
+ * (see group.proto), so that nodes of other clusters reject the call.
  */
 final class ClusterIdentity implements ClientInterceptor {
   private static final Metadata.Key<byte[]> HEADER =
@@ -25,41 +26,48 @@ final class ClusterIdentity implements ClientInterceptor {
   private volatile @Nullable GroupIdentity group;
 
   /**
-   * What is wrong with the node that answered with these headers; null = it is of this cluster and
-   * epoch, or so old that it does not say. Only on the loop.
+   * Checks a node's response headers. Returns an error if the node belongs to another cluster or an
+   * older epoch. Returns null if the node matches, or runs a version too old to send its identity.
+   * Must be called on the event loop.
    */
-  @Nullable Error refusal(Metadata headers) {
+  @Nullable Error rejection(Metadata headers) {
     var found = parse(headers.get(HEADER));
-    var own = group;
+    var current = group;
     if (found == null) {
       return null;
     }
-    // When it is asked again it says this itself, and more.
-    if (own != null && !own.getGroupId().equals(found.getGroupId())) {
-      return refusal(ErrorCode.WRONG_CLUSTER, "another cluster than the one that answered first");
+    // On the next connection attempt, the node itself rejects the client with a more detailed
+    // error.
+    if (current != null && !current.getGroupId().equals(found.getGroupId())) {
+      return rejection(
+          ErrorCode.WRONG_CLUSTER,
+          "the node belongs to a different cluster than the one this client first connected to");
     }
-    if (own != null && own.getEpoch() > found.getEpoch()) {
-      return refusal(ErrorCode.EPOCH_CHANGED, "still in an epoch that is over");
+    if (current != null && current.getEpoch() > found.getEpoch()) {
+      return rejection(ErrorCode.EPOCH_CHANGED, "the node is still in an outdated epoch");
     }
     group = found;
     return null;
   }
 
-  /** A node has told of this epoch. Only on the loop. */
-  void goneOn(long epoch) {
-    var own = group;
-    if (own != null && own.getEpoch() < epoch) {
-      group = own.toBuilder().setEpoch(epoch).build();
+  /**
+   * Advances to an epoch that a node has reported, if it is newer. Must be called on the event
+   * loop.
+   */
+  void advanceEpoch(long epoch) {
+    var current = group;
+    if (current != null && current.getEpoch() < epoch) {
+      group = current.toBuilder().setEpoch(epoch).build();
     }
   }
 
-  /** From 1; 0 = not known. */
+  /** Returns the highest known epoch, or 0 if none is known yet. Epochs start at 1. */
   long epoch() {
-    var own = group;
-    return own == null ? 0 : own.getEpoch();
+    var current = group;
+    return current == null ? 0 : current.getEpoch();
   }
 
-  private static Error refusal(ErrorCode code, String message) {
+  private static Error rejection(ErrorCode code, String message) {
     return Error.newBuilder()
         .setCode(code)
         .setOutcome(Outcome.NOT_APPLIED)
@@ -70,7 +78,7 @@ final class ClusterIdentity implements ClientInterceptor {
   private static @Nullable GroupIdentity parse(byte @Nullable [] header) {
     try {
       return header == null ? null : GroupIdentity.parseFrom(header);
-    } catch (InvalidProtocolBufferException damaged) {
+    } catch (InvalidProtocolBufferException e) {
       return null;
     }
   }
@@ -81,9 +89,9 @@ final class ClusterIdentity implements ClientInterceptor {
     return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
       @Override
       public void start(Listener<A> listener, Metadata headers) {
-        var own = group;
-        if (own != null) {
-          headers.put(HEADER, own.toByteArray());
+        var current = group;
+        if (current != null) {
+          headers.put(HEADER, current.toByteArray());
         }
         super.start(listener, headers);
       }

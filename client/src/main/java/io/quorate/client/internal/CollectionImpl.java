@@ -25,12 +25,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** {@link DocumentCalls} for users who wait. */
-record CollectionImpl(ClientContext core, DocumentCalls calls, CallOptions view)
+/** Implements the blocking collection API on top of {@link DocumentCalls}. Thread-safe. */
+record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions callOptions)
     implements DocumentCollection {
 
-  private DocumentCollection with(CallOptions changed) {
-    return new CollectionImpl(core, calls, changed);
+  private DocumentCollection with(CallOptions newOptions) {
+    return new CollectionImpl(context, calls, newOptions);
   }
 
   @Override
@@ -40,82 +40,83 @@ record CollectionImpl(ClientContext core, DocumentCalls calls, CallOptions view)
 
   @Override
   public AsyncDocumentCollection async() {
-    return new AsyncCollectionImpl(core, calls, view);
+    return new AsyncCollectionImpl(context, calls, callOptions);
   }
 
   @Override
   public DocumentCollection withConsistency(Consistency consistency) {
-    return with(view.with(consistency));
+    return with(callOptions.with(consistency));
   }
 
   @Override
   public DocumentCollection withToken(ConsistencyToken token) {
-    return with(view.seeing(token));
+    return with(callOptions.withToken(token));
   }
 
   @Override
-  public DocumentCollection withPreference(ReadPreference preference) {
-    return with(view.with(preference));
+  public DocumentCollection withReadPreference(ReadPreference preference) {
+    return with(callOptions.with(preference));
   }
 
   @Override
-  public DocumentCollection withConcern(WriteConcern concern) {
-    return with(view.with(concern));
+  public DocumentCollection withWriteConcern(WriteConcern concern) {
+    return with(callOptions.with(concern));
   }
 
   @Override
   public DocumentCollection withTimeout(Duration timeout) {
-    return with(view.with(timeout));
+    return with(callOptions.with(timeout));
   }
 
   private <T> T run(long bytes, Function<CallScope, CompletableFuture<T>> body) {
-    return core.block(view.timeout(), bytes, body);
+    return context.block(callOptions.timeout(), bytes, body);
   }
 
   @Override
   public CollectionInfo create(CollectionOptions options) {
-    return run(0, scope -> calls.create(view, options, scope));
+    return run(0, scope -> calls.create(callOptions, options, scope));
   }
 
   @Override
   public CollectionInfo createIfAbsent(CollectionOptions options) {
-    return run(0, scope -> calls.createIfAbsent(view, options, scope));
+    return run(0, scope -> calls.createIfAbsent(callOptions, options, scope));
   }
 
   @Override
   public Optional<CollectionInfo> describe() {
-    return run(0, scope -> calls.describe(view, scope));
+    return run(0, scope -> calls.describe(callOptions, scope));
   }
 
   @Override
   public CollectionInfo drop() {
-    return run(0, scope -> calls.drop(view, scope));
+    return run(0, scope -> calls.drop(callOptions, scope));
   }
 
   @Override
   public DocumentPage getAll(List<String> ids) {
     return Batches.page(
-        Batches.gets(ids).send(batch -> run(0, scope -> calls.get(view, batch, scope))));
+        Batches.gets(ids).send(batch -> run(0, scope -> calls.get(callOptions, batch, scope))));
   }
 
   @Override
   public Optional<Document> get(String id) {
-    return run(0, scope -> calls.get(view, List.of(id), scope).thenApply(DocumentPage::first));
+    return run(
+        0, scope -> calls.get(callOptions, List.of(id), scope).thenApply(DocumentPage::first));
   }
 
   @Override
   public DeleteDocumentsResult delete(List<String> ids) {
-    return run(0, scope -> calls.delete(view, ids, scope));
+    return run(0, scope -> calls.delete(callOptions, ids, scope));
   }
 
   @Override
   public DeleteDocumentsResult deleteWhere(Filter filter) {
-    return run(0, scope -> calls.delete(view, filter, scope));
+    return run(0, scope -> calls.delete(callOptions, filter, scope));
   }
 
   @Override
   public DocumentPage query(DocumentQuery query) {
-    return run(0, scope -> calls.query(view, query, scope));
+    return run(0, scope -> calls.query(callOptions, query, scope));
   }
 
   @Override
@@ -132,12 +133,12 @@ record CollectionImpl(ClientContext core, DocumentCalls calls, CallOptions view)
   public SearchResult search(float[] vector, String text, SearchOptions options) {
     return run(
         4L * vector.length + text.length(),
-        scope -> calls.search(view, vector, text, options, scope));
+        scope -> calls.search(callOptions, vector, text, options, scope));
   }
 
   private WriteDocumentsResult put(List<Document> documents, Precondition precondition) {
     PutDocuments put = DocumentCodec.put(calls.name(), documents);
-    return run(put.getSerializedSize(), scope -> calls.put(view, put, precondition, scope));
+    return run(put.getSerializedSize(), scope -> calls.put(callOptions, put, precondition, scope));
   }
 
   @Override
@@ -157,7 +158,7 @@ record CollectionImpl(ClientContext core, DocumentCalls calls, CallOptions view)
 
   @Override
   public WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove) {
-    return run(0, scope -> calls.updateMetadata(view, id, set, remove, scope));
+    return run(0, scope -> calls.updateMetadata(callOptions, id, set, remove, scope));
   }
 
   @Override

@@ -20,72 +20,88 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /*
- * Requests queue here and are written as one frame whenever the stream is free: alone when idle, hundreds at once under load
- * ({@link BatchPolicy}). Nothing is handed to gRPC before the node has sent its first frame: from the moment of handing over nobody can
- * tell whether the node got it, and a node that is stopped or stuck accepts connections but says nothing.
+ * Requests are queued and written as one frame whenever the stream is writable. A frame holds a
+ * single request when the client is idle, and hundreds under load (see BatchPolicy).
+ *
+ * No request is passed to gRPC until the node has sent its first frame. A paused or hung node
+ * still accepts connections, and once gRPC has a request, the client can no longer tell whether
+ * the node received it.
  */
 /**
- * One connection to one node and the stream on it. It lives once: when it breaks the node makes
- * another. Only touched by the loop.
+ * A connection to one node, with the gRPC stream that carries reads and writes. A broken connection
+ * is replaced rather than reused. Confined to the event loop.
  */
 final class Connection extends ClientCall.Listener<ServerFrame> {
   private static final int FRAME_REQUESTS = 512;
   private static final int FRAME_BYTES = 1 << 20;
   private static final int WINDOW_FRAMES = 16;
 
-  /** A former primary must not answer any more. */
-  static final String IN_A_FORMER_EPOCH = "in an epoch that is over";
+  /**
+   * The reason for closing a connection to a node in an older epoch. Responses from a former
+   * primary must not be accepted.
+   */
+  static final String OUTDATED_EPOCH = "the node is in an outdated epoch";
 
-  /** How long a caller may take to begin a call on a link that it was given. */
+  /**
+   * How long a connection counts as busy after being handed to a caller, which gives the caller
+   * time to start its unary call.
+   */
   private static final long HAND_OUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Hears what happens on links. */
+  /** Receives connection events on the event loop. */
   interface Events {
-    void onUp(Connection link);
+    void onUp(Connection connection);
 
-    void onTopology(Connection link, Topology topology);
+    void onTopology(Connection connection, Topology topology);
 
     void onReply(Attempt attempt, Reply reply);
 
-    /** {@code pending}: all attempts that were not answered, sent or not. */
-    void onDown(Connection link, String why, List<Attempt> pending);
+    /**
+     * Called when the connection has closed. {@code pending} holds every attempt without a
+     * response, whether or not it was sent.
+     */
+    void onDown(Connection connection, String reason, List<Attempt> pending);
   }
 
   private final Endpoint node;
   private final ClientEventLoop loop;
   private final Events events;
-  private final ClusterIdentity group;
+  private final ClusterIdentity identity;
   private final ManagedChannel channel;
-  private final CallsInFlight besideInFlight = new CallsInFlight();
-  private final Channel beside;
+  private final CallsInFlight unaryCallsInFlight = new CallsInFlight();
+  private final Channel unaryChannel;
   private final ClientCall<ClientFrame, ServerFrame> stream;
   private final ArrayDeque<Attempt> queue = new ArrayDeque<>();
   private final Map<Long, Attempt> sent = new LinkedHashMap<>();
   private long lastId;
-  private boolean up;
+  private boolean established;
   private boolean closed;
-  private boolean flushing;
+  private boolean flushQueued;
 
-  /** The queue waits for company, and is looked at again. */
-  private boolean waiting;
+  /** Whether a delayed flush is scheduled so that more requests can join the frame. */
+  private boolean flushDelayed;
 
-  /** The queue has a read. */
-  private boolean reading;
+  /** Whether the queue contains a read. */
+  private boolean hasQueuedRead;
 
   private long epoch;
   private long lastFrame = System.nanoTime();
-  private long received;
-  private long handedOut = System.nanoTime() - HAND_OUT_NANOS;
+  private long lastReceivedNanos;
+  private long handedOutNanos = System.nanoTime() - HAND_OUT_NANOS;
 
-  /** {@code patienceMs}: for the connection to come up. */
+  /** Creates a connection that has {@code connectTimeoutMs} milliseconds to become usable. */
   Connection(
-      Endpoint node, ClientEventLoop loop, Channels channels, long patienceMs, Events events) {
+      Endpoint node,
+      ClientEventLoop loop,
+      Channels channels,
+      long connectTimeoutMs,
+      Events events) {
     this.node = node;
     this.loop = loop;
     this.events = events;
-    group = channels.group;
-    channel = channels.open(node.address(), patienceMs);
-    beside = ClientInterceptors.intercept(channel, besideInFlight);
+    identity = channels.identity;
+    channel = channels.open(node.address(), connectTimeoutMs);
+    unaryChannel = ClientInterceptors.intercept(channel, unaryCallsInFlight);
     stream = channel.newCall(KvGrpc.getStreamMethod(), CallOptions.DEFAULT);
   }
 
@@ -98,59 +114,61 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     return node;
   }
 
-  /** In which the node is, as it said last. */
+  /** Returns the epoch that the node last reported. */
   long epoch() {
     return epoch;
   }
 
-  /** For calls beside the stream. */
+  /** Returns the channel for unary calls, which do not use the stream. */
   Channel channel() {
-    return beside;
+    return unaryChannel;
   }
 
   boolean isUp() {
-    return up && !closed;
+    return established && !closed;
   }
 
-  /** A caller is about to begin a call beside the stream. */
+  /** Records that a caller is about to start a unary call on this connection. */
   void handOut() {
-    handedOut = System.nanoTime();
+    handedOutNanos = System.nanoTime();
   }
 
-  /** Nothing waits for an answer, on the stream or beside it, or is about to be asked. */
+  /** Returns whether no stream request or unary call is queued, in flight, or about to start. */
   boolean isIdle() {
     return queue.isEmpty()
         && sent.isEmpty()
-        && besideInFlight.isNone()
-        && System.nanoTime() - handedOut > HAND_OUT_NANOS;
+        && unaryCallsInFlight.isEmpty()
+        && System.nanoTime() - handedOutNanos > HAND_OUT_NANOS;
   }
 
-  /** When the node was last heard, by {@link System#nanoTime}. */
-  long received() {
-    return received;
+  /** Returns the {@link System#nanoTime} at which the last frame was received from the node. */
+  long lastReceivedNanos() {
+    return lastReceivedNanos;
   }
 
   void send(Attempt attempt) {
     queue.addLast(attempt);
-    reading |= !attempt.call.isWrite();
-    if (!flushing) {
-      flushing = true;
-      loop.later(this::flush);
+    hasQueuedRead |= !attempt.call.isWrite();
+    if (!flushQueued) {
+      flushQueued = true;
+      loop.tryExecute(this::flush);
     }
   }
 
   /**
-   * The call has ended otherwise: an answer is not awaited any more, and if it was not sent it
-   * never will be.
+   * Abandons an attempt whose call has completed. Its response will be ignored, and if it is still
+   * queued it will never be sent.
    */
-  void forget(Attempt attempt) {
-    attempt.forgotten = true;
+  void abandon(Attempt attempt) {
+    attempt.abandoned = true;
     if (attempt.isSent()) {
       sent.remove(attempt.id());
     }
   }
 
-  /** Asks for a sign of life; whatever comes back moves {@link #received}. */
+  /**
+   * Sends a liveness probe. Any frame that the node sends back updates {@link #lastReceivedNanos}.
+   */
   void ping() {
     if (isUp() && stream.isReady()) {
       stream.sendMessage(
@@ -159,24 +177,27 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   }
 
   private void flush() {
-    flushing = false;
-    var wait = queue.isEmpty() ? 0 : companyNanos();
+    flushQueued = false;
+    var wait = queue.isEmpty() ? 0 : batchDelayNanos();
     if (wait == 0) {
       drain();
-    } else if (!waiting) {
-      waiting = true;
-      var unused = loop.schedule(this::awake, wait);
+    } else if (!flushDelayed) {
+      flushDelayed = true;
+      var unused = loop.schedule(this::flushAfterDelay, wait);
     }
   }
 
-  private void awake() {
-    waiting = false;
+  private void flushAfterDelay() {
+    flushDelayed = false;
     flush();
   }
 
-  /** Reads may be quick where writes are slow, and do not wait then. */
-  private long companyNanos() {
-    var roundTrip = reading ? node.reads : node.roundTrip;
+  /**
+   * Returns how long to delay the next frame for batching. If a read is queued, the delay is based
+   * on read latency, so that fast reads are not held up because writes are slow.
+   */
+  private long batchDelayNanos() {
+    var roundTrip = hasQueuedRead ? node.readRoundTrip : node.roundTrip;
     return BatchPolicy.waitNanos(
         queue.size(), sent.size(), roundTrip.smoothed(), System.nanoTime() - lastFrame);
   }
@@ -189,7 +210,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
         lastFrame = System.nanoTime();
       }
     }
-    reading &= !queue.isEmpty();
+    hasQueuedRead &= !queue.isEmpty();
   }
 
   private ClientFrame nextFrame() {
@@ -199,12 +220,12 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     for (var attempt = queue.peekFirst();
         attempt != null && frame.getRequestsCount() < FRAME_REQUESTS;
         attempt = queue.peekFirst()) {
-      if (!attempt.forgotten) {
+      if (!attempt.abandoned) {
         bytes += RequestEncoder.size(attempt.call.request);
         if (bytes > FRAME_BYTES && frame.getRequestsCount() > 0) {
           break;
         }
-        attempt.send(++lastId, now);
+        attempt.markSent(++lastId, now);
         sent.put(lastId, attempt);
         frame.addRequests(RequestEncoder.request(attempt, now));
       }
@@ -218,16 +239,19 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     loop.run(this::flush);
   }
 
-  /** Comes before the first frame, so nothing is taken from a node, or sent to it, before this. */
+  /**
+   * Verifies the node's cluster and epoch. Headers arrive before the first frame, so no request or
+   * response is exchanged before this check.
+   */
   @Override
   public void onHeaders(Metadata headers) {
     loop.run(
         () -> {
-          var stranger = group.refusal(headers);
-          node.refusal = stranger;
-          epoch = group.epoch();
-          if (stranger != null) {
-            close(Failures.text(stranger));
+          var rejection = identity.rejection(headers);
+          node.rejection = rejection;
+          epoch = identity.epoch();
+          if (rejection != null) {
+            close(Failures.text(rejection));
           }
         });
   }
@@ -241,21 +265,21 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     if (closed) {
       return;
     }
-    received = System.nanoTime();
+    lastReceivedNanos = System.nanoTime();
     stream.request(1);
-    var first = !up;
-    up = true;
+    var first = !established;
+    established = true;
     if (frame.hasTopology()) {
       epoch = Math.max(epoch, frame.getTopology().getEpoch());
-      group.goneOn(epoch);
+      identity.advanceEpoch(epoch);
       events.onTopology(this, frame.getTopology());
     }
     if (first) {
       events.onUp(this);
     }
     for (var reply : frame.getRepliesList()) {
-      if (reply.hasWrite() && reply.getWrite().getToken().getEpoch() < group.epoch()) {
-        close(IN_A_FORMER_EPOCH); // the write may be lost: it is sent to the new primary
+      if (reply.hasWrite() && reply.getWrite().getToken().getEpoch() < identity.epoch()) {
+        close(OUTDATED_EPOCH); // may be lost; resend to the new primary
         return;
       }
       var attempt = sent.remove(reply.getId());
@@ -263,8 +287,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
         events.onReply(attempt, reply);
       }
     }
-    if (waiting) {
-      flush(); // less is unanswered
+    if (flushDelayed) {
+      flush(); // fewer requests are in flight now
     }
   }
 
@@ -273,24 +297,24 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     loop.run(
         () -> {
           if (!closed) {
-            node.refusal = Failures.error(trailers);
+            node.rejection = Failures.error(trailers);
           }
           close(Failures.text(status, trailers));
         });
   }
 
-  /** Ends the connection; what was pending is handed to {@link Events#onDown}. */
-  void close(String why) {
+  /** Closes the connection and passes the pending attempts to {@link Events#onDown}. */
+  void close(String reason) {
     if (closed) {
       return;
     }
     closed = true;
-    stream.cancel(why, null);
+    stream.cancel(reason, null);
     var unused = channel.shutdownNow();
     var pending = new ArrayList<>(sent.values());
-    queue.stream().filter(attempt -> !attempt.forgotten).forEach(pending::add);
+    queue.stream().filter(attempt -> !attempt.abandoned).forEach(pending::add);
     sent.clear();
     queue.clear();
-    events.onDown(this, why, pending);
+    events.onDown(this, reason, pending);
   }
 }

@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** From the protocol's types to this client's. */
+/** Converts protobuf messages to the client's API types. */
 final class Decode {
   private Decode() {}
 
@@ -52,17 +52,17 @@ final class Decode {
     return result.getFound() ? Optional.of(keyValue(result.getKv())) : Optional.empty();
   }
 
-  static ResponseHeader evidence(io.quorate.proto.v1.Evidence evidence) {
+  static ResponseHeader header(io.quorate.proto.v1.Evidence header) {
     return new ResponseHeader(
-        evidence.getNode(),
-        evidence.getRole(),
-        evidence.getEpoch(),
-        evidence.getTerm(),
-        evidence.getAppliedIndex(),
-        evidence.getReadIndex(),
-        evidence.getMethod(),
-        evidence.getStalenessMs(),
-        token(evidence.getToken()));
+        header.getNode(),
+        header.getRole(),
+        header.getEpoch(),
+        header.getTerm(),
+        header.getAppliedIndex(),
+        header.getReadIndex(),
+        header.getMethod(),
+        header.getStalenessMs(),
+        token(header.getToken()));
   }
 
   static WriteInfo writeInfo(WriteReply reply, OperationId operation) {
@@ -88,7 +88,10 @@ final class Decode {
     return new WriteConcern(kind, members, concern.getApplied());
   }
 
-  /** Of an operation that was carried out; a rejection is told as an exception before. */
+  /**
+   * Converts the result of an applied operation. Rejections are turned into exceptions before this
+   * point.
+   */
   static OpResult result(OperationResult result) {
     return switch (result.getKindCase()) {
       case PUT -> {
@@ -118,7 +121,7 @@ final class Decode {
       case GET -> new OpResult.Get(found(result.getGet()));
       case LEASE -> {
         var lease = result.getLease();
-        // It may have been granted long ago.
+        // Drop the recorded remaining time, because the lease may have been granted long ago.
         var recorded = lease(lease.toBuilder().clearRemainingMs().build(), System.nanoTime());
         yield new OpResult.LeaseChange(recorded, lease.getKeysDeleted(), lease.getMore());
       }

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/** What a cluster's status says of replication: who leads is the primary, all others replicas. */
+/**
+ * Derives replication status and statistics from a cluster status. The leader is reported as the
+ * primary, and the other data nodes as replicas.
+ */
 record DecodeReplication(ClusterStatus cluster) {
   ReplicationStatus status() {
     var primary = primary();
@@ -25,24 +28,26 @@ record DecodeReplication(ClusterStatus cluster) {
         connected(),
         primary.map(NodeStatus::getOperations).orElse(-1L),
         logSize(),
-        most(node -> lag(node).timeMs().orElse(-1)));
+        maxOverReplicas(node -> lag(node).timeMs().orElse(-1)));
   }
 
   ReplicationStats stats() {
     var primary = primary();
     return new ReplicationStats(
-        others().mapToLong(NodeStatus::getLogBytesSent).sum(),
-        others().mapToLong(node -> node.getLogBytesReceived() + node.getBytesReceived()).sum(),
+        replicaNodes().mapToLong(NodeStatus::getLogBytesSent).sum(),
+        replicaNodes()
+            .mapToLong(node -> node.getLogBytesReceived() + node.getBytesReceived())
+            .sum(),
         primary.map(NodeStatus::getTimeMs).filter(ms -> ms > 0).map(Instant::ofEpochMilli),
-        most(node -> lag(node).operations().orElse(-1)),
-        most(node -> node.hasCheckpointBytes() ? node.getCheckpointBytes() : -1),
+        maxOverReplicas(node -> lag(node).operations().orElse(-1)),
+        maxOverReplicas(node -> node.hasCheckpointBytes() ? node.getCheckpointBytes() : -1),
         connected(),
         primary.map(NodeStatus::getOperations).orElse(-1L),
         logSize());
   }
 
   List<Replica> replicas() {
-    return others().map(DecodeReplication::replica).toList();
+    return replicaNodes().map(DecodeReplication::replica).toList();
   }
 
   private Optional<NodeStatus> primary() {
@@ -51,25 +56,29 @@ record DecodeReplication(ClusterStatus cluster) {
         .findFirst();
   }
 
-  private Stream<NodeStatus> others() {
+  private Stream<NodeStatus> replicaNodes() {
     return cluster.getNodesList().stream()
         .filter(node -> !node.getId().equals(cluster.getLeader()))
         .filter(node -> !node.getId().equals(cluster.getReplication().getPrimary()))
-        .filter(node -> !node.getRole().equals("witness")); // which has no data
+        .filter(node -> !node.getRole().equals("witness")); // witnesses store no data
   }
 
   private int connected() {
     if (cluster.getLeader().isEmpty()) return 0;
-    return (int) others().map(DecodeReplication::state).filter(ReplicaState::isConnected).count();
+    return (int)
+        replicaNodes().map(DecodeReplication::state).filter(ReplicaState::isConnected).count();
   }
 
-  /** A node of an older version says nothing. */
+  /**
+   * Returns the primary's replication log size, or -1 if it is unknown. Older servers do not report
+   * it.
+   */
   private long logSize() {
     return primary().map(NodeStatus::getReplicationLogSize).filter(size -> size > 0).orElse(-1L);
   }
 
-  private long most(ToLongFunction<NodeStatus> figure) {
-    return others().mapToLong(figure).max().orElse(-1);
+  private long maxOverReplicas(ToLongFunction<NodeStatus> metric) {
+    return replicaNodes().mapToLong(metric).max().orElse(-1);
   }
 
   private static Replica replica(NodeStatus node) {

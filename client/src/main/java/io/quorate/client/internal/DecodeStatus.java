@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Status messages as this client's records. */
+/** Converts protobuf status messages to the client's API records. */
 final class DecodeStatus {
   private DecodeStatus() {}
 
@@ -129,10 +129,10 @@ final class DecodeStatus {
             .toList());
   }
 
-  private static ScrubReport.Result result(String word) {
-    return word.isEmpty()
+  private static ScrubReport.Result result(String name) {
+    return name.isEmpty()
         ? ScrubReport.Result.NONE
-        : ScrubReport.Result.valueOf(word.toUpperCase(Locale.ROOT));
+        : ScrubReport.Result.valueOf(name.toUpperCase(Locale.ROOT));
   }
 
   private static ScrubReport.Difference difference(io.quorate.proto.v1.Difference difference) {

@@ -9,13 +9,17 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Rejects delete filters that were built from empty input and therefore restrict nothing. The
- * server checks the same, but cannot tell an empty map from {@link Filter#all()}.
+ * Rejects delete filters that were built from an empty list or map and would therefore match every
+ * document. The server performs the same check, but cannot distinguish an empty map from {@link
+ * Filter#all()}.
  */
 final class DeleteFilters {
   private DeleteFilters() {}
 
-  /** Encodes the filter, or throws {@link IllegalArgumentException} if it is such a filter. */
+  /**
+   * Encodes a delete filter. Throws {@link IllegalArgumentException} if an empty list or map could
+   * make the filter match every document.
+   */
   static Fields encode(Filter filter) {
     Objects.requireNonNull(filter, "filter is null; use Filter.all() to delete all documents");
     var fields = DocumentCodec.fields(filter.json());
@@ -27,7 +31,10 @@ final class DeleteFilters {
     return fields;
   }
 
-  /** Returns whether the filter's empty parts force this result for every document. */
+  /**
+   * Returns whether empty lists or maps in the filter make it evaluate to {@code result} for every
+   * document.
+   */
   private static boolean isAlways(boolean result, Fields filter) {
     return matches(result, filter.getFieldsList(), clause -> isAlways(result, clause));
   }
@@ -53,7 +60,10 @@ final class DeleteFilters {
     return all ? parts.stream().allMatch(test) : parts.stream().anyMatch(test);
   }
 
-  /** An empty $all only tests whether the field exists, so it or its negation may match all. */
+  /**
+   * Returns whether the filter contains an empty {@code $all}. That only tests whether the field
+   * exists, so the clause or its negation may match every document.
+   */
   private static boolean hasEmptyAll(Fields filter) {
     return filter.getFieldsList().stream()
         .anyMatch(

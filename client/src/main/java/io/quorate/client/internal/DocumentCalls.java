@@ -44,65 +44,75 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The operations on a collection and its documents. The futures complete on the loop.
+ * Implements the operations on a collection and its documents. The returned futures complete on the
+ * event loop.
  *
- * @param name of the collection
+ * @param name the name of the collection
  */
 record DocumentCalls(KvCalls kv, String name) {
   private static final DeleteDocumentsResult NONE_DELETED =
       new DeleteDocumentsResult(0, Optional.empty());
 
   static CompletableFuture<List<CollectionInfo>> list(
-      KvCalls kv, CallOptions view, CallScope scope) {
-    return list(kv, view, "", new ArrayList<>(), scope);
+      KvCalls kv, CallOptions callOptions, CallScope scope) {
+    return list(kv, callOptions, "", new ArrayList<>(), scope);
   }
 
   private static CompletableFuture<List<CollectionInfo>> list(
-      KvCalls kv, CallOptions view, String from, List<CollectionInfo> found, CallScope scope) {
+      KvCalls kv,
+      CallOptions callOptions,
+      String from,
+      List<CollectionInfo> found,
+      CallScope scope) {
     var list = ListCollections.newBuilder().setFrom(from);
-    return kv.read(view, ReadRequest.newBuilder().setListCollections(list), scope)
+    return kv.read(callOptions, ReadRequest.newBuilder().setListCollections(list), scope)
         .thenCompose(
             reply -> {
               var page = reply.getCollections();
-              page.getCollectionsList().forEach(each -> found.add(DocumentCodec.collection(each)));
+              page.getCollectionsList()
+                  .forEach(collection -> found.add(DocumentCodec.collection(collection)));
               return page.getNext().isEmpty()
                   ? CompletableFuture.completedFuture(List.copyOf(found))
-                  : list(kv, view, page.getNext(), found, scope);
+                  : list(kv, callOptions, page.getNext(), found, scope);
             });
   }
 
   CompletableFuture<CollectionInfo> create(
-      CallOptions view, CollectionOptions options, CallScope scope) {
+      CallOptions callOptions, CollectionOptions options, CallScope scope) {
     var create =
         CreateCollection.newBuilder().setCollection(DocumentCodec.collection(name, options));
-    return change(view, Operation.newBuilder().setCreateCollection(create), scope);
+    return change(callOptions, Operation.newBuilder().setCreateCollection(create), scope);
   }
 
   CompletableFuture<CollectionInfo> createIfAbsent(
-      CallOptions view, CollectionOptions options, CallScope scope) {
-    return describe(view.with(Consistency.LINEARIZABLE), scope)
+      CallOptions callOptions, CollectionOptions options, CallScope scope) {
+    return describe(callOptions.with(Consistency.LINEARIZABLE), scope)
         .thenCompose(
             existing ->
                 existing.isPresent()
                     ? CompletableFuture.completedFuture(requireOptions(existing.get(), options))
                     : retryConflict(
-                        create(view, options, scope), () -> createIfAbsent(view, options, scope)));
+                        create(callOptions, options, scope),
+                        () -> createIfAbsent(callOptions, options, scope)));
   }
 
-  private CollectionInfo requireOptions(CollectionInfo existing, CollectionOptions wanted) {
+  private CollectionInfo requireOptions(CollectionInfo existing, CollectionOptions requested) {
     var found = existing.options();
-    if (found.dimension() == wanted.dimension()
-        && (found.dimension() == 0 || found.metric() == wanted.metric())
-        && Set.copyOf(found.indexes()).equals(Set.copyOf(wanted.indexes()))
-        && Set.copyOf(found.texts()).equals(Set.copyOf(wanted.texts()))) {
+    if (found.dimension() == requested.dimension()
+        && (found.dimension() == 0 || found.metric() == requested.metric())
+        && Set.copyOf(found.indexes()).equals(Set.copyOf(requested.indexes()))
+        && Set.copyOf(found.textFields()).equals(Set.copyOf(requested.textFields()))) {
       return existing;
     }
-    var message = "collection %s exists with %s, not %s".formatted(name, found, wanted);
+    var message = "collection %s exists with %s, not %s".formatted(name, found, requested);
     throw new PreconditionFailedException(
         ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0);
   }
 
-  /** A failed precondition wrote nothing, so retrying is safe. The deadline ends the retries. */
+  /**
+   * Retries a write whose precondition failed, until the deadline. This is safe because such a
+   * write has no effect.
+   */
   private static <T> CompletableFuture<T> retryConflict(
       CompletableFuture<T> write, Supplier<CompletableFuture<T>> retry) {
     return write.exceptionallyCompose(
@@ -112,23 +122,23 @@ record DocumentCalls(KvCalls kv, String name) {
                 : CompletableFuture.failedFuture(failure));
   }
 
-  CompletableFuture<CollectionInfo> drop(CallOptions view, CallScope scope) {
+  CompletableFuture<CollectionInfo> drop(CallOptions callOptions, CallScope scope) {
     var drop = DropCollection.newBuilder().setName(name);
-    return change(view, Operation.newBuilder().setDropCollection(drop), scope);
+    return change(callOptions, Operation.newBuilder().setDropCollection(drop), scope);
   }
 
   private CompletableFuture<CollectionInfo> change(
-      CallOptions view, Operation.Builder operation, CallScope scope) {
-    return kv.write(view, operation.build(), scope)
+      CallOptions callOptions, Operation.Builder operation, CallScope scope) {
+    return kv.write(callOptions, operation.build(), scope)
         .thenApply(
             written ->
                 DocumentCodec.collection(
                     written.reply().getResult().getCollection().getCollection()));
   }
 
-  CompletableFuture<Optional<CollectionInfo>> describe(CallOptions view, CallScope scope) {
+  CompletableFuture<Optional<CollectionInfo>> describe(CallOptions callOptions, CallScope scope) {
     var list = ListCollections.newBuilder().setName(name);
-    return kv.read(view, ReadRequest.newBuilder().setListCollections(list), scope)
+    return kv.read(callOptions, ReadRequest.newBuilder().setListCollections(list), scope)
         .thenApply(
             reply ->
                 reply.getCollections().getCollectionsList().stream()
@@ -137,9 +147,9 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   CompletableFuture<WriteDocumentsResult> put(
-      CallOptions view, PutDocuments documents, Precondition precondition, CallScope scope) {
+      CallOptions callOptions, PutDocuments documents, Precondition precondition, CallScope scope) {
     var put = documents.toBuilder().setPrecondition(Encode.precondition(precondition));
-    return kv.write(view, Operation.newBuilder().setPutDocuments(put).build(), scope)
+    return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
                 new WriteDocumentsResult(
@@ -147,7 +157,7 @@ record DocumentCalls(KvCalls kv, String name) {
                     written.info()));
   }
 
-  /** Returns the precondition of a replace. */
+  /** Returns the precondition for replacing a document: it must still have the given version. */
   static Precondition hasVersion(long version) {
     if (version < 1) { // On the wire, 0 means unconditional.
       throw new IllegalArgumentException(
@@ -158,23 +168,27 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   CompletableFuture<WriteDocumentsResult> updateMetadata(
-      CallOptions view, String id, Map<String, ?> set, List<String> remove, CallScope scope) {
+      CallOptions callOptions,
+      String id,
+      Map<String, ?> set,
+      List<String> remove,
+      CallScope scope) {
     var fields = io.quorate.client.Document.of(id, new float[0], set).metadata();
     for (var field : remove) {
       if (fields.containsKey(field)) {
         throw new IllegalArgumentException("field \"" + field + "\" is both set and removed");
       }
     }
-    return updateMetadata(view, id, DocumentCodec.fields(fields), Set.copyOf(remove), scope);
+    return updateMetadata(callOptions, id, DocumentCodec.fields(fields), Set.copyOf(remove), scope);
   }
 
   private CompletableFuture<WriteDocumentsResult> updateMetadata(
-      CallOptions view, String id, Fields set, Set<String> remove, CallScope scope) {
-    return read(view.with(Consistency.LINEARIZABLE), List.of(id), scope)
+      CallOptions callOptions, String id, Fields set, Set<String> remove, CallScope scope) {
+    return read(callOptions.with(Consistency.LINEARIZABLE), List.of(id), scope)
         .thenCompose(
             reply -> {
               if (reply.getDocuments().getDocumentsCount() == 0) {
-                var message = "there is no document " + id + " in " + name;
+                var message = "document " + id + " not found in collection " + name;
                 throw new NotFoundException(
                     ErrorDetails.of(ErrorCode.NOT_FOUND, Outcome.NOT_APPLIED, message));
               }
@@ -185,8 +199,8 @@ record DocumentCalls(KvCalls kv, String name) {
                       .addDocuments(merge(stored, set, remove));
               var unchanged = new Precondition(false, stored.getVersion(), stored.getCreateIndex());
               return retryConflict(
-                  put(view, put.build(), unchanged, scope),
-                  () -> updateMetadata(view, id, set, remove, scope));
+                  put(callOptions, put.build(), unchanged, scope),
+                  () -> updateMetadata(callOptions, id, set, remove, scope));
             });
   }
 
@@ -200,17 +214,18 @@ record DocumentCalls(KvCalls kv, String name) {
         .build();
   }
 
-  CompletableFuture<DocumentPage> get(CallOptions view, List<String> ids, CallScope scope) {
-    return read(view, ids, scope).thenApply(DocumentCalls::page);
+  CompletableFuture<DocumentPage> get(CallOptions callOptions, List<String> ids, CallScope scope) {
+    return read(callOptions, ids, scope).thenApply(DocumentCalls::page);
   }
 
-  private CompletableFuture<ReadReply> read(CallOptions view, List<String> ids, CallScope scope) {
+  private CompletableFuture<ReadReply> read(
+      CallOptions callOptions, List<String> ids, CallScope scope) {
     var get =
         GetDocuments.newBuilder()
             .setCollection(name)
             .addAllIds(DocumentCodec.ids(ids))
             .setVectors(true);
-    return kv.read(view, ReadRequest.newBuilder().setGetDocuments(get), scope);
+    return kv.read(callOptions, ReadRequest.newBuilder().setGetDocuments(get), scope);
   }
 
   private static DocumentPage page(ReadReply reply) {
@@ -221,25 +236,25 @@ record DocumentCalls(KvCalls kv, String name) {
         next.length == 0
             ? Optional.empty()
             : Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(next)),
-        Decode.evidence(reply.getEvidence()));
+        Decode.header(reply.getEvidence()));
   }
 
   CompletableFuture<DeleteDocumentsResult> delete(
-      CallOptions view, List<String> ids, CallScope scope) {
+      CallOptions callOptions, List<String> ids, CallScope scope) {
     var distinct = DocumentCodec.ids(ids).stream().distinct().toList();
     return distinct.isEmpty()
         ? CompletableFuture.completedFuture(NONE_DELETED)
-        : delete(view, distinct, Fields.getDefaultInstance(), NONE_DELETED, true, scope);
+        : delete(callOptions, distinct, Fields.getDefaultInstance(), NONE_DELETED, true, scope);
   }
 
   /**
    * Deletes the documents, in as many requests as the server's work limit requires.
    *
-   * @param before what the same call has deleted so far
-   * @param isLast whether the call ends with these IDs
+   * @param before the result accumulated by earlier requests of the same call
+   * @param isLast whether these are the last IDs that the call will delete
    */
   private CompletableFuture<DeleteDocumentsResult> delete(
-      CallOptions view,
+      CallOptions callOptions,
       List<String> ids,
       Fields filter,
       DeleteDocumentsResult before,
@@ -251,8 +266,8 @@ record DocumentCalls(KvCalls kv, String name) {
             .addAllIds(ids)
             .setFilter(filter)
             .setPartial(true);
-    return kv.write(view, Operation.newBuilder().setDeleteDocuments(delete).build(), scope)
-        .exceptionallyCompose(failure -> failed(before, failure, isLast))
+    return kv.write(callOptions, Operation.newBuilder().setDeleteDocuments(delete).build(), scope)
+        .exceptionallyCompose(failure -> chunkFailure(before, failure, isLast))
         .thenCompose(
             written -> {
               var chunk = written.reply().getResult().getDeleteDocuments();
@@ -263,31 +278,34 @@ record DocumentCalls(KvCalls kv, String name) {
               scope.restartTimeout();
               return rest.isEmpty()
                   ? CompletableFuture.completedFuture(total)
-                  : delete(view, rest, filter, total, isLast, scope);
+                  : delete(callOptions, rest, filter, total, isLast, scope);
             });
   }
 
-  /** Looks for them, and deletes those that match when it is their turn. */
+  /**
+   * Deletes the documents that match a filter. Queries their IDs page by page, and deletes each
+   * document only if it still matches when the delete is applied.
+   */
   CompletableFuture<DeleteDocumentsResult> delete(
-      CallOptions view, Filter filter, CallScope scope) {
+      CallOptions callOptions, Filter filter, CallScope scope) {
     var query =
         QueryDocuments.newBuilder()
             .setCollection(name)
             .setFilter(DeleteFilters.encode(filter))
             .setLimit(1000)
             .setIdsOnly(true);
-    // Else it would miss those that were written a moment ago.
-    var fresh = view.with(Consistency.LINEARIZABLE);
-    return delete(fresh, query, NONE_DELETED, scope);
+    // A weaker consistency level could miss recently written documents.
+    var linearizable = callOptions.with(Consistency.LINEARIZABLE);
+    return delete(linearizable, query, NONE_DELETED, scope);
   }
 
   private CompletableFuture<DeleteDocumentsResult> delete(
-      CallOptions view,
+      CallOptions callOptions,
       QueryDocuments.Builder query,
       DeleteDocumentsResult before,
       CallScope scope) {
-    return kv.read(view, ReadRequest.newBuilder().setQueryDocuments(query), scope)
-        .exceptionallyCompose(failure -> failed(before, failure, false))
+    return kv.read(callOptions, ReadRequest.newBuilder().setQueryDocuments(query), scope)
+        .exceptionallyCompose(failure -> chunkFailure(before, failure, false))
         .thenCompose(
             reply -> {
               var found = reply.getDocuments();
@@ -296,31 +314,35 @@ record DocumentCalls(KvCalls kv, String name) {
               }
               var isLast = found.getNextPage().isEmpty();
               var ids = found.getDocumentsList().stream().map(Document::getId).toList();
-              var all = delete(view, ids, query.getFilter(), before, isLast, scope);
+              var all = delete(callOptions, ids, query.getFilter(), before, isLast, scope);
               return isLast
                   ? all
                   : all.thenCompose(
-                      done -> delete(view, query.setPage(found.getNextPage()), done, scope));
+                      done -> delete(callOptions, query.setPage(found.getNextPage()), done, scope));
             });
   }
 
-  /** What the failure of a part means for the whole. */
-  private static <T> CompletableFuture<T> failed(
+  /**
+   * Converts the failure of one chunk into the failure of the entire delete, which may have been
+   * partially applied.
+   */
+  private static <T> CompletableFuture<T> chunkFailure(
       DeleteDocumentsResult before, Throwable failure, boolean isLast) {
     var cause = ClientContext.unwrap(failure);
-    var isWhole =
+    var describesEntireCall =
         cause instanceof ConcernNotMetException unmet
             ? isLast
                 && !(unmet.result().orElse(null) instanceof OpResult.DeleteDocuments chunk
                     && chunk.remaining() > 0)
             : before.deleted() == 0;
     return CompletableFuture.failedFuture(
-        isWhole
+        describesEntireCall
             ? cause
-            : KvCalls.partly("%,d documents or more".formatted(before.deleted()), cause));
+            : KvCalls.partiallyDeleted("%,d documents or more".formatted(before.deleted()), cause));
   }
 
-  CompletableFuture<DocumentPage> query(CallOptions view, DocumentQuery query, CallScope scope) {
+  CompletableFuture<DocumentPage> query(
+      CallOptions callOptions, DocumentQuery query, CallScope scope) {
     var message =
         QueryDocuments.newBuilder()
             .setCollection(name)
@@ -330,12 +352,16 @@ record DocumentCalls(KvCalls kv, String name) {
             .setLimit(query.limit())
             .setPage(ByteString.copyFrom(Base64.getUrlDecoder().decode(query.page())))
             .setVectors(query.vectors());
-    return kv.read(view, ReadRequest.newBuilder().setQueryDocuments(message), scope)
+    return kv.read(callOptions, ReadRequest.newBuilder().setQueryDocuments(message), scope)
         .thenApply(DocumentCalls::page);
   }
 
   CompletableFuture<SearchResult> search(
-      CallOptions view, float[] vector, String text, SearchOptions options, CallScope scope) {
+      CallOptions callOptions,
+      float[] vector,
+      String text,
+      SearchOptions options,
+      CallScope scope) {
     var search =
         SearchDocuments.newBuilder()
             .setCollection(name)
@@ -351,8 +377,8 @@ record DocumentCalls(KvCalls kv, String name) {
     for (var number : vector) {
       search.addVector(number);
     }
-    return kv.read(view, ReadRequest.newBuilder().setSearchDocuments(search), scope)
+    return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
-            reply -> DocumentCodec.result(reply.getSearch(), Decode.evidence(reply.getEvidence())));
+            reply -> DocumentCodec.result(reply.getSearch(), Decode.header(reply.getEvidence())));
   }
 }

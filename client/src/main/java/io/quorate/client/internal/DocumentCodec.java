@@ -19,10 +19,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Documents, their metadata and filters from this client's types to the protocol's, and back. */
+/**
+ * Converts documents, metadata and filters between the client's API types and protobuf messages.
+ */
 final class DocumentCodec {
-  /** Of maps and lists in each other. The protocol cannot read what is much deeper. */
-  private static final int MOST_LEVELS = 20;
+  /**
+   * The maximum nesting depth of maps and lists. Protobuf cannot parse messages that are nested
+   * much more deeply.
+   */
+  private static final int MAX_DEPTH = 20;
 
   private DocumentCodec() {}
 
@@ -32,7 +37,7 @@ final class DocumentCodec {
         .setDimension(options.dimension())
         .setMetric(io.quorate.proto.v1.Metric.valueOf(options.metric().name()))
         .addAllIndexes(options.indexes())
-        .addAllTexts(options.texts())
+        .addAllTexts(options.textFields())
         .build();
   }
 
@@ -71,7 +76,8 @@ final class DocumentCodec {
             "document \"%s\" was read without its %s, which writing it back would erase; use updateMetadata, or read it with get"
                 .formatted(document.id(), document.metadataOmitted() ? "metadata" : "vector"));
       }
-      var message = put.addDocumentsBuilder().setId(unicode("a document ID", document.id()));
+      var message =
+          put.addDocumentsBuilder().setId(requireValidUnicode("a document ID", document.id()));
       message.setMetadata(fields(document.metadata()));
       for (var number : document.vector()) {
         message.addVector(number);
@@ -82,23 +88,29 @@ final class DocumentCodec {
 
   /** Checks document IDs before they are sent. */
   static List<String> ids(List<String> ids) {
-    return ids.stream().map(id -> unicode("a document ID", id)).toList();
+    return ids.stream().map(id -> requireValidUnicode("a document ID", id)).toList();
   }
 
-  /** Protobuf would replace an unpaired surrogate with "?", which may name another document. */
-  private static String unicode(String what, String text) {
+  /**
+   * Returns the text, or throws if it has an unpaired surrogate. Protobuf would replace the
+   * surrogate with "?", and the result could be the ID of another document.
+   */
+  private static String requireValidUnicode(String description, String text) {
     for (var i = 0; i < text.length(); ) {
       var codePoint = text.codePointAt(i);
       if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
         throw new IllegalArgumentException(
-            "%s has an unpaired surrogate at index %d".formatted(what, i));
+            "%s has an unpaired surrogate at index %d".formatted(description, i));
       }
       i += Character.charCount(codePoint);
     }
     return text;
   }
 
-  /** Throws {@link IllegalArgumentException} for what has no place in it. */
+  /**
+   * Encodes metadata or a filter. Throws {@link IllegalArgumentException} for content that cannot
+   * be encoded.
+   */
   static Fields fields(Map<?, ?> fields) {
     return fields(fields, 0);
   }
@@ -109,29 +121,31 @@ final class DocumentCodec {
         (name, value) ->
             message.addFields(
                 Field.newBuilder()
-                    .setName(unicode("a field name", String.valueOf(name)))
+                    .setName(requireValidUnicode("a field name", String.valueOf(name)))
                     .setValue(value(String.valueOf(name), value, level + 1))));
     return message.build();
   }
 
   private static Value value(String field, @Nullable Object value, int level) {
-    if (level > MOST_LEVELS) {
-      throw new IllegalArgumentException("too many filters in each other");
+    if (level > MAX_DEPTH) {
+      throw new IllegalArgumentException(
+          "filter is nested more than " + MAX_DEPTH + " levels deep");
     }
     var message = Value.newBuilder();
     if (value instanceof String text) {
-      message.setText(unicode("field \"" + field + "\"", text));
+      message.setText(requireValidUnicode("field \"" + field + "\"", text));
     } else if (value instanceof Double number) {
       message.setNumber(number);
     } else if (value instanceof Long number) {
       message.setInteger(number);
-    } else if (value instanceof Boolean truth) {
-      message.setBoolean(truth);
+    } else if (value instanceof Boolean bool) {
+      message.setBoolean(bool);
     } else if (value instanceof Map<?, ?> map) {
       message.setObject(fields(map, level));
     } else if (value instanceof List<?> values) {
       message.getListBuilder();
-      values.forEach(each -> message.getListBuilder().addValues(value(field, each, level + 1)));
+      values.forEach(
+          element -> message.getListBuilder().addValues(value(field, element, level + 1)));
     } else if (value != null) {
       throw new AssertionError("MetadataValues did not convert " + value.getClass());
     }
@@ -166,14 +180,14 @@ final class DocumentCodec {
       case BOOLEAN -> value.getBoolean();
       case LIST -> {
         var list = new ArrayList<@Nullable Object>();
-        value.getList().getValuesList().forEach(each -> list.add(value(each)));
+        value.getList().getValuesList().forEach(element -> list.add(value(element)));
         yield list;
       }
       case OBJECT, KIND_NOT_SET -> null;
     };
   }
 
-  static SearchResult result(io.quorate.proto.v1.SearchResult result, ResponseHeader evidence) {
+  static SearchResult result(io.quorate.proto.v1.SearchResult result, ResponseHeader header) {
     return new SearchResult(
         result.getHitsList().stream()
             .map(
@@ -185,14 +199,14 @@ final class DocumentCodec {
                         hit.getExcerptsList().stream().map(DocumentCodec::excerpt).toList()))
             .toList(),
         result.getExact(),
-        evidence);
+        header);
   }
 
-  private static SearchResult.Excerpt excerpt(Excerpt excerpt) {
-    return new SearchResult.Excerpt(
+  private static SearchResult.Highlight excerpt(Excerpt excerpt) {
+    return new SearchResult.Highlight(
         excerpt.getField(),
         excerpt.getPiecesList().stream()
-            .map(piece -> new SearchResult.Piece(piece.getText(), piece.getMatch()))
+            .map(piece -> new SearchResult.Fragment(piece.getText(), piece.getMatch()))
             .toList());
   }
 }

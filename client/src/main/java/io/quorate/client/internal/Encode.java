@@ -20,7 +20,7 @@ import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionOperation;
 import org.jspecify.annotations.Nullable;
 
-/** From this client's types to the protocol's. */
+/** Converts the client's API types to protobuf messages. */
 final class Encode {
   private Encode() {}
 
@@ -37,13 +37,19 @@ final class Encode {
         .build();
   }
 
-  /** Never sent: the request has no concern, and accepts no tentative answer. */
+  /**
+   * A marker for the "committed" write concern. It is never sent: the request omits the concern and
+   * does not accept an acknowledgment before commit.
+   */
   static final Concern COMMITTED = Concern.newBuilder().setKind(Concern.Kind.DEFAULT).build();
 
-  /** Null = what the cluster's mode demands. */
+  /**
+   * Converts a write concern. Returns null for the default concern of the cluster's replication
+   * mode.
+   */
   static @Nullable Concern concern(WriteConcern concern) {
     if (concern.equals(WriteConcern.DEFAULT)) {
-      return null; // which older nodes take for a majority
+      return null; // older nodes treat a missing concern as majority
     }
     var kind =
         switch (concern.kind()) {

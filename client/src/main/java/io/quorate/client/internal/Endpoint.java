@@ -5,17 +5,19 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** A node as this client knows it: its address, its link, its health. Only touched by the loop. */
+/**
+ * The client's view of one node: its address, connection and health. Confined to the event loop.
+ */
 final class Endpoint {
   private final String address;
 
-  /** Of all requests: how long silence is normal. */
+  /** The round-trip time of reads and writes, used to decide when a response is overdue. */
   final RoundTripEstimator roundTrip = new RoundTripEstimator();
 
-  /** Of reads only: how near it is. */
-  final RoundTripEstimator reads = new RoundTripEstimator();
+  /** The round-trip time of reads only, used to find the nearest node. */
+  final RoundTripEstimator readRoundTrip = new RoundTripEstimator();
 
-  /** From the topology; the address while it is not known. */
+  /** The node's name from the topology, or its address until the name is known. */
   String name;
 
   boolean voter = true;
@@ -23,39 +25,52 @@ final class Endpoint {
   String region = "";
   int readWeight = 1;
 
-  /** Of its data directory, as it says itself or others say of this address; empty = not known. */
+  /**
+   * The ID of the node's data directory, as reported by the node or by the topology. Empty if
+   * unknown.
+   */
   String id = "";
 
-  /** In the topology, not only a seed. */
+  /** Whether the topology lists this address, as opposed to it being only a seed address. */
   boolean member;
 
   /**
-   * A seed that leads to a member: used while the address that this member advertises is not up.
+   * Whether this is a seed address that reaches a member whose advertised address is not connected.
+   * The seed address is used in its place.
    */
-  boolean standsIn;
+  boolean substitute;
 
-  /** Null while there is none, and until its next connection attempt is due. */
-  @Nullable Connection link;
+  /** The current connection, or null while waiting for the next connection attempt. */
+  @Nullable Connection connection;
 
-  /** Its name is looked up, and a link follows. */
+  /** Whether a DNS lookup is in progress, after which a connection will be opened. */
   boolean resolving;
 
-  /** Failed connections or ejections in a row. */
+  /** The number of consecutive connection failures or ejections. */
   int failures;
 
-  /** Of these, attempts in a row that ended because their time was over. */
+  /** The number of consecutive connection attempts that timed out. */
   int timeouts;
 
-  /** When its last link was opened, by {@link System#nanoTime}, until that came up; 0 = it did. */
-  long dialled;
+  /**
+   * The {@link System#nanoTime} at which the pending connection attempt started, or 0 if none is
+   * pending.
+   */
+  long connectStartNanos;
 
-  /** Why its last link ended. */
-  String trouble = "";
+  /** The reason why the last connection failed or was closed. */
+  String downReason = "";
 
-  /** What it said itself when it ended its last link; null when it was not the node that did. */
-  @Nullable Error refusal;
+  /**
+   * The error with which the node rejected or closed the last connection, or null if the node did
+   * not send one.
+   */
+  @Nullable Error rejection;
 
-  /** It was silent too long; it is asked for a sign of life and avoided meanwhile. */
+  /**
+   * Whether a response from the node is overdue. A suspect node is pinged, and avoided until it
+   * responds.
+   */
   boolean suspect;
 
   Endpoint(String address) {
@@ -63,9 +78,9 @@ final class Endpoint {
     name = address;
   }
 
-  /** Another cluster's node answers at its address. */
-  boolean isStranger() {
-    return refusal != null && refusal.getCode() == ErrorCode.WRONG_CLUSTER;
+  /** Returns whether the node at this address belongs to a different cluster. */
+  boolean isWrongCluster() {
+    return rejection != null && rejection.getCode() == ErrorCode.WRONG_CLUSTER;
   }
 
   String address() {
@@ -76,7 +91,7 @@ final class Endpoint {
     return id.isEmpty() ? address : id;
   }
 
-  void is(Topology.Node member) {
+  void updateFrom(Topology.Node member) {
     id = member.id();
     name = member.name();
     voter = member.voter();
@@ -86,14 +101,14 @@ final class Endpoint {
   }
 
   boolean isUp() {
-    return link != null && link.isUp();
+    return connection != null && connection.isUp();
   }
 
   boolean isHealthy() {
     return isUp() && !suspect;
   }
 
-  /** As messages name it: {@code n1 127.0.0.1:7400}. */
+  /** Returns the node as it appears in error messages, for example {@code n1 127.0.0.1:7400}. */
   @Override
   public String toString() {
     return name.equals(address) ? address : name + " " + address;

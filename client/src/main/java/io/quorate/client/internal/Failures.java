@@ -36,17 +36,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one place that maps between the protocol's errors, gRPC's statuses and {@link
- * QuorateException}.
+ * Maps protocol errors and gRPC statuses to {@link QuorateException}s. All such mappings belong in
+ * this class.
  */
 final class Failures {
-  private static final Metadata.Key<byte[]> ERROR =
+  private static final Metadata.Key<byte[]> ERROR_TRAILER =
       Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
-  private static final Error NOTHING = Error.getDefaultInstance();
+  private static final Error NO_ERROR = Error.getDefaultInstance();
 
   private Failures() {}
 
-  /** The exception of the failure's code; {@code error} adds what some of them tell besides. */
+  /**
+   * Creates the exception type that corresponds to the error code. {@code error} supplies the extra
+   * fields that some types expose.
+   */
   static QuorateException exception(ErrorDetails failure, Error error) {
     return switch (failure.code()) {
       case NOT_LEADER -> new NotLeaderException(failure);
@@ -87,10 +90,10 @@ final class Failures {
   }
 
   static QuorateException exception(ErrorDetails failure) {
-    return exception(failure, NOTHING);
+    return exception(failure, NO_ERROR);
   }
 
-  /** INTERNAL for what this client does not know yet. */
+  /** Converts a protocol error code. Codes that this client does not recognize become INTERNAL. */
   static ErrorCode code(io.quorate.proto.v1.ErrorCode code) {
     return switch (code) {
       case ERROR_CODE_UNSPECIFIED, UNRECOGNIZED -> ErrorCode.INTERNAL;
@@ -100,8 +103,8 @@ final class Failures {
   }
 
   /**
-   * What the error says, or what its code means when it says nothing. UNKNOWN for what cannot be
-   * told.
+   * Returns the outcome stated in the error, or else the outcome that its code implies. Returns
+   * UNKNOWN if neither is conclusive.
    */
   static Outcome outcome(Error error) {
     if (error.getOutcome() != Outcome.OUTCOME_UNSPECIFIED
@@ -128,7 +131,7 @@ final class Failures {
     };
   }
 
-  /** A replicated refusal as an error. */
+  /** Converts a rejection by the replicated state machine to a protocol error. */
   static Error error(Rejected rejected, String node) {
     return Error.newBuilder()
         .setCode(rejected.getCode())
@@ -139,14 +142,14 @@ final class Failures {
   }
 
   /**
-   * The error in the trailer of a call that failed; null when the node sent none, as when it is not
-   * one of ours or is gone.
+   * Returns the error in the trailers of a failed gRPC call, or null if there is none, for example
+   * because the server is down or is not a Quorate node.
    */
   static @Nullable Error error(@Nullable Metadata trailers) {
-    var bytes = trailers == null ? null : trailers.get(ERROR);
+    var bytes = trailers == null ? null : trailers.get(ERROR_TRAILER);
     try {
       return bytes == null ? null : Error.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException damaged) {
+    } catch (InvalidProtocolBufferException e) {
       return null;
     }
   }
@@ -163,15 +166,15 @@ final class Failures {
       return text(error);
     }
     if (status.isOk()) {
-      return "the node ended the connection";
+      return "the node closed the connection";
     }
     var cause = status.getCause();
     var text =
         status.getCode() + (status.getDescription() == null ? "" : " " + status.getDescription());
     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
       return text
-          + "; the node is too old for this request, or this is not its port for clients, which is"
-          + " the first of its ports, base_port";
+          + "; either the node's version is too old for this request, or this is not its client"
+          + " port (base_port, the first of its ports)";
     }
     return cause == null || cause.getMessage() == null ? text : text + ": " + cause.getMessage();
   }

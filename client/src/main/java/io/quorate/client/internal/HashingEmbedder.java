@@ -8,20 +8,21 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Feature hashing: each word, and each three letters of one, add to some number of the vector. What
- * it makes of a text is kept in collections, so it never changes.
+ * Embeds text by feature hashing: each word and each of its character trigrams is hashed to one
+ * component of the vector. The output is stored in collections, so the algorithm must never change.
  */
 public final class HashingEmbedder implements Embedder {
   private static final Pattern WORD = Pattern.compile("[\\p{L}\\p{M}\\p{Nd}]+");
 
-  /** Of all parts of a word together, beside the word itself. */
-  private static final double PARTS = 0.5;
+  /** The combined weight of a word's trigrams, relative to the weight of the word itself. */
+  private static final double TRIGRAM_WEIGHT = 0.5;
 
   private final int dimension;
 
   public HashingEmbedder(int dimension) {
     if (dimension < 1) {
-      throw new IllegalArgumentException("a vector has 1 to 4096 numbers; found " + dimension);
+      throw new IllegalArgumentException(
+          "dimension must be between 1 and 4096; found " + dimension);
     }
     this.dimension = dimension;
   }
@@ -32,27 +33,31 @@ public final class HashingEmbedder implements Embedder {
   }
 
   private float[] vector(String text) {
-    Map<String, Integer> words = new TreeMap<>(); // sums depend on the order
-    for (var found = WORD.matcher(text.toLowerCase(Locale.ROOT)); found.find(); ) {
-      words.merge(found.group(), 1, Integer::sum);
+    Map<String, Integer> words = new TreeMap<>(); // sorted, since float sums depend on order
+    for (var matcher = WORD.matcher(text.toLowerCase(Locale.ROOT)); matcher.find(); ) {
+      words.merge(matcher.group(), 1, Integer::sum);
     }
     if (words.isEmpty()) {
-      words.put("", 1); // a vector must have a direction
+      words.put("", 1); // avoid the zero vector
     }
     var sum = new double[dimension];
     words.forEach(
-        (word, times) -> {
-          // The commonest words of most languages are short, and say little.
-          var weight = (1 + StrictMath.log(times)) * Math.min(1, (1 + word.length()) / 7.0);
+        (word, count) -> {
+          // Give short words less weight: in most languages they are common and carry little
+          // meaning.
+          var weight = (1 + StrictMath.log(count)) * Math.min(1, (1 + word.length()) / 7.0);
           add(sum, word, weight);
-          var whole = "<" + word + ">";
-          for (var i = 0; i + 3 <= whole.length(); i++) {
-            add(sum, whole.substring(i, i + 3), weight * PARTS / Math.sqrt(whole.length() - 2.0));
+          var padded = "<" + word + ">";
+          for (var i = 0; i + 3 <= padded.length(); i++) {
+            add(
+                sum,
+                padded.substring(i, i + 3),
+                weight * TRIGRAM_WEIGHT / Math.sqrt(padded.length() - 2.0));
           }
         });
     var squares = 0.0;
-    for (var each : sum) {
-      squares += each * each;
+    for (var component : sum) {
+      squares += component * component;
     }
     var vector = new float[dimension];
     for (var i = 0; i < dimension; i++) {
@@ -62,7 +67,7 @@ public final class HashingEmbedder implements Embedder {
   }
 
   private void add(double[] sum, String feature, double weight) {
-    var hash = 0xcbf29ce484222325L; // FNV-1a, which String.hashCode is too weak for
+    var hash = 0xcbf29ce484222325L; // FNV-1a; String.hashCode is too weak
     for (var i = 0; i < feature.length(); i++) {
       hash = (hash ^ feature.charAt(i)) * 0x100000001b3L;
     }

@@ -42,22 +42,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a {@link Recorder} what the client does, in the terms of registers:
+ * Records the client's operations in a {@link Recorder}, modeling each key as a register.
  *
  * <ul>
- *   <li>a put is a {@code write}; one that requires absence is a {@code cas} from null. What a put
- *       or delete requires of the version is recorded with it, and when it is refused, what it met.
- *   <li>a put with a lease is followed by a delete of unknown outcome: the lease may end any time.
- *   <li>a transaction is what its branch did, key by key; until the branch is known both may have.
- *   <li>NOT_APPLIED is {@code fail}; UNKNOWN, a tentative put, or a bug, is {@code info}; a write
- *       whose concern was not met is {@code ok}, since it stays. A read that failed did not happen,
- *       whatever else.
+ *   <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with
+ *       a version precondition records the expected version and, if it is rejected, the actual
+ *       version.
+ *   <li>A put with a lease is followed by a delete of unknown outcome, because the lease may expire
+ *       at any time.
+ *   <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
+ *       branch is known, either branch may have run.
+ *   <li>NOT_APPLIED is recorded as {@code fail}. UNKNOWN, a put acknowledged before commit, and an
+ *       internal error are recorded as {@code info}. A write whose concern was not met is {@code
+ *       ok}, because it remains applied. A failed read is always {@code fail}.
  * </ul>
  */
 final class HistoryLog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryLog.class);
 
-  /** What waits for the outcome of a call. */
+  /** A callback that records the outcome of a call when the call completes. */
   interface Pending<T> {
     void done(@Nullable T result, @Nullable Throwable failure);
   }
@@ -73,7 +76,7 @@ final class HistoryLog implements AutoCloseable {
     try {
       recorder = Recorder.open(recording.file(), session, options);
     } catch (IOException failed) {
-      throw new UncheckedIOException("cannot record a history in " + recording.file(), failed);
+      throw new UncheckedIOException("cannot open the history file " + recording.file(), failed);
     }
   }
 
@@ -83,17 +86,17 @@ final class HistoryLog implements AutoCloseable {
         options.precondition().absent()
             ? invoke(OperationKind.CAS, key, Arrays.asList(null, text))
             : invoke(OperationKind.WRITE, key, text, expected(options.precondition()));
-    var leased = options.leaseId() != 0 ? leaseEnd(key) : null;
+    var leased = options.leaseId() != 0 ? leaseExpiry(key) : null;
     return (result, failure) -> {
       if (result == null) {
         failed(put, failure, scope.attempts());
       } else if (result.tentative()) {
-        put.info(written(null, result.write()).sent(scope.attempts()));
+        put.info(written(null, result.write()).withAttempts(scope.attempts()));
       } else {
         var version = version(result.createIndex(), result.version());
-        put.ok(written(version, result.write()).sent(scope.attempts()));
+        put.ok(written(version, result.write()).withAttempts(scope.attempts()));
       }
-      settle(leased, failure);
+      recordFailOrInfo(leased, failure);
     };
   }
 
@@ -103,7 +106,7 @@ final class HistoryLog implements AutoCloseable {
       if (result == null) {
         failed(delete, failure, scope.attempts());
       } else {
-        delete.ok(written(null, result.write()).sent(scope.attempts()));
+        delete.ok(written(null, result.write()).withAttempts(scope.attempts()));
       }
     };
   }
@@ -123,9 +126,9 @@ final class HistoryLog implements AutoCloseable {
     var read = invoke(OperationKind.READ, key, null);
     return (result, failure) -> {
       if (result == null) {
-        read.fail(Completion.NONE.sent(scope.attempts()));
+        read.fail(Completion.NONE.withAttempts(scope.attempts()));
       } else {
-        read(read, result.kv(), result.evidence(), consistency, scope.attempts());
+        read(read, result.kv(), result.header(), consistency, scope.attempts());
       }
     };
   }
@@ -137,7 +140,7 @@ final class HistoryLog implements AutoCloseable {
         if (result == null) {
           reads.get(i).fail();
         } else {
-          read(reads.get(i), result.kvs().get(i), result.evidence(), consistency, 1);
+          read(reads.get(i), result.kvs().get(i), result.header(), consistency, 1);
         }
       }
     };
@@ -146,11 +149,11 @@ final class HistoryLog implements AutoCloseable {
   Pending<TransactionResult> transaction(Transaction transaction) {
     var then = transaction.then().stream().map(this::step).toList();
     var otherwise = transaction.otherwise().stream().map(this::step).toList();
-    return (answer, failure) -> {
-      var result = answer == null ? unmet(failure) : answer;
+    return (response, failure) -> {
+      var result = response == null ? resultOfUnmetConcern(failure) : response;
       if (result == null) {
-        then.forEach(each -> each.failed(failure));
-        otherwise.forEach(each -> each.failed(failure));
+        then.forEach(step -> step.failed(failure));
+        otherwise.forEach(step -> step.failed(failure));
         return;
       }
       var taken = result.succeeded() ? then : otherwise;
@@ -161,8 +164,11 @@ final class HistoryLog implements AutoCloseable {
     };
   }
 
-  /** The result of a transaction that stays although its concern was not met. */
-  private static @Nullable TransactionResult unmet(@Nullable Throwable failure) {
+  /**
+   * Returns the result of a transaction that was applied although its write concern was not met, or
+   * null for any other failure.
+   */
+  private static @Nullable TransactionResult resultOfUnmetConcern(@Nullable Throwable failure) {
     return failure != null
             && ClientContext.unwrap(failure) instanceof ConcernNotMetException unmet
             && unmet.result().orElse(null) instanceof OpResult.Transaction done
@@ -170,26 +176,30 @@ final class HistoryLog implements AutoCloseable {
         : null;
   }
 
-  /** An operation of a transaction, and the end of the lease of its key, if it has one. */
-  private record Step(@Nullable RecordedOperation recorded, @Nullable RecordedOperation leaseEnd) {
+  /**
+   * One recorded operation of a transaction and, for a put with a lease, the delete that models the
+   * lease's expiry.
+   */
+  private record Step(
+      @Nullable RecordedOperation recorded, @Nullable RecordedOperation leaseExpiry) {
     void notTaken() {
       if (recorded != null) {
         recorded.fail();
       }
-      if (leaseEnd != null) {
-        leaseEnd.fail();
+      if (leaseExpiry != null) {
+        leaseExpiry.fail();
       }
     }
 
     void failed(@Nullable Throwable failure) {
-      settle(recorded, failure); // applied, in one branch or the other, is not enough to say ok
-      settle(leaseEnd, failure);
+      recordFailOrInfo(recorded, failure); // never ok: the branch taken is unknown
+      recordFailOrInfo(leaseExpiry, failure);
     }
   }
 
   private Step step(Op operation) {
     if (operation instanceof Op.Put put) {
-      var leased = put.leaseId() == 0 ? null : leaseEnd(put.key());
+      var leased = put.leaseId() == 0 ? null : leaseExpiry(put.key());
       return new Step(invoke(OperationKind.WRITE, put.key(), value(put.value())), leased);
     }
     if (operation instanceof Op.Delete delete) {
@@ -201,7 +211,7 @@ final class HistoryLog implements AutoCloseable {
     if (operation instanceof Op.Get get) {
       return new Step(invoke(OperationKind.READ, get.key(), null), null);
     }
-    return new Step(null, null); // histories have no documents
+    return new Step(null, null); // document operations are not recorded
   }
 
   private void done(Step step, OpResult result, WriteInfo write) {
@@ -215,11 +225,11 @@ final class HistoryLog implements AutoCloseable {
     } else if (result instanceof OpResult.Put put) {
       recorded.ok(written(version(put.createIndex(), put.version()), write));
     } else if (result instanceof OpResult.DeleteRange range && range.more()) {
-      recorded.info(); // which of its keys it reached is not worth a field
+      recorded.info(); // unknown which keys were deleted
     } else {
       recorded.ok(written(null, write));
     }
-    settle(step.leaseEnd(), null);
+    recordFailOrInfo(step.leaseExpiry(), null);
   }
 
   private RecordedOperation invoke(String f, Bytes key, @Nullable Object value) {
@@ -235,12 +245,13 @@ final class HistoryLog implements AutoCloseable {
     return recorder.invoke(OperationKind.DELETE_RANGE, null, List.of(text(start), text(end)));
   }
 
-  /** The lease of a key may end, and take it along, whenever it likes. */
-  private RecordedOperation leaseEnd(Bytes key) {
+  /** Records a delete that models lease expiry, which may remove the key at any time. */
+  private RecordedOperation leaseExpiry(Bytes key) {
     return invoke(OperationKind.DELETE, key, null);
   }
 
-  private static void settle(@Nullable RecordedOperation write, @Nullable Throwable failure) {
+  private static void recordFailOrInfo(
+      @Nullable RecordedOperation write, @Nullable Throwable failure) {
     if (write == null) {
       return;
     }
@@ -256,7 +267,7 @@ final class HistoryLog implements AutoCloseable {
   }
 
   private static void failed(RecordedOperation write, @Nullable Throwable failure, long attempts) {
-    var completion = unsuccessful(failure).sent(attempts);
+    var completion = unsuccessful(failure).withAttempts(attempts);
     if (failure != null && ClientContext.unwrap(failure) instanceof ConcernNotMetException) {
       write.ok(completion);
     } else if (isNotApplied(failure)) {
@@ -268,8 +279,8 @@ final class HistoryLog implements AutoCloseable {
 
   private static Completion unsuccessful(@Nullable Throwable failure) {
     var cause = failure == null ? null : ClientContext.unwrap(failure);
-    if (cause instanceof PreconditionFailedException refused) {
-      return Completion.refused(new Version(0, refused.currentVersion()));
+    if (cause instanceof PreconditionFailedException rejected) {
+      return Completion.rejected(new Version(0, rejected.currentVersion()));
     }
     if (cause instanceof ConcernNotMetException unmet && unmet.write().isPresent()) {
       var version =
@@ -283,21 +294,21 @@ final class HistoryLog implements AutoCloseable {
 
   private static boolean isNotApplied(@Nullable Throwable failure) {
     return failure != null
-        && ClientContext.unwrap(failure) instanceof QuorateException known
-        && known.outcome() == Outcome.NOT_APPLIED;
+        && ClientContext.unwrap(failure) instanceof QuorateException exception
+        && exception.outcome() == Outcome.NOT_APPLIED;
   }
 
   private void read(
       RecordedOperation read,
       Optional<KeyValue> found,
-      ResponseHeader evidence,
+      ResponseHeader header,
       Consistency consistency,
       long attempts) {
     var name = consistency.toString().split(":", 2)[0].toLowerCase(Locale.ROOT);
-    var staleness = evidence.stalenessMs() < 0 ? null : (Long) evidence.stalenessMs();
+    var staleness = header.stalenessMs() < 0 ? null : (Long) header.stalenessMs();
     var version = found.map(HistoryLog::version).orElse(null);
-    var completion = new Completion(version, evidence.node(), null, name, staleness);
-    read.ok(value(found), completion.sent(attempts));
+    var completion = new Completion(version, header.node(), null, name, staleness);
+    read.ok(value(found), completion.withAttempts(attempts));
   }
 
   private @Nullable String value(Optional<KeyValue> found) {
@@ -312,7 +323,7 @@ final class HistoryLog implements AutoCloseable {
     return BytesText.of(key.toByteArray());
   }
 
-  /** Null when it requires no version. */
+  /** Returns the version that the precondition requires, or null if it requires none. */
   private static @Nullable Version expected(Precondition precondition) {
     return precondition.version() == 0 && precondition.createIndex() == 0
         ? null
@@ -323,7 +334,7 @@ final class HistoryLog implements AutoCloseable {
     return new Version(kv.createIndex(), kv.version());
   }
 
-  /** Null when the answer has none. */
+  /** Returns the version from a response, or null if the response has none. */
   private static @Nullable Version version(long createIndex, long version) {
     return version == 0 ? null : new Version(createIndex, version);
   }
@@ -332,19 +343,20 @@ final class HistoryLog implements AutoCloseable {
     return new Completion(version, write.node(), write.operationId().toString(), null, null);
   }
 
-  /** Writes what is left, and tells when the history is not whole. */
+  /** Flushes and closes the history file, and logs a warning if the history is incomplete. */
   @Override
   public void close() {
     try {
       recorder.close();
     } catch (IOException failed) {
-      LOG.warn("the history in {} is not complete", recording.file(), failed);
+      LOG.warn(
+          "failed to write history file {}; the history is incomplete", recording.file(), failed);
     }
     var statistics = recorder.statistics();
     if (statistics.dropped() > 0) {
       LOG.warn(
-          "the history in {} lacks {} operations: their keys are marked in it and cannot be"
-              + " checked",
+          "history file {} is missing {} dropped operations; the affected keys are marked in the"
+              + " file and cannot be checked",
           recording.file(),
           statistics.dropped());
     }

@@ -131,8 +131,8 @@ public final class HttpEmbedder implements Embedder {
   private List<float[]> parse(String body, int count) throws IOException {
     var vectors = new float[count][];
     try {
-      for (var each : JsonParser.parseString(body).getAsJsonObject().getAsJsonArray("data")) {
-        var item = each.getAsJsonObject();
+      for (var element : JsonParser.parseString(body).getAsJsonObject().getAsJsonArray("data")) {
+        var item = element.getAsJsonObject();
         vectors[item.get("index").getAsInt()] = numbers(item.getAsJsonArray("embedding"));
       }
     } catch (RuntimeException e) { // Gson reports each unexpected shape with a different type.
@@ -152,8 +152,8 @@ public final class HttpEmbedder implements Embedder {
   private static float[] numbers(JsonArray array) {
     var numbers = new float[array.size()];
     var next = 0;
-    for (JsonElement each : array) {
-      numbers[next++] = each.getAsFloat();
+    for (JsonElement element : array) {
+      numbers[next++] = element.getAsFloat();
     }
     return numbers;
   }

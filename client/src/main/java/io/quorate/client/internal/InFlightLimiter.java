@@ -10,46 +10,49 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Bounds the calls and the bytes in flight. For all threads. */
+/** Limits the number and the total size of the calls in flight. Thread-safe. */
 final class InFlightLimiter {
   private static final int UNIT_BYTES = 1024;
 
-  private final int mostCalls;
-  private final int mostUnits;
+  private final int maxCalls;
+  private final int maxUnits;
   private final Semaphore calls;
   private final Semaphore units;
 
   InFlightLimiter(ClientSettings settings) {
-    mostCalls = settings.maxInFlight();
-    mostUnits = (int) Math.min(Integer.MAX_VALUE, settings.maxInFlightBytes() / UNIT_BYTES);
-    calls = new Semaphore(mostCalls);
-    units = new Semaphore(mostUnits);
+    maxCalls = settings.maxInFlight();
+    maxUnits = (int) Math.min(Integer.MAX_VALUE, settings.maxInFlightBytes() / UNIT_BYTES);
+    calls = new Semaphore(maxCalls);
+    units = new Semaphore(maxUnits);
   }
 
   private int units(long bytes) {
-    // What is larger than everything passes alone; the server will say that it is too large.
-    return (int) Math.min(mostUnits, 1 + bytes / UNIT_BYTES);
+    // A call that exceeds the entire budget is admitted alone; the server will reject it as too
+    // large.
+    return (int) Math.min(maxUnits, 1 + bytes / UNIT_BYTES);
   }
 
   /**
-   * Lets a call of so many bytes in at once.
+   * Admits a call of the given size without blocking.
    *
-   * @throws io.quorate.client.OverloadedException when too much is in flight
+   * @throws io.quorate.client.OverloadedException if the in-flight limit has been reached
    */
-  void enter(long bytes) {
+  void acquireNow(long bytes) {
     if (!calls.tryAcquire()) {
-      throw full();
+      throw limitReached();
     }
     if (!units.tryAcquire(units(bytes))) {
       calls.release();
-      throw full();
+      throw limitReached();
     }
   }
 
-  /** Lets it in when there is room, by the scope's deadline; otherwise as {@link #enter}. */
-  void await(long bytes, CallScope scope) throws InterruptedException {
+  /**
+   * Like {@link #acquireNow}, but blocks until there is capacity or the scope's deadline passes.
+   */
+  void acquire(long bytes, CallScope scope) throws InterruptedException {
     if (!calls.tryAcquire(remaining(scope), TimeUnit.NANOSECONDS)) {
-      throw full();
+      throw limitReached();
     }
     var admitted = false;
     try {
@@ -60,11 +63,11 @@ final class InFlightLimiter {
       }
     }
     if (!admitted) {
-      throw full();
+      throw limitReached();
     }
   }
 
-  void leave(long bytes) {
+  void release(long bytes) {
     units.release(units(bytes));
     calls.release();
   }
@@ -73,13 +76,13 @@ final class InFlightLimiter {
     return scope.deadline() - System.nanoTime();
   }
 
-  private QuorateException full() {
+  private QuorateException limitReached() {
     return Failures.exception(
         new ErrorDetails(
             ErrorCode.OVERLOADED,
             Outcome.NOT_APPLIED,
-            "%d calls or %d KiB are in flight, the most that this client allows; wait for some of them, or raise max-in-flight"
-                .formatted(mostCalls, mostUnits),
+            "the client's limit of %d calls or %d KiB in flight has been reached; wait for calls to complete, or raise max-in-flight"
+                .formatted(maxCalls, maxUnits),
             true,
             Optional.empty(),
             "",

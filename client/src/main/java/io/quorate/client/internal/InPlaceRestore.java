@@ -20,11 +20,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Takes a cluster back to a backup: first each node copies that for itself, while all goes on; then
- * they go over together. Only who asks for it keeps it going: when that stops, nothing has changed.
+ * Restores a running cluster from a backup. Each node first downloads the backup while the cluster
+ * keeps serving; then all nodes switch to it together. The calling thread drives the process, so if
+ * the caller stops before the switch, the cluster is unchanged.
  */
 record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   PromotionRequest.Builder request() {
@@ -36,10 +37,10 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
   PromotionResult run(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     try {
       copy(nodes, progress);
-      return new PromotionCalls(unary, timeout).ask(request().setAcceptLoss(true));
+      return new PromotionCalls(unary, timeout).send(request().setAcceptLoss(true));
     } catch (QuorateException failure) {
-      if (failure.outcome() == Outcome.NOT_APPLIED) { // else members may need it
-        nodes.forEach(node -> ask(node, ResyncRequest.newBuilder().setDiscard(true)));
+      if (failure.outcome() == Outcome.NOT_APPLIED) { // otherwise the copy may be needed
+        nodes.forEach(node -> sendResync(node, ResyncRequest.newBuilder().setDiscard(true)));
       }
       throw failure;
     }
@@ -47,25 +48,30 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
 
   private void copy(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     var begin =
-        ResyncRequest.newBuilder().setBegin(true).setPlace(backup.place()).setBackup(backup.id());
+        ResyncRequest.newBuilder()
+            .setBegin(true)
+            .setPlace(backup.repository())
+            .setBackup(backup.id());
     var copies = new TreeMap<String, ResyncStatus>();
-    nodes.forEach(node -> copies.put(node.id(), ask(node, begin)));
+    nodes.forEach(node -> copies.put(node.id(), sendResync(node, begin)));
     progress.accept(Map.copyOf(copies));
     while (copies.values().stream().anyMatch(InPlaceRestore::isRunning)) {
       LockSupport.parkNanos(POLL_NANOS);
       if (Thread.currentThread().isInterrupted()) {
         throw Failures.exception(
             ErrorDetails.of(
-                ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "interrupted before it began"));
+                ErrorCode.CANCELLED,
+                Outcome.NOT_APPLIED,
+                "interrupted before the restore started"));
       }
-      for (var node : nodes) { // also those that are done: they keep the copy while they are asked
+      for (var node : nodes) { // poll finished nodes too, or they discard their copy
         copies.computeIfPresent(
             node.id(),
             (id, last) -> {
               if (last.state() == ResyncStatus.State.FAILED) {
                 return last;
               }
-              var copy = ask(node, ResyncRequest.newBuilder());
+              var copy = sendResync(node, ResyncRequest.newBuilder());
               return isRunning(last) ? copy : last;
             });
       }
@@ -77,10 +83,11 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
     return copy.state() == ResyncStatus.State.RUNNING;
   }
 
-  private ResyncStatus ask(NodeStatus node, ResyncRequest.Builder request) {
+  private ResyncStatus sendResync(NodeStatus node, ResyncRequest.Builder request) {
     try {
       return DecodeStatus.resync(
-          unary.askOf(node.address(), ClusterGrpc.getResyncMethod(), request.build(), PATIENCE));
+          unary.queryNode(
+              node.address(), ClusterGrpc.getResyncMethod(), request.build(), REQUEST_TIMEOUT));
     } catch (QuorateException failure) {
       return new ResyncStatus(
           ResyncStatus.State.FAILED, String.valueOf(failure.getMessage()), 0, 0);

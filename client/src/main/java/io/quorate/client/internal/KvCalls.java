@@ -41,20 +41,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations on keys as requests, and their replies as results. The futures complete on the
- * loop. Open only for {@link RecordedKvCalls}.
+ * Translates key-value operations into requests, and their responses into results. The returned
+ * futures complete on the event loop. The class is non-final only so that {@link RecordedKvCalls}
+ * can extend it.
  */
 class KvCalls {
-  private static final long RELEASE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RELEASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final ClientContext core;
+  private final ClientContext context;
 
-  KvCalls(ClientContext core) {
-    this.core = core;
+  KvCalls(ClientContext context) {
+    this.context = context;
   }
 
   CompletableFuture<PutResult> put(
-      CallOptions view, Bytes key, Bytes value, PutOptions options, CallScope scope) {
+      CallOptions callOptions, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var put =
         Put.newBuilder()
             .setKey(Encode.bytes(key))
@@ -62,7 +63,7 @@ class KvCalls {
             .setPrecondition(Encode.precondition(options.precondition()))
             .setLeaseId(options.leaseId())
             .setReturnPrevious(options.returnPrevious());
-    return write(view, Operation.newBuilder().setPut(put).build(), scope)
+    return write(callOptions, Operation.newBuilder().setPut(put).build(), scope)
         .thenApply(
             written -> {
               var result = written.reply().getResult().getPut();
@@ -78,13 +79,13 @@ class KvCalls {
   }
 
   CompletableFuture<DeleteResult> delete(
-      CallOptions view, Bytes key, DeleteOptions options, CallScope scope) {
+      CallOptions callOptions, Bytes key, DeleteOptions options, CallScope scope) {
     var delete =
         Delete.newBuilder()
             .setKey(Encode.bytes(key))
             .setPrecondition(Encode.precondition(options.precondition()))
             .setReturnPrevious(options.returnPrevious());
-    return write(view, Operation.newBuilder().setDelete(delete).build(), scope)
+    return write(callOptions, Operation.newBuilder().setDelete(delete).build(), scope)
         .thenApply(
             written -> {
               var result = written.reply().getResult().getDelete();
@@ -97,72 +98,86 @@ class KvCalls {
             });
   }
 
-  /** Of a range to delete; an empty one would delete more than anybody means. */
-  static Bytes border(Bytes key) {
+  /**
+   * Returns the given bound of a range delete, or throws if it is empty. An empty bound would
+   * delete more than the caller is likely to intend.
+   */
+  static Bytes requireNonEmptyBound(Bytes key) {
     if (key.isEmpty()) {
       throw new IllegalArgumentException(
-          "the range to delete has an empty start, end or prefix; deleteFrom and deleteAll delete"
-              + " without an end");
+          "the start, end or prefix of a range delete must not be empty; use deleteFrom or"
+              + " deleteAll to delete an unbounded range");
     }
     return key;
   }
 
-  /** An empty end means to the last key. */
+  /**
+   * Deletes a range of keys, in several chunks if necessary. An empty {@code end} means no upper
+   * bound.
+   */
   CompletableFuture<DeleteRangeResult> deleteRange(
-      CallOptions view, Bytes start, Bytes end, CallScope scope) {
-    return deleteRange(view, start, end, scope, 0);
+      CallOptions callOptions, Bytes start, Bytes end, CallScope scope) {
+    return deleteRange(callOptions, start, end, scope, 0);
   }
 
   private CompletableFuture<DeleteRangeResult> deleteRange(
-      CallOptions view, Bytes start, Bytes end, CallScope scope, long before) {
+      CallOptions callOptions, Bytes start, Bytes end, CallScope scope, long before) {
     var operation =
         Operation.newBuilder().setDeleteRange(Encode.deleteRange(start, end, 0)).build();
-    return write(view, operation, scope)
+    return write(callOptions, operation, scope)
         .exceptionallyCompose(
             failure ->
-                CompletableFuture.failedFuture(ofRange(before, ClientContext.unwrap(failure))))
+                CompletableFuture.failedFuture(rangeFailure(before, ClientContext.unwrap(failure))))
         .thenCompose(
             written -> {
               var result = written.reply().getResult().getDeleteRange();
               var deleted = before + result.getDeleted();
               scope.restartTimeout();
               return result.getMore()
-                  ? deleteRange(view, Decode.bytes(result.getResume()), end, scope, deleted)
+                  ? deleteRange(callOptions, Decode.bytes(result.getResume()), end, scope, deleted)
                   : CompletableFuture.completedFuture(
                       new DeleteRangeResult(deleted, written.info()));
             });
   }
 
-  /** What a chunk's failure means for the whole range, of which so many keys had been deleted. */
-  private static Throwable ofRange(long before, Throwable failure) {
+  /**
+   * Converts the failure of one chunk into the failure of the entire range delete. {@code before}
+   * is the number of keys that earlier chunks deleted.
+   */
+  private static Throwable rangeFailure(long before, Throwable failure) {
     if (failure instanceof ConcernNotMetException unmet
         && unmet.result().orElse(null) instanceof OpResult.DeleteRange done) {
       var all = new OpResult.DeleteRange(before + done.deleted(), done.more(), done.resume());
       return done.more()
-          ? partly(all.deleted() + " keys", failure)
+          ? partiallyDeleted(all.deleted() + " keys", failure)
           : new ConcernNotMetException(
-              unmet.failure(),
+              unmet.details(),
               unmet.index(),
               unmet.acknowledgedBy(),
-              unmet.wanted(),
+              unmet.requiredMembers(),
               Optional.of(all),
               unmet.write());
     }
-    return before == 0 ? failure : partly(before + " keys", failure);
+    return before == 0 ? failure : partiallyDeleted(before + " keys", failure);
   }
 
   /**
-   * Some chunks were deleted, so whatever the last one says, the whole is neither applied nor not.
+   * Returns the failure of a delete that was partially applied. Its outcome is UNKNOWN, regardless
+   * of the outcome of the last chunk.
    */
-  static QuorateException partly(String deleted, Throwable failure) {
+  static QuorateException partiallyDeleted(String deleted, Throwable failure) {
     return incomplete(
-        deleted + " had been deleted before this; repeat the call to delete the rest", failure);
+        deleted + " had been deleted before the call failed; repeat the call to delete the rest",
+        failure);
   }
 
-  /** Returns the failure of a call of which only some requests were applied. */
+  /**
+   * Returns the exception for a multi-request call that failed after some of its requests were
+   * applied.
+   */
   static QuorateException incomplete(String progress, Throwable failure) {
     if (!(failure instanceof QuorateException cause)) {
-      return ClientContext.bug(failure);
+      return ClientContext.internalError(failure);
     }
     return new OutcomeUnknownException(
         new ErrorDetails(
@@ -178,9 +193,9 @@ class KvCalls {
   }
 
   CompletableFuture<TransactionResult> transaction(
-      CallOptions view, Transaction transaction, CallScope scope) {
+      CallOptions callOptions, Transaction transaction, CallScope scope) {
     var operation = Operation.newBuilder().setTransaction(Encode.transaction(transaction)).build();
-    return write(view, operation, scope)
+    return write(callOptions, operation, scope)
         .thenApply(
             written -> {
               var result = written.reply().getResult().getTransaction();
@@ -191,43 +206,49 @@ class KvCalls {
             });
   }
 
-  /** An acknowledged write. */
+  /** The response to an acknowledged write, with its decoded metadata. */
   record Written(WriteReply reply, WriteInfo info) {}
 
-  /** Once, in the session. */
-  CompletableFuture<Written> write(CallOptions view, Operation operation, CallScope scope) {
-    var request = new Request.Write(operation, Encode.concern(view.concern()), true);
-    return core.calls
+  /** Submits a write in the client's session, so that retries apply it at most once. */
+  CompletableFuture<Written> write(CallOptions callOptions, Operation operation, CallScope scope) {
+    var request = new Request.Write(operation, Encode.concern(callOptions.concern()), true);
+    return context
+        .calls
         .submit(request, scope)
         .thenApply(
-            answer -> {
-              var reply = answer.reply().getWrite();
-              var id = answer.operation();
+            response -> {
+              var reply = response.reply().getWrite();
+              var id = response.operation();
               if (id == null) {
-                throw new AssertionError("a write in a session without a sequence");
+                throw new AssertionError("session write has no sequence number");
               }
               return new Written(reply, Decode.writeInfo(reply, id));
             });
   }
 
-  /** Resolving bears repetition: it answers the same for ever. */
+  /**
+   * Determines the outcome of an earlier write. The request is idempotent: it always returns the
+   * same result.
+   */
   CompletableFuture<OperationOutcome> resolve(OperationId id, CallScope scope) {
     var operation =
         Operation.newBuilder()
             .setResolve(
                 Resolve.newBuilder().setSessionId(id.sessionId()).setSequence(id.sequence()))
             .build();
-    return core.calls
+    return context
+        .calls
         .submit(new Request.Write(operation, null, false), scope)
         .thenApply(
-            answer -> {
-              // An answer that is quicker than this stage is handled by the caller's thread.
-              core.loop.run(() -> core.calls.sessions().resolved(id));
-              return resolution(id, answer.reply().getWrite());
+            response -> {
+              // If the response arrived before this stage was attached, the stage runs on the
+              // caller's thread.
+              context.loop.run(() -> context.calls.sessions().onResolved(id));
+              return toOutcome(id, response.reply().getWrite());
             });
   }
 
-  private static OperationOutcome resolution(OperationId id, WriteReply reply) {
+  private static OperationOutcome toOutcome(OperationId id, WriteReply reply) {
     var resolved = reply.getResult().getResolve();
     var result = resolved.getResult();
     if (!resolved.getApplied()) {
@@ -259,102 +280,107 @@ class KvCalls {
         id, Outcome.APPLIED, resolved.getIndex(), Optional.of(done), Optional.empty());
   }
 
-  CompletableFuture<GetResult> get(CallOptions view, Bytes key, CallScope scope) {
+  CompletableFuture<GetResult> get(CallOptions callOptions, Bytes key, CallScope scope) {
     var read = ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(Encode.bytes(key)));
-    return read(view, read, scope)
+    return read(callOptions, read, scope)
         .thenApply(
             reply ->
-                new GetResult(Decode.found(reply.getGet()), Decode.evidence(reply.getEvidence())));
+                new GetResult(Decode.found(reply.getGet()), Decode.header(reply.getEvidence())));
   }
 
-  CompletableFuture<MultiGetResult> multiGet(CallOptions view, List<Bytes> keys, CallScope scope) {
+  CompletableFuture<MultiGetResult> multiGet(
+      CallOptions callOptions, List<Bytes> keys, CallScope scope) {
     var get = MultiGet.newBuilder();
     keys.forEach(key -> get.addKeys(Encode.bytes(key)));
-    return read(view, ReadRequest.newBuilder().setMultiGet(get), scope)
+    return read(callOptions, ReadRequest.newBuilder().setMultiGet(get), scope)
         .thenApply(
             reply ->
                 new MultiGetResult(
                     reply.getMultiGet().getResultsList().stream().map(Decode::found).toList(),
-                    Decode.evidence(reply.getEvidence())));
+                    Decode.header(reply.getEvidence())));
   }
 
   CompletableFuture<ScanPage> scanPage(
-      CallOptions view, ScanOptions options, @Nullable PageToken page, CallScope scope) {
+      CallOptions callOptions, ScanOptions options, @Nullable PageToken page, CallScope scope) {
     var scan = Encode.scan(options).toBuilder();
     if (page != null) {
       scan.setPage(page.page());
     }
-    var sent = core.token.get();
-    var read = options(view, sent, ReadRequest.newBuilder().setScan(scan));
+    var sent = context.token.get();
+    var read = withReadOptions(callOptions, sent, ReadRequest.newBuilder().setScan(scan));
     var request =
         page == null
-            ? new Request.Read(read, view.preference())
+            ? new Request.Read(read, callOptions.preference())
             : new Request.Page(read, page.node());
-    return core.calls
+    return context
+        .calls
         .submit(request, scope)
         .thenApply(
-            answer -> {
-              var reply = answer.reply().getRead();
+            response -> {
+              var reply = response.reply().getRead();
               var found = reply.getScan();
-              var evidence = reply.hasEvidence() ? reply.getEvidence() : found.getEvidence();
+              var header = reply.hasEvidence() ? reply.getEvidence() : found.getEvidence();
               return new ScanPage(
                   Decode.keyValues(found.getKvsList()),
-                  PageToken.next(answer.link().node().idOrAddress(), found.getNextPage()),
-                  Decode.evidence(evidence));
+                  PageToken.next(response.connection().node().idOrAddress(), found.getNextPage()),
+                  Decode.header(header));
             })
         .whenComplete(
             (found, failure) -> {
-              lost(sent, read, failure);
-              scope.leave(); // a page that is read ahead may rest for long
+              resetTokenIfLost(sent, read, failure);
+              scope.clearCurrent(); // a prefetched page may be held for long
             });
   }
 
-  /** The node need not keep the state for further pages. Nobody waits for its answer. */
-  void release(CallOptions view, ScanOptions options, PageToken page) {
+  /** Notifies the node that it can release the scan's snapshot. Does not wait for the response. */
+  void release(CallOptions callOptions, ScanOptions options, PageToken page) {
     var scan = Encode.scan(options).toBuilder().setPage(page.page()).setRelease(true);
-    var read = options(view, null, ReadRequest.newBuilder().setScan(scan));
+    var read = withReadOptions(callOptions, null, ReadRequest.newBuilder().setScan(scan));
     var unused =
-        core.calls.submit(new Request.Page(read, page.node()), new CallScope(RELEASE_NANOS));
+        context.calls.submit(
+            new Request.Page(read, page.node()), new CallScope(RELEASE_TIMEOUT_NANOS));
   }
 
-  CompletableFuture<ReadReply> read(CallOptions view, ReadRequest.Builder read, CallScope scope) {
-    var sent = core.token.get();
-    var request = options(view, sent, read);
-    return core.calls
-        .submit(new Request.Read(request, view.preference()), scope)
-        .thenApply(answer -> answer.reply().getRead())
-        .whenComplete((reply, failure) -> lost(sent, request, failure));
+  CompletableFuture<ReadReply> read(
+      CallOptions callOptions, ReadRequest.Builder read, CallScope scope) {
+    var sent = context.token.get();
+    var request = withReadOptions(callOptions, sent, read);
+    return context
+        .calls
+        .submit(new Request.Read(request, callOptions.preference()), scope)
+        .thenApply(response -> response.reply().getRead())
+        .whenComplete((reply, failure) -> resetTokenIfLost(sent, request, failure));
   }
 
-  private static ReadRequest options(
-      CallOptions view, @Nullable ConsistencyToken session, ReadRequest.Builder read) {
-    return read.setOptions(readOptions(view, session)).build();
+  private static ReadRequest withReadOptions(
+      CallOptions callOptions, @Nullable ConsistencyToken session, ReadRequest.Builder read) {
+    return read.setOptions(readOptions(callOptions, session)).build();
   }
 
-  static ReadOptions readOptions(CallOptions view, @Nullable ConsistencyToken session) {
+  static ReadOptions readOptions(CallOptions callOptions, @Nullable ConsistencyToken session) {
     var options = ReadOptions.newBuilder();
-    var wanted = view.consistency();
-    var token = view.token();
-    if (wanted.equals(Consistency.SESSION)) {
+    var consistency = callOptions.consistency();
+    var token = callOptions.token();
+    if (consistency.equals(Consistency.SESSION)) {
       options.setConsistency(io.quorate.proto.v1.Consistency.SESSION);
       if (session != null) {
-        // One of another cluster is for the node to refuse.
+        // Send a token from a different cluster unchanged, so that the node rejects it.
         var same = token == null || token.group().equals(session.group());
         options.setToken(Encode.token(token == null ? session : same ? session.max(token) : token));
       } else if (token != null) {
         options.setToken(Encode.token(token));
       }
-    } else if (wanted instanceof Consistency.AtLeast least) {
+    } else if (consistency instanceof Consistency.AtLeast atLeast) {
       options
           .setConsistency(io.quorate.proto.v1.Consistency.AT_LEAST)
-          .setToken(Encode.token(least.token()));
-    } else if (wanted instanceof Consistency.Bounded bounded) {
+          .setToken(Encode.token(atLeast.token()));
+    } else if (consistency instanceof Consistency.Bounded bounded) {
       options
           .setConsistency(io.quorate.proto.v1.Consistency.BOUNDED)
           .setMaxStalenessMs((int) bounded.staleness().toMillis());
-    } else if (wanted.equals(Consistency.LEASE)) {
+    } else if (consistency.equals(Consistency.LEASE)) {
       options.setConsistency(io.quorate.proto.v1.Consistency.LEASE);
-    } else if (wanted.equals(Consistency.EVENTUAL)) {
+    } else if (consistency.equals(Consistency.EVENTUAL)) {
       options.setConsistency(io.quorate.proto.v1.Consistency.EVENTUAL);
     } else {
       options.setConsistency(io.quorate.proto.v1.Consistency.LINEARIZABLE);
@@ -363,16 +389,17 @@ class KvCalls {
   }
 
   /**
-   * The history that the session's token was on is gone; the caller is told now, and later reads
-   * start afresh. A token that the user gave says nothing of the session's own.
+   * Resets the session token if a read failed because the write it refers to was rolled back. The
+   * caller gets the error once, and later reads succeed. A failure caused by a token that the
+   * application supplied leaves the session token unchanged.
    */
-  private void lost(
+  private void resetTokenIfLost(
       @Nullable ConsistencyToken sent, ReadRequest request, @Nullable Throwable failure) {
     var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof WriteLostException
         && sent != null
         && Decode.token(request.getOptions().getToken()).equals(sent)) {
-      core.token.forget(sent, core.channels.group.epoch());
+      context.token.forget(sent, context.channels.identity.epoch());
     }
   }
 }

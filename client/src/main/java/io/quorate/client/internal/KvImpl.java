@@ -28,75 +28,75 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** {@link KvCalls} for users who wait. */
-record KvImpl(ClientContext core, KvCalls kv, CallOptions view) implements Kv {
+/** Implements the blocking key-value API on top of {@link KvCalls}. Thread-safe. */
+record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implements Kv {
 
-  private Kv with(CallOptions changed) {
-    return new KvImpl(core, kv, changed);
+  private Kv with(CallOptions newOptions) {
+    return new KvImpl(context, kv, newOptions);
   }
 
   @Override
   public Kv withConsistency(Consistency consistency) {
-    return with(view.with(consistency));
+    return with(callOptions.with(consistency));
   }
 
   @Override
   public Kv withToken(ConsistencyToken token) {
-    return with(view.seeing(token));
+    return with(callOptions.withToken(token));
   }
 
   @Override
-  public Kv withPreference(ReadPreference preference) {
-    return with(view.with(preference));
+  public Kv withReadPreference(ReadPreference preference) {
+    return with(callOptions.with(preference));
   }
 
   @Override
-  public Kv withConcern(WriteConcern concern) {
-    return with(view.with(concern));
+  public Kv withWriteConcern(WriteConcern concern) {
+    return with(callOptions.with(concern));
   }
 
   @Override
   public Kv withTimeout(Duration timeout) {
-    return with(view.with(timeout));
+    return with(callOptions.with(timeout));
   }
 
   @Override
   public AsyncKv async() {
-    return new AsyncKvImpl(core, kv, view);
+    return new AsyncKvImpl(context, kv, callOptions);
   }
 
   private <T> T run(long bytes, Function<CallScope, CompletableFuture<T>> body) {
-    return core.block(view.timeout(), bytes, body);
+    return context.block(callOptions.timeout(), bytes, body);
   }
 
   @Override
   public PutResult put(Bytes key, Bytes value, PutOptions options) {
-    return run(key.size() + value.size(), scope -> kv.put(view, key, value, options, scope));
+    return run(key.size() + value.size(), scope -> kv.put(callOptions, key, value, options, scope));
   }
 
   @Override
   public GetResult get(Bytes key) {
-    return run(key.size(), scope -> kv.get(view, key, scope));
+    return run(key.size(), scope -> kv.get(callOptions, key, scope));
   }
 
   @Override
   public MultiGetResult multiGet(List<Bytes> keys) {
-    return run(Sizes.of(keys), scope -> kv.multiGet(view, keys, scope));
+    return run(Sizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
   public DeleteResult delete(Bytes key, DeleteOptions options) {
-    return run(key.size(), scope -> kv.delete(view, key, options, scope));
+    return run(key.size(), scope -> kv.delete(callOptions, key, options, scope));
   }
 
   @Override
   public DeleteRangeResult deleteRange(Bytes start, Bytes end) {
-    return delete(KvCalls.border(start), KvCalls.border(end));
+    return delete(KvCalls.requireNonEmptyBound(start), KvCalls.requireNonEmptyBound(end));
   }
 
   @Override
   public DeleteRangeResult deleteFrom(Bytes start) {
-    return delete(KvCalls.border(start), Bytes.EMPTY);
+    return delete(KvCalls.requireNonEmptyBound(start), Bytes.EMPTY);
   }
 
   @Override
@@ -105,28 +105,28 @@ record KvImpl(ClientContext core, KvCalls kv, CallOptions view) implements Kv {
   }
 
   private DeleteRangeResult delete(Bytes start, Bytes end) {
-    return run(start.size() + end.size(), scope -> kv.deleteRange(view, start, end, scope));
+    return run(start.size() + end.size(), scope -> kv.deleteRange(callOptions, start, end, scope));
   }
 
   @Override
   public ScanCursor scan(ScanOptions options) {
-    return new ScanCursorImpl(core, kv, view, options);
+    return new ScanCursorImpl(context, kv, callOptions, options);
   }
 
   @Override
   public ScanPage scanPage(ScanOptions options) {
-    return run(options.start().size(), scope -> kv.scanPage(view, options, null, scope));
+    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, null, scope));
   }
 
   @Override
   public ScanPage scanPage(ScanOptions options, String page) {
     var token = PageToken.parse(page);
-    return run(options.start().size(), scope -> kv.scanPage(view, options, token, scope));
+    return run(options.start().size(), scope -> kv.scanPage(callOptions, options, token, scope));
   }
 
   @Override
   public TransactionResult transaction(Transaction transaction) {
-    return run(Sizes.of(transaction), scope -> kv.transaction(view, transaction, scope));
+    return run(Sizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
   }
 
   @Override

@@ -15,56 +15,59 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The operations on leases. The futures complete on the loop. */
+/** Implements the lease operations. The returned futures complete on the event loop. */
 record LeaseCalls(KvCalls kv) {
-  CompletableFuture<Lease> grant(CallOptions view, long id, Duration ttl, CallScope scope) {
+  CompletableFuture<Lease> grant(CallOptions callOptions, long id, Duration ttl, CallScope scope) {
     var grant = LeaseGrant.newBuilder().setLeaseId(id).setTtlMs(ttl.toMillis());
-    return write(view, Operation.newBuilder().setLeaseGrant(grant), scope);
+    return write(callOptions, Operation.newBuilder().setLeaseGrant(grant), scope);
   }
 
-  CompletableFuture<Lease> keepAlive(CallOptions view, long id, CallScope scope) {
+  CompletableFuture<Lease> keepAlive(CallOptions callOptions, long id, CallScope scope) {
     var keepAlive = LeaseKeepAlive.newBuilder().setLeaseId(id);
-    return write(view, Operation.newBuilder().setLeaseKeepAlive(keepAlive), scope);
+    return write(callOptions, Operation.newBuilder().setLeaseKeepAlive(keepAlive), scope);
   }
 
   private CompletableFuture<Lease> write(
-      CallOptions view, Operation.Builder operation, CallScope scope) {
+      CallOptions callOptions, Operation.Builder operation, CallScope scope) {
     var sent = System.nanoTime();
-    return kv.write(view, operation.build(), scope)
+    return kv.write(callOptions, operation.build(), scope)
         .thenApply(written -> Decode.lease(written.reply().getResult().getLease(), sent));
   }
 
-  /** How many keys went in the first entry; the server deletes the rest by itself. */
-  CompletableFuture<Long> revoke(CallOptions view, long id, CallScope scope) {
+  /**
+   * Revokes a lease and returns the number of keys that the first log entry deleted. The server
+   * deletes any remaining keys automatically.
+   */
+  CompletableFuture<Long> revoke(CallOptions callOptions, long id, CallScope scope) {
     var revoke = LeaseRevoke.newBuilder().setLeaseId(id);
-    return kv.write(view, Operation.newBuilder().setLeaseRevoke(revoke).build(), scope)
+    return kv.write(callOptions, Operation.newBuilder().setLeaseRevoke(revoke).build(), scope)
         .thenApply(written -> written.reply().getResult().getLease().getKeysDeleted());
   }
 
-  /** As many reads as it takes, in one scope. */
-  CompletableFuture<List<LeaseInfo>> list(CallOptions view, CallScope scope) {
-    return list(view, 0, new ArrayList<>(), scope);
+  /** Lists all leases, reading as many pages as needed within a single timeout. */
+  CompletableFuture<List<LeaseInfo>> list(CallOptions callOptions, CallScope scope) {
+    return list(callOptions, 0, new ArrayList<>(), scope);
   }
 
   private CompletableFuture<List<LeaseInfo>> list(
-      CallOptions view, long from, List<LeaseInfo> found, CallScope scope) {
+      CallOptions callOptions, long from, List<LeaseInfo> found, CallScope scope) {
     var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setFrom(from));
     var sent = System.nanoTime();
-    return kv.read(view, list, scope)
+    return kv.read(callOptions, list, scope)
         .thenCompose(
             reply -> {
               var leases = reply.getLeases();
-              leases.getLeasesList().forEach(each -> found.add(Decode.leaseInfo(each, sent)));
+              leases.getLeasesList().forEach(lease -> found.add(Decode.leaseInfo(lease, sent)));
               return leases.getNext() == 0
                   ? CompletableFuture.completedFuture(List.copyOf(found))
-                  : list(view, leases.getNext(), found, scope);
+                  : list(callOptions, leases.getNext(), found, scope);
             });
   }
 
-  CompletableFuture<Optional<LeaseInfo>> get(CallOptions view, long id, CallScope scope) {
+  CompletableFuture<Optional<LeaseInfo>> get(CallOptions callOptions, long id, CallScope scope) {
     var get = ReadRequest.newBuilder().setLeaseGet(LeaseGet.newBuilder().setLeaseId(id));
     var sent = System.nanoTime();
-    return kv.read(view, get, scope)
+    return kv.read(callOptions, get, scope)
         .thenApply(
             reply ->
                 reply.getLease().getFound()

@@ -14,73 +14,79 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews one lease from the loop. When renewals fail, this machine's monotonic clock ends the
- * lease: the cluster counts from the arrival of a renewal, which is later than its sending.
+ * Renews one lease periodically on the event loop. If renewals fail, the lease is reported as
+ * expired according to the local monotonic clock. This is conservative: the client counts the TTL
+ * from when it sent a renewal, and the cluster from when the renewal arrived.
  */
 final class LeaseRenewer implements LeaseKeepAlive {
-  private static final Duration AFTER_FAILURE = Duration.ofMillis(200);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
-  private final ClientContext core;
+  private final ClientContext context;
   private final LeaseCalls leases;
-  private final CallOptions view;
+  private final CallOptions callOptions;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile Lease lease;
   private volatile @Nullable Future<?> renewal;
-  private volatile @Nullable Future<?> end;
+  private volatile @Nullable Future<?> expiryCheck;
 
-  LeaseRenewer(ClientContext core, LeaseCalls leases, CallOptions view, Lease lease) {
-    this.core = core;
+  LeaseRenewer(ClientContext context, LeaseCalls leases, CallOptions callOptions, Lease lease) {
+    this.context = context;
     this.leases = leases;
     this.lease = lease;
-    // One renewal must not take so long that there is no time for another, nor wait for a member
-    // that is away: the lease has been renewed without it.
+    // Cap the timeout so that there is time for another renewal if one fails. Use the default
+    // write concern so that a renewal does not wait for an unavailable member, which it does not
+    // need.
     var third = lease.ttl().dividedBy(3);
-    var patient = view.timeout().compareTo(third) > 0 ? view.with(third) : view;
-    this.view = patient.with(WriteConcern.DEFAULT);
+    var capped = callOptions.timeout().compareTo(third) > 0 ? callOptions.with(third) : callOptions;
+    this.callOptions = capped.with(WriteConcern.DEFAULT);
   }
 
   void start() {
-    core.keepers.add(this);
+    context.renewers.add(this);
     var unused =
         ended.whenComplete(
-            (nothing, failure) -> {
-              core.keepers.remove(this);
+            (ignored, failure) -> {
+              context.renewers.remove(this);
               cancel(renewal);
-              cancel(end);
+              cancel(expiryCheck);
             });
-    if (!core.loop.later(this::begin)) {
+    if (!context.loop.tryExecute(this::begin)) {
       close();
     }
   }
 
   private void begin() {
     renew();
-    // What remains of a lease may be unknown until its first renewal.
-    endAfter(lease.remaining().isZero() ? view.timeout().toNanos() : left());
+    // The remaining time of a lease may be unknown until its first renewal.
+    scheduleExpiryCheck(
+        lease.remaining().isZero() ? callOptions.timeout().toNanos() : remainingNanos());
   }
 
-  private void endAfter(long nanos) {
+  private void scheduleExpiryCheck(long nanos) {
     if (!ended.isDone()) {
-      end = core.loop.schedule(this::endInTime, nanos);
+      expiryCheck = context.loop.schedule(this::checkExpiry, nanos);
     }
   }
 
-  private void endInTime() {
-    var left = left();
-    if (left > 0) {
-      endAfter(left);
+  private void checkExpiry() {
+    var remainingNanos = remainingNanos();
+    if (remainingNanos > 0) {
+      scheduleExpiryCheck(remainingNanos);
       return;
     }
-    var message = "lease %d was not renewed in time and may have ended".formatted(lease.id());
+    var message = "lease %d was not renewed in time and may have expired".formatted(lease.id());
     var failure = ErrorDetails.of(ErrorCode.TIMEOUT, Outcome.UNKNOWN, message);
-    core.loop.callBack(() -> ended.completeExceptionally(Failures.exception(failure)));
+    context.loop.runCallback(() -> ended.completeExceptionally(Failures.exception(failure)));
   }
 
-  /** In nanoseconds. A hundredth is left out: no two machines' clocks run equally fast. */
-  private long left() {
-    var known = lease;
-    var safe = known.remaining().toNanos() / 100 * 99;
-    return Math.max(0, safe - (System.nanoTime() - known.asOfNanos()));
+  /**
+   * Returns the lease's remaining time in nanoseconds, less 1% to allow for clock drift between
+   * machines.
+   */
+  private long remainingNanos() {
+    var current = lease;
+    var safe = current.remaining().toNanos() / 100 * 99;
+    return Math.max(0, safe - (System.nanoTime() - current.asOfNanos()));
   }
 
   private void renew() {
@@ -89,39 +95,40 @@ final class LeaseRenewer implements LeaseKeepAlive {
     }
     var unused =
         leases
-            .keepAlive(view, lease.id(), new CallScope(view.timeout().toNanos()))
-            .whenComplete(this::renewed);
+            .keepAlive(callOptions, lease.id(), new CallScope(callOptions.timeout().toNanos()))
+            .whenComplete(this::onRenewal);
   }
 
-  private void renewed(@Nullable Lease now, @Nullable Throwable failure) {
+  private void onRenewal(@Nullable Lease renewedLease, @Nullable Throwable failure) {
     var cause = failure == null ? null : ClientContext.unwrap(failure);
-    if (core.calls.isClosed()) {
-      core.loop.callBack(this::close);
-    } else if (cause instanceof NotFoundException gone) {
-      core.loop.callBack(() -> ended.completeExceptionally(gone));
-    } else if (now != null) {
-      lease = now;
-      again(now.ttl().dividedBy(3));
+    if (context.calls.isClosed()) {
+      context.loop.runCallback(this::close);
+    } else if (cause instanceof NotFoundException notFound) {
+      context.loop.runCallback(() -> ended.completeExceptionally(notFound));
+    } else if (renewedLease != null) {
+      lease = renewedLease;
+      scheduleRenewal(renewedLease.ttl().dividedBy(3));
     } else {
-      again(AFTER_FAILURE);
+      scheduleRenewal(RETRY_DELAY);
     }
   }
 
-  private void again(Duration delay) {
+  private void scheduleRenewal(Duration delay) {
     if (!ended.isDone()) {
-      renewal = core.loop.schedule(this::renew, TimeUnit.MILLISECONDS.toNanos(delay.toMillis()));
+      renewal = context.loop.schedule(this::renew, TimeUnit.MILLISECONDS.toNanos(delay.toMillis()));
     }
   }
 
   @Override
   public Lease lease() {
-    var known = lease;
-    var left = ended.isCompletedExceptionally() ? 0 : left();
-    return new Lease(known.id(), known.ttl(), Duration.ofNanos(left), System.nanoTime());
+    var current = lease;
+    var remainingNanos = ended.isCompletedExceptionally() ? 0 : remainingNanos();
+    return new Lease(
+        current.id(), current.ttl(), Duration.ofNanos(remainingNanos), System.nanoTime());
   }
 
   @Override
-  public CompletableFuture<Void> ended() {
+  public CompletableFuture<Void> completion() {
     return ended.copy();
   }
 
@@ -130,9 +137,9 @@ final class LeaseRenewer implements LeaseKeepAlive {
     ended.complete(null);
   }
 
-  private static void cancel(@Nullable Future<?> waiting) {
-    if (waiting != null) {
-      waiting.cancel(false);
+  private static void cancel(@Nullable Future<?> task) {
+    if (task != null) {
+      task.cancel(false);
     }
   }
 }

@@ -11,21 +11,22 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** {@link LeaseCalls} for users who wait. */
-record LeasesImpl(ClientContext core, LeaseCalls leases, CallOptions view) implements Leases {
+/** Implements the blocking lease API on top of {@link LeaseCalls}. Thread-safe. */
+record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOptions)
+    implements Leases {
 
   @Override
   public Leases withTimeout(Duration timeout) {
-    return new LeasesImpl(core, leases, view.with(timeout));
+    return new LeasesImpl(context, leases, callOptions.with(timeout));
   }
 
   @Override
   public AsyncLeases async() {
-    return new AsyncLeasesImpl(core, leases, view);
+    return new AsyncLeasesImpl(context, leases, callOptions);
   }
 
   private <T> T run(Function<CallScope, CompletableFuture<T>> body) {
-    return core.block(view.timeout(), 0, body);
+    return context.block(callOptions.timeout(), 0, body);
   }
 
   @Override
@@ -35,33 +36,33 @@ record LeasesImpl(ClientContext core, LeaseCalls leases, CallOptions view) imple
 
   @Override
   public Lease grant(long id, Duration ttl) {
-    return run(scope -> leases.grant(view, id, ttl, scope));
+    return run(scope -> leases.grant(callOptions, id, ttl, scope));
   }
 
   @Override
   public Lease keepAlive(long id) {
-    return run(scope -> leases.keepAlive(view, id, scope));
+    return run(scope -> leases.keepAlive(callOptions, id, scope));
   }
 
   @Override
   public long revoke(long id) {
-    return run(scope -> leases.revoke(view, id, scope));
+    return run(scope -> leases.revoke(callOptions, id, scope));
   }
 
   @Override
   public List<LeaseInfo> list() {
-    return run(scope -> leases.list(view, scope));
+    return run(scope -> leases.list(callOptions, scope));
   }
 
   @Override
   public Optional<LeaseInfo> get(long id) {
-    return run(scope -> leases.get(view, id, scope));
+    return run(scope -> leases.get(callOptions, id, scope));
   }
 
   @Override
   public LeaseKeepAlive autoKeepAlive(Lease lease) {
-    var keeper = new LeaseRenewer(core, leases, view, lease);
-    keeper.start();
-    return keeper;
+    var renewer = new LeaseRenewer(context, leases, callOptions, lease);
+    renewer.start();
+    return renewer;
   }
 }

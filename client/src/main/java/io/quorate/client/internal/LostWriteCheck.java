@@ -16,52 +16,63 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After the cluster has gone on to another epoch, or to another leader after a tentative put, calls
- * wait until it is known that this client's last acknowledged write is still there. If it is not,
- * one of them fails with {@link WriteLostException}, and has no effect. Only touched by the loop.
+ * Detects acknowledged writes that were lost in a failover. After an epoch change, or after a
+ * leader change that follows a tentative put (one acknowledged before commit), new calls are held
+ * until the client has verified that its last acknowledged write still exists. If the write is
+ * gone, one of the held calls fails with {@link WriteLostException} and has no effect. Confined to
+ * the event loop.
  */
 final class LostWriteCheck {
-  private static final ByteString ANY_KEY = ByteString.copyFromUtf8("?");
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("?");
+  private static final long CHECK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallDispatcher calls;
   private final SessionToken token;
-  private final ClusterIdentity group;
+  private final ClusterIdentity identity;
   private final List<Call> held = new ArrayList<>();
 
-  /** The highest that a node has told. */
+  /** The highest term that any node has reported. */
   private long term;
 
-  /** What this client had seen when it last lost its connection to a leader. */
+  /** The session token at the time when the client last lost its connection to the leader. */
   private @Nullable ConsistencyToken leaderLostAt;
 
-  LostWriteCheck(CallDispatcher calls, SessionToken token, ClusterIdentity group) {
+  LostWriteCheck(CallDispatcher calls, SessionToken token, ClusterIdentity identity) {
     this.calls = calls;
     this.token = token;
-    this.group = group;
+    this.identity = identity;
   }
 
-  void told(long ofTerm) {
-    term = Math.max(term, ofTerm);
+  void onTerm(long reportedTerm) {
+    term = Math.max(term, reportedTerm);
   }
 
-  /** The next call may reach another leader before any node has told of one. */
-  void leaderLost() {
+  /**
+   * Records that the connection to the leader was lost. The next call may reach a new leader before
+   * any node has reported the change.
+   */
+  void onLeaderLost() {
     leaderLostAt = token.get();
   }
 
-  /** Whether the call waits: it is attempted again, or ended, when more is known. */
-  boolean holds(Call call) {
-    var write = token.doubted(group.epoch());
-    return holds(call, write == null ? doubtedTentative() : write);
+  /**
+   * Holds the call if an earlier write must be verified first, and returns whether it did. A held
+   * call is retried or failed when the check completes.
+   */
+  boolean holdIfUnverified(Call call) {
+    var write = token.unverifiedWrite(identity.epoch());
+    return holdIfUnverified(call, write == null ? unverifiedTentative() : write);
   }
 
-  /** The same for a read that is answered: perhaps under a leader that lacks a tentative put. */
-  boolean holdsAnswered(Call read) {
-    return holds(read, doubtedTentative());
+  /**
+   * Like {@link #holdIfUnverified(Call)}, for a read whose response has arrived. The response may
+   * come from a new leader that does not have a tentative put.
+   */
+  boolean holdReadIfUnverified(Call read) {
+    return holdIfUnverified(read, unverifiedTentative());
   }
 
-  private @Nullable ConsistencyToken doubtedTentative() {
+  private @Nullable ConsistencyToken unverifiedTentative() {
     var write = token.firstTentative();
     var seen = write == null ? null : token.get();
     if (write == null || seen == null) {
@@ -69,31 +80,32 @@ final class LostWriteCheck {
     }
     var lostAt = leaderLostAt;
     return write.term() < Math.max(term, seen.term())
-            || write.epoch() < group.epoch()
+            || write.epoch() < identity.epoch()
             || (lostAt != null && lostAt.max(write).equals(lostAt))
         ? write
         : null;
   }
 
-  private boolean holds(Call call, @Nullable ConsistencyToken write) {
-    if (write == null || !isMeant(call)) {
+  private boolean holdIfUnverified(Call call, @Nullable ConsistencyToken write) {
+    if (write == null || !isSubjectToCheck(call)) {
       return false;
     }
     if (call.history().isEmpty()) {
-      call.note("waits to know whether this client's last write is still there");
+      call.addHistory("waiting to verify that this client's last write survived the failover");
     }
     held.add(call);
     if (held.size() == 1) {
-      look(write);
+      verify(write);
     }
     return true;
   }
 
   /**
-   * Not one that has been sent already. Reads that may be stale promise nothing, and the keeper of
-   * a lease would keep it to itself.
+   * Returns whether a call is subject to the check. Exempt are writes that may already have been
+   * sent, reads that allow stale data, and lease operations, whose errors a lease renewer would
+   * swallow.
    */
-  private static boolean isMeant(Call call) {
+  private static boolean isSubjectToCheck(Call call) {
     if (call.request instanceof Request.Write write) {
       var operation = write.operation();
       return write.inSession()
@@ -111,51 +123,53 @@ final class LostWriteCheck {
     };
   }
 
-  private void look(ConsistencyToken write) {
+  private void verify(ConsistencyToken write) {
     var options =
         ReadOptions.newBuilder()
             .setConsistency(Consistency.AT_LEAST)
             .setToken(Encode.token(write))
             .build();
     var read =
-        ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(ANY_KEY)).setOptions(options);
+        ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(PROBE_KEY)).setOptions(options);
     var unused =
         calls
             .submit(
                 new Request.Read(read.build(), ReadPreference.PRIMARY_PREFERRED),
-                new CallScope(PATIENCE_NANOS))
-            .whenComplete((answer, failure) -> found(write, answer, failure));
+                new CallScope(CHECK_TIMEOUT_NANOS))
+            .whenComplete((response, failure) -> onVerified(write, response, failure));
   }
 
-  private void found(
-      ConsistencyToken write, @Nullable Response answer, @Nullable Throwable failure) {
+  private void onVerified(
+      ConsistencyToken write, @Nullable Response response, @Nullable Throwable failure) {
     var waiting = List.copyOf(held);
     held.clear();
     var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof WriteLostException lost) {
-      var untold = waiting.stream().filter(call -> !call.done).findFirst();
-      if (untold.isEmpty()) {
-        return; // the next call has it looked for again, and is told
+      var firstPending = waiting.stream().filter(call -> !call.done).findFirst();
+      if (firstPending.isEmpty()) {
+        return; // the next call repeats the check and gets the error
       }
-      token.forget(write, group.epoch());
+      token.forget(write, identity.epoch());
       calls.sessions().forget();
-      calls.fail(untold.get(), lost);
-    } else if (cause != null && isFinal(cause) && token.isTentative(write)) {
-      // Nothing is proved: the next call has it looked for again.
-      waiting.forEach(call -> calls.fail(call, ClientContext.rethrown(cause)));
+      calls.fail(firstPending.get(), lost);
+    } else if (cause != null && isPermanent(cause) && token.isTentative(write)) {
+      // The check was inconclusive, so the next call repeats it.
+      waiting.forEach(call -> calls.fail(call, ClientContext.withCallerStack(cause)));
       return;
-    } else if (answer == null ? isFinal(cause) : answer.link().epoch() >= group.epoch()) {
-      token.settle(write);
-    } else { // a node that has not followed yet may have it all the same
+    } else if (response == null
+        ? isPermanent(cause)
+        : response.connection().epoch() >= identity.epoch()) {
+      token.markVerified(write);
+    } else { // inconclusive if from the old epoch
       waiting.forEach(calls::attemptSoon);
       return;
     }
     waiting.forEach(calls::attempt);
   }
 
-  /** The calls will meet the same. */
-  private static boolean isFinal(@Nullable Throwable cause) {
+  /** Returns whether the error is permanent, so that the held calls would fail in the same way. */
+  private static boolean isPermanent(@Nullable Throwable cause) {
     return !(cause instanceof EpochChangedException)
-        && !(cause instanceof QuorateException known && known.retryable());
+        && !(cause instanceof QuorateException exception && exception.retryable());
   }
 }

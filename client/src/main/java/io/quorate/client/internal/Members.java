@@ -18,27 +18,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * Keeps one link to every member that the topology names, and to the seeds until then or while no member can be reached. A node says its
- * id, by which it is known over whichever link: the addresses that members advertise may not be reachable from here, the seeds are. A link that breaks is replaced: at once after a
- * good time, then with back-off to one second. A node that stays silent is ejected: its link is closed, so that what was pending goes
- * elsewhere, and a new one is probed for after 1 to 5 s, sooner when it was the only one; a stopped process does not complete the HTTP/2 handshake, so a link
- * that comes up is a node that lives.
+ * The client keeps one connection to every member in the topology. It connects to the seed
+ * addresses until it has a topology, and whenever no member is reachable. Nodes are identified by
+ * the ID that they report, because a seed address may be reachable from the client when the
+ * member's advertised address is not.
+ *
+ * A broken connection is reopened almost immediately if it had been healthy, and then with a
+ * backoff of up to one second. An unresponsive node is ejected: its connection is closed so that
+ * pending requests move to other nodes. The client reconnects after 1 to 5 s, or sooner if no
+ * other node is healthy. A paused process cannot complete the HTTP/2 handshake, so a successful
+ * connection shows that the node is alive.
  */
 /**
- * The nodes, the links to them, and who leads. Only touched by the loop, but for {@link #topology}.
+ * Tracks the cluster's nodes, the connections to them, and the current leader. Confined to the
+ * event loop, except for {@link #topology}.
  */
 final class Members {
   private static final Logger log = LoggerFactory.getLogger(Members.class);
   private static final Topology NONE = new Topology(0, Optional.empty(), List.of());
 
-  private static final long FIRST_PATIENCE_MS = 1_000;
-  private static final long MOST_PATIENCE_MS = 20_000;
+  private static final long INITIAL_CONNECT_TIMEOUT_MS = 1_000;
+  private static final long MAX_CONNECT_TIMEOUT_MS = 20_000;
 
-  /** Members go on to the next epoch within moments of each other. */
-  private static final long SAME_EPOCH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  /**
+   * How long connections in the old epoch stay open after an epoch change. Members enter a new
+   * epoch at nearly the same time.
+   */
+  private static final long EPOCH_GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** A node that restarts is back by then. */
-  private static final long RESTART_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /** The time within which a restarting node is expected to be back. */
+  private static final long RESTART_GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final ClientEventLoop loop;
   private final Channels channels;
@@ -46,9 +55,9 @@ final class Members {
   private final Set<String> seeds;
   private final boolean discover;
   private final Map<String, Endpoint> nodes = new LinkedHashMap<>();
-  private final Backoff reconnect = new Backoff(40, 1_000);
-  private final Backoff ejection = new Backoff(2_000, 5_000);
-  private final Backoff elsewhere = new Backoff(1_000, 60_000);
+  private final Backoff reconnectBackoff = new Backoff(40, 1_000);
+  private final Backoff ejectionBackoff = new Backoff(2_000, 5_000);
+  private final Backoff redundantAddressBackoff = new Backoff(1_000, 60_000);
   private volatile Topology topology = NONE;
   private final ReadRotation rotation = new ReadRotation();
   private String leaderId = "";
@@ -56,13 +65,15 @@ final class Members {
   private boolean started;
   private boolean warned;
 
-  /** When a node that had been well was lost last. */
-  private long lost = System.nanoTime();
+  /** The {@link System#nanoTime} at which a previously healthy node last went down. */
+  private long lastNodeDownNanos = System.nanoTime();
 
-  private boolean dropPlanned;
+  private boolean dropScheduled;
   private boolean closed;
 
-  /** {@code discover}: whether members other than the seeds are used. */
+  /**
+   * Creates the member table. If {@code discover} is false, the client connects only to the seeds.
+   */
   Members(
       Collection<String> seeds,
       boolean discover,
@@ -80,7 +91,7 @@ final class Members {
     return topology;
   }
 
-  /** Connects to the seeds, once. */
+  /** Connects to the seeds. Only the first call has an effect. */
   void start() {
     if (!started) {
       started = true;
@@ -92,11 +103,11 @@ final class Members {
     }
   }
 
-  /** Members, or seeds while no member is up. */
+  /** Returns the connected members, or the connected seeds if no member is connected. */
   List<Endpoint> candidates() {
     var members =
         nodes.values().stream()
-            .filter(node -> (node.member || node.standsIn) && node.isUp())
+            .filter(node -> (node.member || node.substitute) && node.isUp())
             .toList();
     return members.isEmpty() ? nodes.values().stream().filter(Endpoint::isUp).toList() : members;
   }
@@ -105,20 +116,20 @@ final class Members {
     return nodes.get(address);
   }
 
-  /** A node that is up, by whichever address; null when there is none. */
+  /** Returns the connected node with the given ID or address, or null if there is none. */
   @Nullable Endpoint connected(String idOrAddress) {
     var node = nodes.get(idOrAddress);
     return node != null && node.isUp()
         ? node
         : nodes.values().stream()
-            .filter(each -> each.isUp() && each.id.equals(idOrAddress))
+            .filter(candidate -> candidate.isUp() && candidate.id.equals(idOrAddress))
             .findFirst()
             .orElse(null);
   }
 
   /**
-   * The leader's node, whether it is up or not. The address that it advertises may be of no use
-   * here where another one leads to it.
+   * Returns the leader, even if it is not connected, or null if it is unknown. If the leader's
+   * advertised address is unreachable, prefers another address that reaches the same node.
    */
   @Nullable Endpoint leader() {
     var address = topology.leader().orElse(null);
@@ -134,119 +145,124 @@ final class Members {
   }
 
   private void connect(Endpoint node) {
-    if (closed || node.link != null || node.resolving || nodes.get(node.address()) != node) {
+    if (closed || node.connection != null || node.resolving || nodes.get(node.address()) != node) {
       return;
     }
     node.resolving = true;
     try {
-      loop.names().execute(() -> resolve(node));
-    } catch (Throwable noThread) {
+      loop.dnsExecutor().execute(() -> resolve(node));
+    } catch (Throwable e) {
       node.resolving = false;
-      down(node, noThread.toString());
+      onDisconnected(node, e.toString());
     }
   }
 
   private void resolve(Endpoint node) {
-    String trouble = "";
+    String error = "";
     try {
       var unused = Channels.resolve(node.address());
     } catch (UnknownHostException unknown) {
-      trouble = Channels.UNRESOLVED;
+      error = Channels.UNRESOLVED_MESSAGE;
     } catch (RuntimeException | java.lang.Error failed) {
-      trouble = failed.toString();
+      error = failed.toString();
     }
-    var found = trouble;
-    loop.run(() -> resolved(node, found));
+    var result = error;
+    loop.run(() -> resolved(node, result));
   }
 
-  private void resolved(Endpoint node, String trouble) {
+  private void resolved(Endpoint node, String error) {
     node.resolving = false;
-    if (closed || node.link != null || nodes.get(node.address()) != node) {
+    if (closed || node.connection != null || nodes.get(node.address()) != node) {
       return;
     }
-    if (!trouble.isEmpty()) {
-      down(node, trouble);
+    if (!error.isEmpty()) {
+      onDisconnected(node, error);
       return;
     }
-    // Each attempt begins anew, so it must get longer: the way may be long, this machine busy.
-    var patienceMs = patienceMs(node);
-    Connection link;
+    // Each attempt starts from scratch, so the timeout must grow in case the network is slow or
+    // this machine is busy.
+    var connectTimeoutMs = connectTimeoutMs(node);
+    Connection connection;
     try {
-      link = new Connection(node, loop, channels, patienceMs, events);
-    } catch (IllegalArgumentException noAddress) {
-      node.trouble = String.valueOf(noAddress.getMessage());
+      connection = new Connection(node, loop, channels, connectTimeoutMs, events);
+    } catch (IllegalArgumentException e) {
+      node.downReason = String.valueOf(e.getMessage());
       return;
     }
-    node.link = link;
-    node.dialled = System.nanoTime();
-    link.open();
+    node.connection = connection;
+    node.connectStartNanos = System.nanoTime();
+    connection.open();
     var unused =
         loop.schedule(
             () -> {
-              if (!link.isUp() && node.link == link) {
-                link.close("no connection within " + patienceMs + " ms");
+              if (!connection.isUp() && node.connection == connection) {
+                connection.close("connection timed out after " + connectTimeoutMs + " ms");
               }
             },
-            TimeUnit.MILLISECONDS.toNanos(patienceMs));
+            TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs));
   }
 
-  private static long patienceMs(Endpoint node) {
-    return Math.min(MOST_PATIENCE_MS, FIRST_PATIENCE_MS * (1L << (2 * node.timeouts)));
+  private static long connectTimeoutMs(Endpoint node) {
+    return Math.min(
+        MAX_CONNECT_TIMEOUT_MS, INITIAL_CONNECT_TIMEOUT_MS * (1L << (2 * node.timeouts)));
   }
 
-  /** Its link came up. */
-  void up(Connection link) {
-    log.debug("{} is up", link.node());
-    closeBefore(link.epoch());
-    link.node().suspect = false;
-    link.node().timeouts = 0;
-    link.node().dialled = 0;
-    findStandIns();
-    if (topology.nodes().isEmpty() || link.node().member) {
-      dropSpareSeeds();
+  /** Handles a connection that has just been established. */
+  void onConnected(Connection connection) {
+    log.debug("{} is up", connection.node());
+    closeOlderEpochs(connection.epoch());
+    connection.node().suspect = false;
+    connection.node().timeouts = 0;
+    connection.node().connectStartNanos = 0;
+    findSubstitutes();
+    if (topology.nodes().isEmpty() || connection.node().member) {
+      dropUnusedEndpoints();
     }
   }
 
-  private void closeBefore(long epoch) {
+  private void closeOlderEpochs(long epoch) {
     for (var node : List.copyOf(nodes.values())) {
-      var link = node.link;
-      if (link != null && link.isUp() && link.epoch() < epoch) {
-        link.close(Connection.IN_A_FORMER_EPOCH);
+      var connection = node.connection;
+      if (connection != null && connection.isUp() && connection.epoch() < epoch) {
+        connection.close(Connection.OUTDATED_EPOCH);
       }
     }
   }
 
-  /** Its link is gone; another will be tried. */
-  void down(Endpoint node, String why) {
-    log.debug("{} is down: {}", node, why);
-    node.trouble = why;
-    node.link = null;
-    // The transport gives up after half of the patience, or that is over.
-    if (node.dialled != 0
-        && System.nanoTime() - node.dialled
-            >= TimeUnit.MILLISECONDS.toNanos(patienceMs(node) / 2)) {
+  /** Handles a failed or closed connection, and schedules a reconnect. */
+  void onDisconnected(Endpoint node, String reason) {
+    log.debug("{} is down: {}", node, reason);
+    node.downReason = reason;
+    node.connection = null;
+    // Count the failure as a timeout after half of the connect timeout, which is when the
+    // transport gives up.
+    if (node.connectStartNanos != 0
+        && System.nanoTime() - node.connectStartNanos
+            >= TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs(node) / 2)) {
       node.timeouts = Math.min(node.timeouts + 1, 4);
     }
-    node.dialled = 0;
+    node.connectStartNanos = 0;
     if (node.failures == 0) {
-      lost = System.nanoTime();
+      lastNodeDownNanos = System.nanoTime();
     }
-    if (node.isStranger() && !warned) {
+    if (node.isWrongCluster() && !warned) {
       warned = true;
-      log.warn("{} is ignored: {}", node, why);
+      log.warn("ignoring node {}: {}", node, reason);
     }
     if (nodes.get(node.address()) != node || closed) {
       return;
     }
-    var others = nodes.values().stream().anyMatch(Endpoint::isHealthy);
+    var anyHealthy = nodes.values().stream().anyMatch(Endpoint::isHealthy);
     var reachedElsewhere = !node.id.isEmpty() && connected(node.id) != null;
     var delay =
-        (reachedElsewhere ? elsewhere : node.suspect && others ? ejection : reconnect)
+        (reachedElsewhere
+                ? redundantAddressBackoff
+                : node.suspect && anyHealthy ? ejectionBackoff : reconnectBackoff)
             .delay(node.failures);
     node.suspect = false;
     node.failures++;
     var unused = loop.schedule(() -> connect(node), delay);
-    if (nodes.values().stream().noneMatch(each -> each.member && each.isUp())) {
+    if (nodes.values().stream().noneMatch(candidate -> candidate.member && candidate.isUp())) {
       seeds.forEach(seed -> connectNow(nodes.computeIfAbsent(seed, Endpoint::new), node));
     }
   }
@@ -257,50 +273,50 @@ final class Members {
     }
   }
 
-  /** It answered something: it is well. */
-  void answered(Endpoint node) {
+  /** Marks a node as healthy after it has responded to a request. */
+  void onResponse(Endpoint node) {
     node.failures = 0;
     node.suspect = false;
   }
 
   /**
-   * A node that should have answered by now: it is avoided until it gives a sign of life, and
-   * ejected if it gives none.
+   * Marks a node as suspect because a response is overdue. The node is pinged and avoided until it
+   * responds, and is ejected if it does not.
    */
   void suspect(Endpoint node) {
-    var link = node.link;
-    if (node.suspect || link == null) {
+    var connection = node.connection;
+    if (node.suspect || connection == null) {
       return;
     }
     node.suspect = true;
-    log.debug("{} is silent, asked for a sign of life", node);
-    var asked = System.nanoTime();
-    link.ping();
+    log.debug("{} is unresponsive; sending a ping", node);
+    var pingNanos = System.nanoTime();
+    connection.ping();
     var unused =
         loop.schedule(
             () -> {
-              if (node.link != link) {
+              if (node.connection != connection) {
                 return;
               }
-              if (link.received() - asked < 0) {
-                link.close("silent for too long, ejected");
+              if (connection.lastReceivedNanos() - pingNanos < 0) {
+                connection.close("disconnected because the node did not respond to a ping");
               } else {
                 node.suspect = false;
               }
             },
-            node.roundTrip.patience());
+            node.roundTrip.timeoutNanos());
   }
 
   /**
-   * Takes a pushed topology over unless it is older than what is known.
+   * Applies a topology that a node has pushed, unless it is older than the current one.
    *
-   * @return whether there is a new leader, or the old one for another term
+   * @return whether the topology names a new leader, or the same leader in a different term
    */
   boolean update(Connection from, io.quorate.proto.v1.Topology pushed) {
     from.node().id = pushed.getSelf();
     if (from.epoch() > latestEpoch) {
       latestEpoch = from.epoch();
-      var unused = loop.schedule(() -> closeBefore(latestEpoch), SAME_EPOCH_NANOS);
+      var unused = loop.schedule(() -> closeOlderEpochs(latestEpoch), EPOCH_GRACE_NANOS);
     }
     var current = topology;
     var leader = leader();
@@ -308,8 +324,8 @@ final class Members {
     if (older && leader != null && leader.isUp()) {
       return false;
     }
-    // A follower that lost touch pushes "no leader" of the same term; only the leader itself knows
-    // better than the others.
+    // A follower that has lost contact with the leader reports no leader for the same term. Trust
+    // such a report only if it comes from the leader itself.
     if (pushed.getTerm() == current.term()
         && pushed.getLeader().isEmpty()
         && leader != null
@@ -317,142 +333,152 @@ final class Members {
         && from.node() != leader) {
       return false;
     }
-    lead(Decode.topology(rotation.heard(pushed)));
+    setTopology(Decode.topology(rotation.merge(pushed)));
     log.debug("topology from {}: {}", from.node(), topology);
     if (pushed.getNodesCount() > 0) {
-      adopt(topology.nodes());
+      applyMembers(topology.nodes());
     }
     return topology.leader().isPresent()
         && (topology.term() != current.term() || !topology.leader().equals(current.leader()));
   }
 
-  /** A node said who leads, in an error. */
-  void hint(String address) {
+  /** Applies the leader hint from a node's error response. */
+  void applyLeaderHint(String address) {
     if (topology.nodes().stream().anyMatch(node -> node.address().equals(address))) {
-      lead(new Topology(topology.term(), Optional.of(address), topology.nodes()));
+      setTopology(new Topology(topology.term(), Optional.of(address), topology.nodes()));
     }
   }
 
-  private void lead(Topology now) {
-    topology = now;
+  private void setTopology(Topology updated) {
+    topology = updated;
     leaderId =
-        now.nodes().stream()
-            .filter(node -> now.leader().filter(node.address()::equals).isPresent())
+        updated.nodes().stream()
+            .filter(node -> updated.leader().filter(node.address()::equals).isPresent())
             .map(Topology.Node::id)
             .findFirst()
             .orElse("");
   }
 
-  private void adopt(List<Topology.Node> members) {
+  private void applyMembers(List<Topology.Node> members) {
     if (discover) {
       nodes.values().forEach(node -> node.member = false);
-      members.forEach(each -> nodes.computeIfAbsent(each.address(), Endpoint::new).member = true);
+      members.forEach(
+          candidate -> nodes.computeIfAbsent(candidate.address(), Endpoint::new).member = true);
     }
     for (var described : members) {
       var node = nodes.get(described.address());
       if (node == null) {
         continue;
       }
-      node.is(described);
+      node.updateFrom(described);
       if (node.failures == 0) {
         connect(node);
       }
     }
-    findStandIns();
-    dropSpareSeeds();
+    findSubstitutes();
+    dropUnusedEndpoints();
   }
 
-  private void findStandIns() {
+  private void findSubstitutes() {
     for (var node : nodes.values()) {
-      node.standsIn = false;
+      node.substitute = false;
       for (var member : topology.nodes()) {
         var advertised = nodes.get(member.address());
         if (!node.id.isEmpty()
             && node.id.equals(member.id())
             && node != advertised
             && (advertised == null || !advertised.isUp())) {
-          node.is(member);
-          node.standsIn = true;
+          node.updateFrom(member);
+          node.substitute = true;
         }
       }
     }
   }
 
   /**
-   * Seeds under another name than the member's address, unless that address is of no use here, and
-   * former members, once a member is up.
+   * Once a member is connected, drops the endpoints that are no longer needed: former members, and
+   * seed addresses that duplicate a member's reachable advertised address.
    */
-  private void dropSpareSeeds() {
+  private void dropUnusedEndpoints() {
     if (nodes.values().stream().noneMatch(node -> node.member && node.isUp())) {
       return;
     }
     for (var node : List.copyOf(nodes.values())) {
-      var link = node.link;
-      if (node.member || node.standsIn) {
+      var connection = node.connection;
+      if (node.member || node.substitute) {
         continue;
       }
-      if (link != null && !link.isIdle()) {
-        dropThemSoon();
+      if (connection != null && !connection.isIdle()) {
+        scheduleDrop();
         continue;
       }
       nodes.remove(node.address());
-      if (link != null) {
-        link.close("no member of the cluster");
+      if (connection != null) {
+        connection.close("the address is not a member of the cluster");
       }
     }
   }
 
-  private void dropThemSoon() {
-    if (!dropPlanned) {
-      dropPlanned = true;
+  private void scheduleDrop() {
+    if (!dropScheduled) {
+      dropScheduled = true;
       var unused =
           loop.schedule(
               () -> {
-                dropPlanned = false;
-                dropSpareSeeds();
+                dropScheduled = false;
+                dropUnusedEndpoints();
               },
               TimeUnit.SECONDS.toNanos(1));
     }
   }
 
-  /** What a node answered that can be reached and does not serve yet. */
-  @Nullable Error refusal() {
+  /**
+   * Returns the error from a node that is reachable but not serving yet, or null if there is none.
+   */
+  @Nullable Error rejection() {
     return nodes.values().stream()
         .filter(node -> !node.isUp())
-        .map(node -> node.refusal)
+        .map(node -> node.rejection)
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
   }
 
   /**
-   * What another cluster's node answers, when there is nobody else to wait for: none of ours is up,
-   * and those that do not answer have had the time for a restart. Null otherwise.
+   * Returns the error from a node of a different cluster if waiting is pointless: no node of this
+   * cluster is connected, and the unreachable nodes have had time to restart. Returns null
+   * otherwise.
    */
-  @Nullable Error stranger() {
+  @Nullable Error wrongClusterError() {
     if (nodes.values().stream().anyMatch(Endpoint::isUp)) {
       return null;
     }
-    var strangers = nodes.values().stream().filter(Endpoint::isStranger).toList();
-    return !strangers.isEmpty()
-            && (strangers.size() == nodes.size() || System.nanoTime() - lost > RESTART_NANOS)
-        ? strangers.get(0).refusal
+    var foreignNodes = nodes.values().stream().filter(Endpoint::isWrongCluster).toList();
+    return !foreignNodes.isEmpty()
+            && (foreignNodes.size() == nodes.size()
+                || System.nanoTime() - lastNodeDownNanos > RESTART_GRACE_NANOS)
+        ? foreignNodes.get(0).rejection
         : null;
   }
 
-  /** Why nodes that are not up are not: {@code n1 127.0.0.1:7400: connection refused}. */
-  List<String> troubles() {
+  /**
+   * Returns one line per disconnected node with the reason, for example {@code n1 127.0.0.1:7400:
+   * connection refused}.
+   */
+  List<String> downReasons() {
     return nodes.values().stream()
         .filter(node -> !node.isUp())
-        .map(node -> node + ": " + (node.trouble.isEmpty() ? "not connected yet" : node.trouble))
+        .map(
+            node ->
+                node + ": " + (node.downReason.isEmpty() ? "not connected yet" : node.downReason))
         .toList();
   }
 
   void close() {
     closed = true;
     for (var node : new ArrayList<>(nodes.values())) {
-      if (node.link != null) {
-        node.link.close("this client was closed");
+      if (node.connection != null) {
+        node.connection.close("the client is closed");
       }
     }
   }

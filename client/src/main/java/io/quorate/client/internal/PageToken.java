@@ -6,14 +6,14 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * Where a pinned scan goes on: the node that pins it and that node's own token. As text base64url
- * of {@code node|token}.
+ * The continuation token of a scan: the node that holds the scan's snapshot, and that node's own
+ * page token. The text form is {@code node|token} in base64url.
  *
- * @param node its id; its address where it has not said its id
+ * @param node the node's ID, or its address if it has not reported an ID
  */
 record PageToken(String node, ByteString page) {
 
-  /** Of the page after this one; empty when there is none. */
+  /** Returns the text token for the next page, or empty if there are no more pages. */
   static Optional<String> next(String node, ByteString page) {
     return page.isEmpty() ? Optional.empty() : Optional.of(new PageToken(node, page).text());
   }
@@ -26,11 +26,11 @@ record PageToken(String node, ByteString page) {
           return new PageToken(bytes.substring(0, i).toStringUtf8(), bytes.substring(i + 1));
         }
       }
-    } catch (IllegalArgumentException invalid) {
-      // Told below, with the whole text.
+    } catch (IllegalArgumentException e) {
+      // Reported below, with the full text.
     }
     throw new IllegalArgumentException(
-        "not a page token: \"" + text + "\"; pass on what the page before answered");
+        "invalid page token \"" + text + "\"; pass the token returned with the previous page");
   }
 
   private String text() {

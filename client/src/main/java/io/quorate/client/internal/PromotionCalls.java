@@ -14,28 +14,35 @@ import java.util.ArrayList;
 import java.util.Optional;
 
 /**
- * Asks for another leader, by any node that can be reached, over a connection of its own: members
- * that wait for one serve nothing else, and the others may end all connections on the way.
+ * Sends a promotion request to any reachable node. Uses a dedicated connection, because members
+ * that are waiting for a leader serve no other requests, and other members may close all client
+ * connections during the promotion.
  */
 record PromotionCalls(
     UnaryCalls unary, Duration timeout, MethodDescriptor<PromotionRequest, PromotionReply> method) {
-  /** For the first attempt to connect: the primary whose machine is gone may be the first node. */
-  private static final Duration FIRST_PATIENCE = Duration.ofMillis(500);
+  /**
+   * The connect timeout for the first pass over the nodes. It is short because the first address
+   * may belong to the failed primary.
+   */
+  private static final Duration INITIAL_CONNECT_TIMEOUT = Duration.ofMillis(500);
 
   PromotionCalls(UnaryCalls unary, Duration timeout) {
     this(unary, timeout, ClusterGrpc.getPromoteReplicaMethod());
   }
 
-  PromotionResult ask(PromotionRequest.Builder request) {
+  PromotionResult send(PromotionRequest.Builder request) {
     var deadline = System.nanoTime() + timeout.toNanos();
     var addresses = new ArrayList<>(unary.addresses());
-    for (var patience = FIRST_PATIENCE; ; patience = patience.multipliedBy(4)) {
-      for (var each = addresses.iterator(); each.hasNext(); ) {
+    for (var connectTimeout = INITIAL_CONNECT_TIMEOUT;
+        ;
+        connectTimeout = connectTimeout.multipliedBy(4)) {
+      for (var iterator = addresses.iterator(); iterator.hasNext(); ) {
         try {
-          return decode(ask(each.next(), request.build(), patience, left(deadline)));
+          return decode(
+              send(iterator.next(), request.build(), connectTimeout, remaining(deadline)));
         } catch (UnavailableException | QuorateTimeoutException failure) {
           if (failure instanceof UnavailableException) {
-            each.remove(); // whereas one that was silent may be slow, or far away
+            iterator.remove(); // nodes that timed out may be slow, so keep them
           }
           if (failure.outcome() != Outcome.NOT_APPLIED
               || addresses.isEmpty()
@@ -47,12 +54,12 @@ record PromotionCalls(
     }
   }
 
-  private PromotionReply ask(
-      String address, PromotionRequest request, Duration patience, Duration left) {
-    return unary.callOf(address, method, request, patience, left, request.getPlan());
+  private PromotionReply send(
+      String address, PromotionRequest request, Duration connectTimeout, Duration remaining) {
+    return unary.callNode(address, method, request, connectTimeout, remaining, request.getPlan());
   }
 
-  private static Duration left(long deadline) {
+  private static Duration remaining(long deadline) {
     return Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
   }
 
@@ -71,12 +78,12 @@ record PromotionCalls(
     var targets =
         pending.getTargetsList().stream()
             .map(
-                each ->
+                target ->
                     new UncommittedWrites.Target(
-                        each.getCollection(),
-                        Decode.bytes(each.getKey()),
-                        each.hasEnd()
-                            ? Optional.of(Decode.bytes(each.getEnd()))
+                        target.getCollection(),
+                        Decode.bytes(target.getKey()),
+                        target.hasEnd()
+                            ? Optional.of(Decode.bytes(target.getEnd()))
                             : Optional.empty()))
             .toList();
     return new UncommittedWrites(pending.getOperations(), targets, pending.getTruncated());

@@ -8,48 +8,52 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which members are to be read, put together from what nodes say: the leader knows who is too far
- * behind, and each node what it offers itself. What a follower says of others may be old. Only
- * touched by the loop.
+ * Determines which members may serve reads by merging the topologies that nodes push. The leader is
+ * authoritative for which members lag too far, and each node for its own read settings. A
+ * follower's information about other nodes may be stale. Confined to the event loop.
  */
 final class ReadRotation {
-  /** Peer id → what that node said last of itself. */
-  private final Map<String, TopologyNode> own = new HashMap<>();
+  /** Each node's latest description of itself, by node ID. */
+  private final Map<String, TopologyNode> selfReported = new HashMap<>();
 
-  private final Set<String> behind = new HashSet<>();
+  private final Set<String> lagging = new HashSet<>();
 
-  /** The same topology with the best word on each node. */
-  Topology heard(Topology pushed) {
+  /**
+   * Records a pushed topology and returns it with the most authoritative information for each node.
+   */
+  Topology merge(Topology pushed) {
     for (var node : pushed.getNodesList()) {
       if (node.getId().equals(pushed.getSelf())) {
-        own.put(node.getId(), node);
+        selfReported.put(node.getId(), node);
         if (node.getAddress().equals(pushed.getLeader())) {
-          heardLeader(pushed);
+          onLeaderTopology(pushed);
         }
       }
     }
-    var known = pushed.toBuilder().clearNodes();
-    pushed.getNodesList().forEach(node -> known.addNodes(best(node)));
-    return known.build();
+    var merged = pushed.toBuilder().clearNodes();
+    pushed.getNodesList().forEach(node -> merged.addNodes(best(node)));
+    return merged.build();
   }
 
-  private void heardLeader(Topology pushed) {
-    behind.clear();
+  private void onLeaderTopology(Topology pushed) {
+    lagging.clear();
     for (var node : pushed.getNodesList()) {
       if (!node.getServing() && !node.getId().equals(pushed.getSelf())) {
-        behind.add(node.getId());
+        lagging.add(node.getId());
       }
     }
-    own.keySet().retainAll(pushed.getNodesList().stream().map(TopologyNode::getId).toList());
+    selfReported
+        .keySet()
+        .retainAll(pushed.getNodesList().stream().map(TopologyNode::getId).toList());
   }
 
   private TopologyNode best(TopologyNode node) {
-    var self = own.getOrDefault(node.getId(), TopologyNode.getDefaultInstance());
+    var self = selfReported.getOrDefault(node.getId(), TopologyNode.getDefaultInstance());
     var best = node.toBuilder().setRegion(self.getRegion());
     if (self.hasReadWeight()) {
       best.setReadWeight(self.getReadWeight());
     }
-    var offered = self.getId().isEmpty() || self.getServing();
-    return best.setServing(offered && !behind.contains(node.getId())).build();
+    var servesReads = self.getId().isEmpty() || self.getServing();
+    return best.setServing(servesReads && !lagging.contains(node.getId())).build();
   }
 }

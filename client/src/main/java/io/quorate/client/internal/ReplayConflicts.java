@@ -35,10 +35,13 @@ final class ReplayConflicts {
     }
   }
 
-  /** Stands in for the origin of records in files of older versions, which have none. */
+  /**
+   * The rollback's last log position, used for records without an origin, which older versions
+   * wrote.
+   */
   private final ChangeHeader end;
 
-  /** By collection (empty for keys), then by key or document ID. */
+  /** The rolled-back records, by collection (empty for keys) and then by key or document ID. */
   private final Map<String, NavigableMap<ByteString, Candidate>> candidates = new HashMap<>();
 
   private final Map<OperationId, ChangeHeader> operations = new HashMap<>();
@@ -58,14 +61,19 @@ final class ReplayConflicts {
     addOperation(record.getOrigin());
   }
 
-  /** Tracks whether a rolled-back operation is settled later. */
+  /**
+   * Registers a rolled-back operation, to detect whether its client later retried or resolved it.
+   */
   void addOperation(ChangeHeader operation) {
     if (operation.getSessionId() != 0) {
       operations.put(id(operation), operation);
     }
   }
 
-  /** Dates a write made by a replay at the position of the record that it restored. */
+  /**
+   * Registers a write made by a replay, so that it is ordered at the log position of the record
+   * that it restored.
+   */
   void addReplayWrite(ChangeHeader write) {
     replayWrites.put(id(write), write);
   }
@@ -87,7 +95,10 @@ final class ReplayConflicts {
     return record.hasOrigin() ? record.getOrigin() : end;
   }
 
-  /** A record that was not added counts as superseded, which is the safe answer. */
+  /**
+   * Returns whether a later change supersedes the record. To be safe, a record that was never added
+   * counts as superseded.
+   */
   boolean isSuperseded(LostRecord record) {
     var candidate = candidatesOf(record.getCollection()).get(record.getKey());
     return candidate == null || candidate.superseded;
@@ -97,7 +108,10 @@ final class ReplayConflicts {
     return settled.contains(id(record.getOrigin()));
   }
 
-  /** Returns whether a record of unknown origin could have been written by a settled operation. */
+  /**
+   * Returns whether a record of unknown origin could have been written by an operation that was
+   * later retried or resolved.
+   */
   boolean mayBeSettled(LostRecord record) {
     return !record.hasOrigin() && !settled.isEmpty();
   }

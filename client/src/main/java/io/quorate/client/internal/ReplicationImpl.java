@@ -21,9 +21,12 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** {@link Replication} as the cluster's status has it. */
+/** Implements {@link Replication} with blocking calls to the gRPC Cluster service. Thread-safe. */
 record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements Replication {
-  /** Of two that end alike the one that is replayed stands for both. */
+  /**
+   * Orders rollbacks by their last log position. If two copies end at the same position, the one
+   * already replayed sorts last and so takes precedence.
+   */
   private static final Comparator<io.quorate.proto.v1.Rollback> BY_END =
       Comparator.comparingLong(io.quorate.proto.v1.Rollback::getEpoch)
           .thenComparingLong(io.quorate.proto.v1.Rollback::getLastTerm)
@@ -32,23 +35,24 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
           .thenComparing(io.quorate.proto.v1.Rollback::getReplayed);
 
   @Override
-  public Replication withTimeout(Duration bound) {
-    return new ReplicationImpl(unary, new KvImpl(kv.core(), kv.kv(), kv.view().with(bound)), bound);
+  public Replication withTimeout(Duration newTimeout) {
+    return new ReplicationImpl(
+        unary, new KvImpl(kv.context(), kv.kv(), kv.callOptions().with(newTimeout)), newTimeout);
   }
 
   @Override
   public ReplicationStatus status() {
-    return ask().status();
+    return fetchStatus().status();
   }
 
   @Override
   public ReplicationStats stats() {
-    return ask().stats();
+    return fetchStatus().stats();
   }
 
   @Override
   public List<Replica> replicas() {
-    return ask().replicas();
+    return fetchStatus().replicas();
   }
 
   @Override
@@ -63,71 +67,73 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
             .setReconnectIntervalS(seconds(settings.reconnectInterval()))
             .build();
     return unary
-        .sendTo(endpoint, ClusterGrpc.getConfigureReplicationMethod(), request, timeout)
+        .sendToNode(endpoint, ClusterGrpc.getConfigureReplicationMethod(), request, timeout)
         .getMessage();
   }
 
   @Override
   public PromotionResult planPromotion(String node) {
     return new PromotionCalls(unary, timeout)
-        .ask(PromotionRequest.newBuilder().setNode(node).setPlan(true));
+        .send(PromotionRequest.newBuilder().setNode(node).setPlan(true));
   }
 
   @Override
   public PromotionResult promote(String node, boolean acceptLoss) {
     return new PromotionCalls(unary, timeout)
-        .ask(
+        .send(
             PromotionRequest.newBuilder()
                 .setNode(node)
                 .setAcceptLoss(acceptLoss)
-                .setTimeoutMs(UnaryCalls.serverMs(timeout)));
+                .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)));
   }
 
   @Override
-  public PromotionResult autoFailover(boolean on) {
+  public PromotionResult setAutoFailover(boolean on) {
     return new PromotionCalls(unary, timeout)
-        .ask(PromotionRequest.newBuilder().setReign(on ? Reign.ELECTED : Reign.APPOINTED));
+        .send(PromotionRequest.newBuilder().setReign(on ? Reign.ELECTED : Reign.APPOINTED));
   }
 
   @Override
   public PromotionResult setMode(String mode, int syncQuorum, boolean acceptLoss) {
     return new PromotionCalls(unary, timeout, ClusterGrpc.getSetReplicationModeMethod())
-        .ask(
+        .send(
             PromotionRequest.newBuilder()
                 .setMode(mode)
                 .setSyncQuorum(syncQuorum)
                 .setAcceptLoss(acceptLoss)
-                .setTimeoutMs(UnaryCalls.serverMs(timeout)));
+                .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)));
   }
 
   @Override
   public List<Rollback> rollbacks() {
-    return listed().stream().map(each -> decode(each.address(), each.rollback())).toList();
+    return listRollbacks().stream()
+        .map(entry -> decode(entry.address(), entry.rollback()))
+        .toList();
   }
 
   /** Returns the rollbacks of all reachable nodes, newest first. */
-  private List<RollbackFiles> listed() {
-    var nodes = ask().replicas().stream().map(Replica::address);
+  private List<RollbackFiles> listRollbacks() {
+    var nodes = fetchStatus().replicas().stream().map(Replica::address);
     var addresses = Stream.concat(unary.addresses().stream(), nodes).distinct().toList();
     var found = new TreeMap<String, RollbackFiles>();
     QuorateException last = null;
-    var answered = false;
+    var anyResponded = false;
     for (var address : addresses) {
       try {
-        for (var each : RollbackFiles.list(unary, address, timeout)) {
+        for (var entry : RollbackFiles.list(unary, address, timeout)) {
           found.put(
-              each.getNode() + "/" + each.getName(),
-              new RollbackFiles(unary, address, each, timeout));
+              entry.getNode() + "/" + entry.getName(),
+              new RollbackFiles(unary, address, entry, timeout));
         }
-        answered = true;
-      } catch (QuorateException silent) { // what it has is told when it is back
-        last = silent;
+        anyResponded = true;
+      } catch (QuorateException e) { // listed once the node is back
+        last = e;
       }
     }
-    if (!answered && last != null) {
+    if (!anyResponded && last != null) {
       throw last;
     }
-    // Of two that have written a key the later one is to be replayed first.
+    // If two rollbacks wrote the same key, the newer one must be replayed first.
     return found.values().stream()
         .sorted(Comparator.comparing(RollbackFiles::rollback, BY_END.reversed()))
         .toList();
@@ -152,13 +158,13 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   }
 
   @Override
-  public void lost(Rollback rollback, Consumer<RolledBackRecord> taker) {
-    new RollbackReplay(kv, rollback, listed()).show(taker);
+  public void forEachRolledBack(Rollback rollback, Consumer<RolledBackRecord> consumer) {
+    new RollbackReplay(kv, rollback, listRollbacks()).show(consumer);
   }
 
   @Override
   public List<RolledBackRecord> replay(Rollback rollback, boolean allowUnverified) {
-    return new RollbackReplay(kv, rollback, listed()).replay(allowUnverified);
+    return new RollbackReplay(kv, rollback, listRollbacks()).replay(allowUnverified);
   }
 
   @Override
@@ -169,13 +175,14 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   private static int seconds(Duration interval) {
     if (interval.isNegative() || !interval.equals(Duration.ofSeconds(interval.toSeconds()))) {
       throw new IllegalArgumentException(
-          "an interval of replication has whole seconds; found " + interval);
+          "replication interval must be a non-negative number of whole seconds; found " + interval);
     }
     return Math.toIntExact(interval.toSeconds());
   }
 
-  private DecodeReplication ask() {
-    var request = StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverMs(timeout)).build();
-    return new DecodeReplication(unary.ask(ClusterGrpc.getStatusMethod(), request, timeout));
+  private DecodeReplication fetchStatus() {
+    var request =
+        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
+    return new DecodeReplication(unary.query(ClusterGrpc.getStatusMethod(), request, timeout));
   }
 }

@@ -6,29 +6,38 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Call} wants of the cluster. */
+/** The request that a {@link Call} makes of the cluster. */
 sealed interface Request {
 
   /**
-   * {@code concern}: null = what the cluster's mode demands. {@code inSession}: exactly once;
-   * otherwise the operation must bear repetition.
+   * A write request.
+   *
+   * @param concern the write concern, or null for the default of the cluster's replication mode
+   * @param inSession whether the session deduplicates retries; if false, the operation must be
+   *     idempotent
    */
   record Write(Operation operation, @Nullable Concern concern, boolean inSession)
       implements Request {}
 
   record Read(ReadRequest request, ReadPreference preference) implements Request {
-    /** Takes as long as there are documents, so that silence says nothing of the node. */
-    boolean isLong() {
+    /**
+     * Returns whether the read's duration depends on the number of documents, so that a slow
+     * response does not indicate a node failure.
+     */
+    boolean isLongRunning() {
       return request.hasQueryDocuments() || request.hasSearchDocuments();
     }
   }
 
-  /** A page of a scan that is pinned on one node, named by id or address. */
+  /**
+   * A request for a scan page. It must go to the node that holds the scan's snapshot, identified by
+   * ID or address.
+   */
   record Page(ReadRequest request, String node) implements Request {}
 
   /**
-   * A connected node, another than the one at {@code except} if possible, for calls that do not
-   * travel on the stream.
+   * A request for a connection on which to make a unary call. Avoids the node at the address {@code
+   * except} if possible.
    */
   record Connection(ReadPreference preference, String except) implements Request {}
 }

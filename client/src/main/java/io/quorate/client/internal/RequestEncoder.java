@@ -8,19 +8,22 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteRequest;
 import java.util.concurrent.TimeUnit;
 
-/** Puts attempts into the protocol's requests. */
+/** Encodes attempts as protobuf requests. */
 final class RequestEncoder {
-  private static final long MOST_MARGIN = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final ByteString ANY_KEY = ByteString.copyFromUtf8("ping");
+  private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final ByteString PING_KEY = ByteString.copyFromUtf8("ping");
 
   /**
-   * A frame must stay below the 4 MiB that gRPC servers accept, or it would end the stream for all.
+   * The maximum size of a request. A frame above the 4 MiB limit of gRPC servers would close the
+   * stream for all calls.
    */
-  static final int MOST_BYTES = 3 << 20;
+  static final int MAX_REQUEST_BYTES = 3 << 20;
 
   private RequestEncoder() {}
 
-  /** How many bytes the request has on the wire, apart from a few for its session. */
+  /**
+   * Returns the serialized size of the request in bytes, excluding a few bytes of session fields.
+   */
   static int size(Request request) {
     if (request instanceof Request.Write write) {
       return write.operation().getSerializedSize();
@@ -43,7 +46,7 @@ final class RequestEncoder {
     } else if (call.request instanceof Request.Page page) {
       request.setRead(withTimeout(page.request(), timeoutMs));
     } else {
-      throw new AssertionError("a connection is not sent");
+      throw new AssertionError("a connection request cannot be sent to a node");
     }
     return request.build();
   }
@@ -73,22 +76,26 @@ final class RequestEncoder {
   }
 
   /**
-   * The server gets a little less than we have, so that its answer, which knows more, arrives
-   * before our own time-out.
+   * Returns the timeout to send to the server. It is slightly shorter than the client's, so that
+   * the server's more informative error arrives before the client times out.
    */
   private static int timeoutMs(long remainingNanos) {
-    var given = remainingNanos - Math.min(MOST_MARGIN, remainingNanos / 10);
-    return (int) Math.min(Integer.MAX_VALUE, Math.max(1, TimeUnit.NANOSECONDS.toMillis(given)));
+    var serverNanos = remainingNanos - Math.min(MAX_MARGIN_NANOS, remainingNanos / 10);
+    return (int)
+        Math.min(Integer.MAX_VALUE, Math.max(1, TimeUnit.NANOSECONDS.toMillis(serverNanos)));
   }
 
-  /** A read that every living node answers at once. */
+  /**
+   * Returns a liveness probe: an eventually consistent read, which any running node serves
+   * immediately.
+   */
   static io.quorate.proto.v1.Request ping(long id) {
     return io.quorate.proto.v1.Request.newBuilder()
         .setId(id)
         .setRead(
             ReadRequest.newBuilder()
                 .setOptions(ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL))
-                .setGet(Get.newBuilder().setKey(ANY_KEY)))
+                .setGet(Get.newBuilder().setKey(PING_KEY)))
         .build();
   }
 }

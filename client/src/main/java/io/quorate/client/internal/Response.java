@@ -4,5 +4,8 @@ import io.quorate.client.OperationId;
 import io.quorate.proto.v1.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** What came back, over which link. The id is that of a write in a session. */
-record Response(Reply reply, Connection link, @Nullable OperationId operation) {}
+/**
+ * A node's reply and the connection on which it arrived. {@code operation} is set only for writes
+ * in a session.
+ */
+record Response(Reply reply, Connection connection, @Nullable OperationId operation) {}

@@ -3,33 +3,39 @@ package io.quorate.client.internal;
 import java.util.concurrent.TimeUnit;
 
 /*
- * A token bucket that keeps retries from multiplying the load of a cluster that is already in trouble: each call earns a fifth of a
- * token, time earns ten per second, at most 256 are kept, a retry after back-off costs one.
+ * This token bucket keeps retries from multiplying the load on a struggling cluster. Each call
+ * adds 0.2 tokens, 10 tokens are added per second, and the bucket holds at most 256. Each retry
+ * after a backoff costs one token.
  *
- * A call without a token is not failed, it waits four times longer. During a fail-over of some seconds 256 callers therefore have one
- * quick retry each, come again at most once a second, and, what decides, are all woken for free when a node pushes the topology with
- * the new leader or a node comes back: nobody waits out a back-off once the cluster is known to work again.
+ * A call that gets no token does not fail; it backs off four times as long. During a failover of a
+ * few seconds, 256 callers therefore get one fast retry each and then retry at most once per
+ * second. More importantly, all waiting calls are retried at no cost as soon as a node pushes a
+ * topology with the new leader or a node reconnects, so no call sits out its backoff after the
+ * cluster has recovered.
  */
-/** Limits the rate of retries. Only touched by the loop. */
+/** Limits the rate of retries with a token bucket. Confined to the event loop. */
 final class RetryBudget {
   private static final double PER_CALL = 0.2;
   private static final double PER_SECOND = 10;
-  private static final double MOST = 256;
+  private static final double MAX_TOKENS = 256;
 
-  private double tokens = MOST;
-  private long refilled;
+  private double tokens = MAX_TOKENS;
+  private long lastRefillNanos;
 
   RetryBudget(long now) {
-    refilled = now;
+    lastRefillNanos = now;
   }
 
-  void earn() {
-    tokens = Math.min(MOST, tokens + PER_CALL);
+  void onCall() {
+    tokens = Math.min(MAX_TOKENS, tokens + PER_CALL);
   }
 
-  boolean spend(long now) {
-    tokens = Math.min(MOST, tokens + PER_SECOND * (now - refilled) / TimeUnit.SECONDS.toNanos(1));
-    refilled = now;
+  boolean tryAcquire(long now) {
+    tokens =
+        Math.min(
+            MAX_TOKENS,
+            tokens + PER_SECOND * (now - lastRefillNanos) / TimeUnit.SECONDS.toNanos(1));
+    lastRefillNanos = now;
     if (tokens < 1) {
       return false;
     }

@@ -2,7 +2,10 @@ package io.quorate.client.internal;
 
 import io.quorate.proto.v1.ErrorCode;
 
-/** Which errors are retried, and when. Only touched by the loop. */
+/**
+ * Decides which errors are retried and how long to wait before each retry. Confined to the event
+ * loop.
+ */
 final class RetryPolicy {
   private final RetryBudget budget;
   private final Backoff backoff = new Backoff(5, 200);
@@ -12,10 +15,10 @@ final class RetryPolicy {
   }
 
   /**
-   * Whether another attempt may end better. A write keeps its sequence, so that what is said to be
-   * unknown may be retried too.
+   * Returns whether a retry could succeed after this error. A retried write keeps its sequence
+   * number, so errors with an unknown outcome are also safe to retry.
    */
-  static boolean isRetried(Call call, ErrorCode code) {
+  static boolean shouldRetry(Call call, ErrorCode code) {
     return switch (code) {
       case NOT_LEADER,
           UNAVAILABLE,
@@ -30,29 +33,42 @@ final class RetryPolicy {
     };
   }
 
-  /** A call has begun. */
-  void earn() {
-    budget.earn();
+  /** Credits the retry budget for a newly started call. */
+  void onCall() {
+    budget.onCall();
   }
 
-  /** A node that lives but is slow: asking another one as well costs a retry. */
+  /**
+   * Returns whether a request to a slow but responsive node may also be sent to another node. Doing
+   * so costs one token of the retry budget.
+   */
   boolean mayHedge(long now) {
-    return budget.spend(now);
+    return budget.tryAcquire(now);
   }
 
-  /** In nanoseconds, four times as long without a token of the budget. */
+  /**
+   * Returns the backoff in nanoseconds, which is four times as long when the retry budget is
+   * exhausted.
+   */
   long delay(Call call, long now) {
     var delay = backoff.delay(call.retries++);
-    return budget.spend(now) ? delay : 4 * delay;
+    return budget.tryAcquire(now) ? delay : 4 * delay;
   }
 
-  /** Nothing was sent, so no budget is needed; a node that comes up ends the waiting anyway. */
+  /**
+   * Returns the backoff for a call that found no node. Nothing was sent, so the retry budget is not
+   * charged. The wait ends early if a node connects.
+   */
   long delayWithoutNode(Call call) {
     return backoff.delay(call.retries++);
   }
 
-  /** Later than asked, never earlier; spread, so that not all come back at once. */
-  long delayAfterOverload(Call call, long asked) {
-    return asked + Backoff.jitter(Math.max(asked / 2, backoff.delay(call.retries++)));
+  /**
+   * Returns the delay that an overloaded node requested, plus jitter so that clients do not all
+   * retry at the same time.
+   */
+  long delayAfterOverload(Call call, long retryAfterNanos) {
+    return retryAfterNanos
+        + Backoff.jitter(Math.max(retryAfterNanos / 2, backoff.delay(call.retries++)));
   }
 }

@@ -15,7 +15,9 @@ import java.util.function.Consumer;
 record RollbackFiles(UnaryCalls unary, String address, Rollback rollback, Duration timeout) {
   static List<Rollback> list(UnaryCalls unary, String address, Duration timeout) {
     var all = RollbackRequest.getDefaultInstance();
-    return unary.askOf(address, ClusterGrpc.getRollbacksMethod(), all, timeout).getRollbacksList();
+    return unary
+        .queryNode(address, ClusterGrpc.getRollbacksMethod(), all, timeout)
+        .getRollbacksList();
   }
 
   void records(Consumer<LostRecord> consumer) {
@@ -51,6 +53,6 @@ record RollbackFiles(UnaryCalls unary, String address, Rollback rollback, Durati
 
   private RollbackReply call(RollbackRequest.Builder request) {
     request.setName(rollback.getName());
-    return unary.askOf(address, ClusterGrpc.getRollbacksMethod(), request.build(), timeout);
+    return unary.queryNode(address, ClusterGrpc.getRollbacksMethod(), request.build(), timeout);
   }
 }

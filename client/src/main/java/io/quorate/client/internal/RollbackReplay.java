@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  * instance serves one call, on one thread.
  */
 final class RollbackReplay {
-  /** How many replay writes are reported to the rollback's node at once. */
+  /** The number of replayed writes to report per request to the node that stores the rollback. */
   private static final int WRITES_PER_REPORT = 10_000;
 
   /** A key, or the ID of a document in a collection. */
@@ -43,9 +43,9 @@ final class RollbackReplay {
   }
 
   /**
-   * A record compared with the current state.
+   * A rolled-back record together with the result of comparing it to the current data.
    *
-   * @param modifyIndex of the current value; 0 if there is none
+   * @param modifyIndex the modify index of the current value, or 0 if there is none
    */
   private record Compared(RolledBackRecord lost, long modifyIndex, ChangeHeader origin) {}
 
@@ -53,22 +53,28 @@ final class RollbackReplay {
   private final RollbackFiles files;
   private final ReplayConflicts conflicts;
 
-  /** Records of which another node has a later copy, and whether all those are uncommitted. */
+  /**
+   * The records that also appear in another node's longer copy of this rollback, each mapped to
+   * whether it is uncommitted in all such copies.
+   */
   private final Map<Name, Boolean> inLongerCopy = new HashMap<>();
 
   private final ListChanges.Builder cursor = ListChanges.newBuilder();
   private long cursorEpoch;
 
-  /** Whether some later changes could not be read. */
+  /** Whether some of the changes made after the rollback could not be read. */
   private boolean hasGap;
 
-  /** A value with a higher modify index was written after the rollback. */
+  /**
+   * The last log index that the rollback shares with the cluster. A value with a higher modify
+   * index was written after the rollback.
+   */
   private long commonIndex;
 
   /**
-   * Reads the rollback and the others that may supersede its records.
+   * Loads the rollback, along with the other rollbacks that may supersede its records.
    *
-   * @param kv must read linearizably
+   * @param kv a client view that reads with linearizable consistency
    * @param all the rollbacks of all reachable nodes, newest first
    */
   RollbackReplay(KvImpl kv, Rollback rollback, List<RollbackFiles> all) {
@@ -85,28 +91,29 @@ final class RollbackReplay {
       cursor.setAfterTerm(own.getTerm()).setAfterIndex(own.getIndex());
       cursor.setFirstChange(own.getFirstChange());
     }
-    all.forEach(each -> tolerateFailure(() -> each.replayWrites(conflicts::addReplayWrite)));
+    all.forEach(entry -> tolerateFailure(() -> entry.replayWrites(conflicts::addReplayWrite)));
     for (var other : all) {
       var isNewer = all.indexOf(other) < all.indexOf(files);
       if (!other.rollback().getName().equals(own.getName())) {
-        // A later write or resolution may itself have been rolled back.
+        // Include other rollbacks, because a later write or resolve call may itself have been
+        // rolled back.
         tolerateFailure(() -> other.changes(conflicts::observe));
         hasGap |= isNewer && lacksChanges(other.rollback());
       } else if (isNewer) {
         tolerateFailure(
             () ->
                 other.records(
-                    each ->
+                    entry ->
                         inLongerCopy.merge(
-                            Name.of(each), each.getUncommitted(), Boolean::logicalAnd)));
+                            Name.of(entry), entry.getUncommitted(), Boolean::logicalAnd)));
       }
     }
   }
 
   private static RollbackFiles find(Rollback rollback, List<RollbackFiles> all) {
     return all.stream()
-        .filter(each -> each.rollback().getName().equals(rollback.name()))
-        .filter(each -> each.rollback().getNode().equals(rollback.node()))
+        .filter(entry -> entry.rollback().getName().equals(rollback.name()))
+        .filter(entry -> entry.rollback().getNode().equals(rollback.node()))
         .findFirst()
         .orElseThrow(
             () ->
@@ -122,7 +129,7 @@ final class RollbackReplay {
   private void tolerateFailure(Runnable read) {
     try {
       read.run();
-    } catch (QuorateException unreadable) {
+    } catch (QuorateException e) {
       hasGap = true;
     }
   }
@@ -131,7 +138,10 @@ final class RollbackReplay {
     compare(compared -> consumer.accept(compared.lost));
   }
 
-  /** Returns the records that were not written although the cluster lacks their value. */
+  /**
+   * Replays the rollback and returns the skipped records whose value differs from the cluster's
+   * current value.
+   */
   List<RolledBackRecord> replay(boolean allowUnverified) {
     var skipped = new ArrayList<RolledBackRecord>();
     var writes = new ArrayList<ChangeHeader>();
@@ -154,7 +164,10 @@ final class RollbackReplay {
     return skipped;
   }
 
-  /** Writes a record unless it changed after it was read. Returns it if it was not written. */
+  /**
+   * Replays one record, unless the current value has changed since it was read. Returns the record
+   * if it was not written.
+   */
   private Optional<RolledBackRecord> write(Compared compared, Consumer<ChangeHeader> written) {
     var lost = compared.lost;
     var unchanged = modifyIndex(lost).equalTo(compared.modifyIndex);
@@ -200,14 +213,14 @@ final class RollbackReplay {
 
   private Compared key(io.quorate.proto.v1.LostRecord record) {
     var key = Decode.bytes(record.getKey());
-    var now = kv.get(key).kv();
+    var current = kv.get(key).kv();
     var lost =
         record.hasValue() ? Optional.of(Decode.bytes(record.getValue())) : Optional.<Bytes>empty();
     var status = record.getLeaseId() == 0 ? ReplayStatus.READY : ReplayStatus.LEASED;
     return check(
         record,
-        new RolledBackKey(key, lost, now.map(KeyValue::value), record.getLeaseId(), status, ""),
-        now.map(KeyValue::modifyIndex).orElse(0L));
+        new RolledBackKey(key, lost, current.map(KeyValue::value), record.getLeaseId(), status, ""),
+        current.map(KeyValue::modifyIndex).orElse(0L));
   }
 
   private Compared document(io.quorate.proto.v1.LostRecord record) {
@@ -218,28 +231,31 @@ final class RollbackReplay {
             ? Optional.of(DocumentCodec.document(record.getDocument()))
             : Optional.<Document>empty();
     var exists = true;
-    var now = Optional.<Document>empty();
+    var current = Optional.<Document>empty();
     try {
-      now = new CollectionImpl(kv.core(), new DocumentCalls(kv.kv(), name), kv.view()).get(id);
+      current =
+          new CollectionImpl(kv.context(), new DocumentCalls(kv.kv(), name), kv.callOptions())
+              .get(id);
     } catch (NotFoundException e) {
       exists = false;
     }
     var status = exists ? ReplayStatus.READY : ReplayStatus.NO_COLLECTION;
     return check(
         record,
-        new RolledBackDocument(name, id, lost, now, exists, status, ""),
-        now.map(Document::modifyIndex).orElse(0L));
+        new RolledBackDocument(name, id, lost, current, exists, status, ""),
+        current.map(Document::modifyIndex).orElse(0L));
   }
 
   private Compared check(
       io.quorate.proto.v1.LostRecord record, RolledBackRecord lost, long modifyIndex) {
-    var status = lost.isAsLost() ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
+    var status =
+        lost.matchesCurrent() ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
     return new Compared(with(lost, status, ""), modifyIndex, conflicts.origin(record));
   }
 
   private ReplayStatus status(
       io.quorate.proto.v1.LostRecord record, RolledBackRecord lost, long modifyIndex) {
-    // After the read, so that the changes include whatever produced the value that was read.
+    // Read the changes after the value, so that they include the write that produced that value.
     readNewChanges();
     if (conflicts.isSettled(record)) {
       return ReplayStatus.SETTLED;
@@ -260,10 +276,14 @@ final class RollbackReplay {
     while (more) {
       var request = ReadRequest.newBuilder().setListChanges(cursor);
       var reply =
-          kv.core().block(kv.view().timeout(), 0, scope -> kv.kv().read(kv.view(), request, scope));
-      var epoch = Decode.evidence(reply.getEvidence()).epoch();
+          kv.context()
+              .block(
+                  kv.callOptions().timeout(),
+                  0,
+                  scope -> kv.kv().read(kv.callOptions(), request, scope));
+      var epoch = Decode.header(reply.getEvidence()).epoch();
       if (cursor.getFrom() != 0 && epoch != cursorEpoch) {
-        cursor.setFrom(0); // a new epoch may reuse counters
+        cursor.setFrom(0); // a new epoch may reuse change numbers
         continue;
       }
       var page = reply.getChanges();
@@ -278,14 +298,15 @@ final class RollbackReplay {
 
   private static RolledBackRecord with(RolledBackRecord lost, ReplayStatus status, String error) {
     if (lost instanceof RolledBackKey key) {
-      return new RolledBackKey(key.key(), key.lost(), key.now(), key.leaseId(), status, error);
+      return new RolledBackKey(
+          key.key(), key.rolledBack(), key.current(), key.leaseId(), status, error);
     }
     var document = (RolledBackDocument) lost;
     return new RolledBackDocument(
         document.collection(),
         document.id(),
-        document.lost(),
-        document.now(),
+        document.rolledBack(),
+        document.current(),
         document.hasCollection(),
         status,
         error);
@@ -300,12 +321,12 @@ final class RollbackReplay {
   private static Op operation(RolledBackRecord lost) {
     if (lost instanceof RolledBackDocument document) {
       return document
-          .lost()
+          .rolledBack()
           .<Op>map(found -> Op.upsert(document.collection(), found))
           .orElseGet(() -> Op.deleteDocuments(document.collection(), document.id()));
     }
     var key = (RolledBackKey) lost;
-    return key.lost()
+    return key.rolledBack()
         .<Op>map(value -> Op.put(key.key(), value))
         .orElseGet(() -> Op.delete(key.key()));
   }

@@ -3,8 +3,8 @@ package io.quorate.client.internal;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Smoothed round trip of one node and its deviation, as TCP keeps them (RFC 6298). Only touched by
- * the loop.
+ * Estimates a node's smoothed round-trip time and its deviation, as TCP does (RFC 6298). Confined
+ * to the event loop.
  */
 final class RoundTripEstimator {
   private static final long MIN_TIMEOUT = TimeUnit.MILLISECONDS.toNanos(250);
@@ -23,13 +23,19 @@ final class RoundTripEstimator {
     }
   }
 
-  /** In nanoseconds; 0 while nothing was measured, so that an unknown node is tried. */
+  /**
+   * Returns the smoothed round-trip time in nanoseconds. Returns 0 before the first sample, so that
+   * an unmeasured node gets tried.
+   */
   long smoothed() {
     return smoothed;
   }
 
-  /** How long silence is normal: 250 ms to 1 s, and 1 s while nothing was measured. */
-  long patience() {
+  /**
+   * Returns the time in nanoseconds after which a response is overdue: between 250 ms and 1 s, or 1
+   * s before the first sample.
+   */
+  long timeoutNanos() {
     return smoothed == 0
         ? MAX_TIMEOUT
         : Math.min(MAX_TIMEOUT, Math.max(MIN_TIMEOUT, smoothed + 8 * deviation));

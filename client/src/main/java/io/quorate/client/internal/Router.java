@@ -7,26 +7,29 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the node for the next attempt of a call. Only touched by the loop. */
+/** Chooses the node for the next attempt of a call. Confined to the event loop. */
 final class Router {
   /**
-   * How often NEAREST asks another node, so that it notices when that has become the nearer one.
+   * The fraction of NEAREST reads that go to nodes in round-robin order, to detect when another
+   * node has become the fastest.
    */
-  private static final double EXPLORE = 0.03;
+  private static final double EXPLORE_RATIO = 0.03;
 
   private final Members members;
   private final String region;
   private int turn;
 
   /**
-   * @param region whose nodes are preferred for reads; empty = none
+   * Creates a router.
+   *
+   * @param region the region whose nodes are preferred for reads, or empty for no preference
    */
   Router(Members members, String region) {
     this.members = members;
     this.region = region;
   }
 
-  /** Null when there is none to send it to now. */
+  /** Returns the node for the call's next attempt, or null if no suitable node is connected. */
   @Nullable Endpoint pick(Call call) {
     if (call.request instanceof Request.Page page) {
       return members.connected(page.node());
@@ -37,7 +40,7 @@ final class Router {
     if (call.request instanceof Request.Connection connection) {
       return pick(connection.preference(), members.at(connection.except()));
     }
-    // Any node takes a write and forwards it.
+    // Any node accepts a write and forwards it to the leader.
     return pick(ReadPreference.PRIMARY_PREFERRED, call.lastNode);
   }
 
@@ -47,7 +50,7 @@ final class Router {
         && leader != null
         && leader.isHealthy()
         && leader != last) {
-      return leader; // The common case, without looking at the others.
+      return leader; // fast path for the common case
     }
     var candidates = members.candidates();
     Predicate<Endpoint> primary = node -> node == leader;
@@ -55,8 +58,8 @@ final class Router {
       case PRIMARY -> leader != null && leader.isUp() ? leader : null;
       case PRIMARY_PREFERRED -> preferring(candidates, primary, last);
       case SECONDARY ->
-          inTurn(
-              matching(candidates, primary.negate().and(node -> node.member || node.standsIn)),
+          roundRobin(
+              matching(candidates, primary.negate().and(node -> node.member || node.substitute)),
               last);
       case SECONDARY_PREFERRED -> preferring(candidates, primary.negate(), last);
       case NEAREST -> nearest(candidates, last);
@@ -64,17 +67,17 @@ final class Router {
   }
 
   private @Nullable Endpoint preferring(
-      List<Endpoint> candidates, Predicate<Endpoint> wanted, @Nullable Endpoint last) {
+      List<Endpoint> candidates, Predicate<Endpoint> filter, @Nullable Endpoint last) {
     var first =
-        matching(candidates, wanted.and(node -> node.isHealthy() && node.serving && node != last));
-    return inTurn(first.isEmpty() ? candidates : first, last);
+        matching(candidates, filter.and(node -> node.isHealthy() && node.serving && node != last));
+    return roundRobin(first.isEmpty() ? candidates : first, last);
   }
 
   /**
-   * The next one, but not {@code last}, one that is suspected or one that does not serve, if there
-   * are others.
+   * Picks the next node in round-robin order. Skips {@code last}, suspect nodes and nodes that do
+   * not serve reads, unless there is no alternative.
    */
-  private @Nullable Endpoint inTurn(List<Endpoint> candidates, @Nullable Endpoint last) {
+  private @Nullable Endpoint roundRobin(List<Endpoint> candidates, @Nullable Endpoint last) {
     if (candidates.isEmpty()) {
       return null;
     }
@@ -82,18 +85,21 @@ final class Router {
     if (best.isEmpty()) {
       best = matching(candidates, node -> node != last);
     }
-    var among = best.isEmpty() ? candidates : best;
-    var near = matching(among, node -> !region.isEmpty() && node.region.equals(region));
-    return byWeight(near.isEmpty() ? among : near);
+    var eligible = best.isEmpty() ? candidates : best;
+    var sameRegion = matching(eligible, node -> !region.isEmpty() && node.region.equals(region));
+    return byWeight(sameRegion.isEmpty() ? eligible : sameRegion);
   }
 
-  /** Of three nodes with weights 1, 1 and 2, the last one has two turns of four. */
+  /**
+   * Picks a node by weighted round robin. With weights 1, 1 and 2, the third node gets two of every
+   * four requests.
+   */
   private Endpoint byWeight(List<Endpoint> nodes) {
-    var turns = nodes.stream().mapToInt(node -> Math.max(1, node.readWeight)).sum();
-    var left = Math.floorMod(turn++, turns);
+    var totalWeight = nodes.stream().mapToInt(node -> Math.max(1, node.readWeight)).sum();
+    var remaining = Math.floorMod(turn++, totalWeight);
     for (var node : nodes) {
-      left -= Math.max(1, node.readWeight);
-      if (left < 0) {
+      remaining -= Math.max(1, node.readWeight);
+      if (remaining < 0) {
         return node;
       }
     }
@@ -101,15 +107,15 @@ final class Router {
   }
 
   private @Nullable Endpoint nearest(List<Endpoint> candidates, @Nullable Endpoint last) {
-    if (last != null || ThreadLocalRandom.current().nextDouble() < EXPLORE) {
-      return inTurn(candidates, last);
+    if (last != null || ThreadLocalRandom.current().nextDouble() < EXPLORE_RATIO) {
+      return roundRobin(candidates, last);
     }
     return matching(candidates, node -> node.isHealthy() && node.serving).stream()
-        .min(Comparator.comparingLong(node -> node.reads.smoothed()))
-        .orElseGet(() -> inTurn(candidates, null));
+        .min(Comparator.comparingLong(node -> node.readRoundTrip.smoothed()))
+        .orElseGet(() -> roundRobin(candidates, null));
   }
 
-  private static List<Endpoint> matching(List<Endpoint> nodes, Predicate<Endpoint> wanted) {
-    return nodes.stream().filter(wanted).toList();
+  private static List<Endpoint> matching(List<Endpoint> nodes, Predicate<Endpoint> filter) {
+    return nodes.stream().filter(filter).toList();
   }
 }

@@ -18,48 +18,48 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scan, page by page: reads like any other, retried alike. The next page is asked for when one is
- * taken, so at most two are here. The state that is scanned is pinned by the node that answered the
- * first page.
+ * Iterates over a scan page by page. Each page is an ordinary read with the usual retries. The next
+ * page is prefetched when the current one is consumed, so at most two pages are in memory. The node
+ * that served the first page holds the scan's snapshot. Not thread-safe.
  */
 final class ScanCursorImpl implements ScanCursor {
   private static final int PAGE_BYTES = 1 << 20;
-  private static final int LEAST_PAGE_BYTES = 32 << 10;
+  private static final int MIN_PAGE_BYTES = 32 << 10;
 
-  /** What the pages of all open scans of a client may take. */
+  /** The memory budget shared by the pages of all open scans of a client. */
   private static final long MEMORY_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
-  private final ClientContext core;
+  private final ClientContext context;
   private final KvCalls kv;
-  private final CallOptions view;
+  private final CallOptions callOptions;
   private final ScanOptions options;
   private final ArrayDeque<KeyValue> pairs = new ArrayDeque<>();
-  private ClientContext.@Nullable Pending<ScanPage> asked;
+  private ClientContext.@Nullable Pending<ScanPage> prefetch;
 
-  /** To be asked for when no page is on its way; null = the first one. */
+  /** The token of the page to request if no prefetch is in flight. Null means the first page. */
   private @Nullable PageToken next;
 
   private @Nullable QuorateException failure;
-  private @Nullable ResponseHeader evidence;
+  private @Nullable ResponseHeader header;
   private boolean iterated;
   private boolean finished;
 
-  /** Of the options' limit; 0 = no limit. */
+  /** The number of pairs left before the scan's limit is reached; 0 if the scan has no limit. */
   private int remaining;
 
-  ScanCursorImpl(ClientContext core, KvCalls kv, CallOptions view, ScanOptions options) {
-    this.core = core;
+  ScanCursorImpl(ClientContext context, KvCalls kv, CallOptions callOptions, ScanOptions options) {
+    this.context = context;
     this.kv = kv;
-    this.view = view;
+    this.callOptions = callOptions;
     this.options = options;
     remaining = options.limit();
-    core.scans.incrementAndGet();
+    context.openScans.incrementAndGet();
   }
 
   @Override
   public Iterator<KeyValue> iterator() {
     if (iterated) {
-      throw new IllegalStateException("a scan is read once; start another");
+      throw new IllegalStateException("a scan cursor can be iterated only once; start a new scan");
     }
     iterated = true;
     return new Iterator<>() {
@@ -69,7 +69,7 @@ final class ScanCursorImpl implements ScanCursor {
           fetch();
         }
         if (pairs.isEmpty() && failure != null) {
-          throw failure; // again: a scan that failed must not look complete
+          throw failure; // a failed scan must not appear complete
         }
         return !pairs.isEmpty();
       }
@@ -85,32 +85,33 @@ final class ScanCursorImpl implements ScanCursor {
   }
 
   @Override
-  public ResponseHeader evidence() {
-    while (evidence == null && !finished) {
+  public ResponseHeader header() {
+    while (header == null && !finished) {
       fetch();
     }
-    var known = evidence;
+    var known = header;
     if (known == null) {
-      throw new IllegalStateException("the scan was closed before its first page came");
+      throw new IllegalStateException("the scan was closed before its first page arrived");
     }
     return known;
   }
 
-  /** Waits for one page. */
+  /** Blocks until the next page has arrived, and prefetches the page after it. */
   private void fetch() {
     ScanPage page;
     try {
-      var coming = asked == null ? ask(next) : asked;
-      asked = null;
-      page = coming.await();
+      var pending = prefetch == null ? requestPage(next) : prefetch;
+      prefetch = null;
+      page = pending.await();
     } catch (QuorateException failed) {
       finish();
-      failure = evidence != null && failed instanceof UnavailableException ? lost(failed) : failed;
+      failure =
+          header != null && failed instanceof UnavailableException ? snapshotLost(failed) : failed;
       throw failure;
     }
-    if (evidence == null) {
-      evidence = page.evidence();
-      core.token.saw(page.evidence().token());
+    if (header == null) {
+      header = page.header();
+      context.token.observe(page.header().token());
     }
     pairs.addAll(page.kvs());
     var limited = options.limit() > 0;
@@ -120,31 +121,34 @@ final class ScanCursorImpl implements ScanCursor {
       finish();
     } else if (limited && remaining <= 0) {
       finish();
-      kv.release(view, options, next);
+      kv.release(callOptions, options, next);
     } else {
       try {
-        asked = ask(next);
-      } catch (QuorateException notNow) {
-        asked = null; // it is asked for when it is needed
+        prefetch = requestPage(next);
+      } catch (QuorateException e) {
+        prefetch = null; // retried when the page is needed
       }
     }
   }
 
-  private ClientContext.Pending<ScanPage> ask(@Nullable PageToken page) {
-    var share = MEMORY_BYTES / 2 / Math.max(1, core.scans.get());
-    var wanted = options.pageBytes() == 0 ? PAGE_BYTES : options.pageBytes();
-    var bytes = (int) Math.min(wanted, Math.max(LEAST_PAGE_BYTES, share));
-    var part = options.withPageBytes(bytes).withLimit(remaining);
-    return core.begin(
-        view.timeout(), options.start().size(), scope -> kv.scanPage(view, part, page, scope));
+  private ClientContext.Pending<ScanPage> requestPage(@Nullable PageToken page) {
+    var share = MEMORY_BYTES / 2 / Math.max(1, context.openScans.get());
+    var preferred = options.pageBytes() == 0 ? PAGE_BYTES : options.pageBytes();
+    var bytes = (int) Math.min(preferred, Math.max(MIN_PAGE_BYTES, share));
+    var pageOptions = options.withPageBytes(bytes).withLimit(remaining);
+    return context.begin(
+        callOptions.timeout(),
+        options.start().size(),
+        scope -> kv.scanPage(callOptions, pageOptions, page, scope));
   }
 
-  private static QuorateException lost(QuorateException failed) {
+  private static QuorateException snapshotLost(QuorateException failed) {
     return new PageExpiredException(
         new ErrorDetails(
             ErrorCode.PAGE_EXPIRED,
             Outcome.NOT_APPLIED,
-            "the node that pinned the scanned state was lost; scan again: " + failed.getMessage(),
+            "the node that holds the scan's snapshot is unavailable; restart the scan: "
+                + failed.getMessage(),
             true,
             Optional.empty(),
             failed.node(),
@@ -156,7 +160,7 @@ final class ScanCursorImpl implements ScanCursor {
   private void finish() {
     if (!finished) {
       finished = true;
-      core.scans.decrementAndGet();
+      context.openScans.decrementAndGet();
     }
   }
 
@@ -164,17 +168,17 @@ final class ScanCursorImpl implements ScanCursor {
   public void close() {
     finish();
     pairs.clear();
-    var coming = asked;
-    asked = null;
-    if (coming != null) {
+    var pending = prefetch;
+    prefetch = null;
+    if (pending != null) {
       var unused =
-          coming
+          pending
               .result()
               .thenAccept(
                   page ->
                       page.next()
                           .map(PageToken::parse)
-                          .ifPresent(next -> kv.release(view, options, next)));
+                          .ifPresent(next -> kv.release(callOptions, options, next)));
     }
   }
 }

@@ -6,102 +6,118 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /*
- * The client's side of exactly-once. The server keeps the result of every sequence above the acknowledged mark; the mark is the
- * highest sequence up to which all calls have ended with a definite answer. A call that ended UNKNOWN holds the mark, so that it can
- * be resolved; since that would pile up results on the server, the oldest such call is given up when there are over 1,024 of them, or
- * when over 4,096 results are held because of them. What was given up can no longer be resolved, and, being at or below the mark,
- * can no longer be applied late either.
+ * This is the client's side of exactly-once writes. The server retains the result of every
+ * sequence number above the acknowledged watermark, which is the highest sequence number up to
+ * which all calls have a definite outcome.
+ *
+ * A call with an UNKNOWN outcome holds the watermark back so that the call can still be resolved.
+ * To bound the results retained on the server, the oldest such call is abandoned when there are
+ * more than 1,024 of them, or when they hold back more than 4,096 results. An abandoned call can
+ * no longer be resolved. Once it is at or below the watermark, it can no longer be applied late
+ * either.
  */
-/** A session and what this client knows of its sequences. Only touched by the loop. */
+/**
+ * Assigns the sequence numbers of one session and tracks their outcomes. Confined to the event
+ * loop.
+ */
 final class Session {
-  static final int MOST_UNKNOWN = 1_024;
-  static final int MOST_HELD = 4_096;
+  static final int MAX_UNKNOWN = 1_024;
+  static final int MAX_RETAINED = 4_096;
 
   private final long id;
   private final long ttlNanos;
-  private long used;
+  private long lastUsedNanos;
   private long next = 1;
-  private long mark;
+  private long watermark;
 
-  /** Ended with a definite answer, above the mark. */
-  private final TreeSet<Long> ended = new TreeSet<>();
+  /** The sequence numbers above the watermark whose calls have a definite outcome. */
+  private final TreeSet<Long> completed = new TreeSet<>();
 
-  /** Ended UNKNOWN, oldest first. */
+  /** The sequence numbers whose calls ended with an UNKNOWN outcome, oldest first. */
   private final Set<Long> unknown = new LinkedHashSet<>();
 
   Session(long id, long ttlNanos, long now) {
     this.id = id;
     this.ttlNanos = ttlNanos;
-    used = now;
+    lastUsedNanos = now;
   }
 
   long id() {
     return id;
   }
 
-  /** Half its time to live passed unused: better open another than find out that it is gone. */
+  /**
+   * Returns whether the session has been idle for half of its TTL. Opening a new session is then
+   * safer than risking that this one has expired.
+   */
   boolean isStale(long now) {
-    return ttlNanos > 0 && now - used > ttlNanos / 2;
+    return ttlNanos > 0 && now - lastUsedNanos > ttlNanos / 2;
   }
 
   long begin(long now) {
-    used = now;
+    lastUsedNanos = now;
     return next++;
   }
 
-  /** Every sequence at or below it has been answered, or given up. */
+  /**
+   * Returns the watermark: every sequence number at or below it has completed or been abandoned.
+   */
   long acknowledged() {
-    return mark;
+    return watermark;
   }
 
-  /** No call is in flight and none ended UNKNOWN: nobody needs the session's results any more. */
+  /**
+   * Returns whether no call is in flight or has an UNKNOWN outcome, so that the session's results
+   * are no longer needed.
+   */
   boolean isSettled() {
-    return mark == next - 1;
+    return watermark == next - 1;
   }
 
   void end(long sequence) {
     if (!unknown.isEmpty()) {
       unknown.remove(sequence);
     }
-    if (sequence == mark + 1) { // most do so in their order
-      mark = sequence;
+    if (sequence == watermark + 1) { // the common case: in order
+      watermark = sequence;
       advance();
-    } else if (sequence > mark) {
-      ended.add(sequence);
+    } else if (sequence > watermark) {
+      completed.add(sequence);
       advance();
-      giveUp();
+      enforceLimits();
     }
   }
 
   void endUnknown(long sequence) {
     unknown.add(sequence);
-    giveUp();
+    enforceLimits();
   }
 
   /**
-   * The server has no room left: what became of those that ended UNKNOWN and hold the mark cannot
-   * be asked any more.
+   * Abandons the calls with an UNKNOWN outcome that hold the watermark back, so that they can no
+   * longer be resolved. Called when the session is full on the server.
    */
-  void giveUpHolders() {
-    while (unknown.remove(mark + 1)) {
-      mark++;
+  void abandonBlockingUnknowns() {
+    while (unknown.remove(watermark + 1)) {
+      watermark++;
       advance();
     }
   }
 
-  private void giveUp() {
-    while (unknown.size() > MOST_UNKNOWN || (ended.size() > MOST_HELD && !unknown.isEmpty())) {
+  private void enforceLimits() {
+    while (unknown.size() > MAX_UNKNOWN
+        || (completed.size() > MAX_RETAINED && !unknown.isEmpty())) {
       Iterator<Long> oldest = unknown.iterator();
-      ended.add(oldest.next());
+      completed.add(oldest.next());
       oldest.remove();
       advance();
     }
   }
 
   private void advance() {
-    while (!ended.isEmpty() && ended.first() == mark + 1) {
-      ended.pollFirst();
-      mark++;
+    while (!completed.isEmpty() && completed.first() == watermark + 1) {
+      completed.pollFirst();
+      watermark++;
     }
   }
 }

@@ -8,28 +8,28 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The highest position that any reply has shown this client: what SESSION reads must reach. For all
- * threads.
+ * Tracks the highest log position that this client has seen in any response. Reads with SESSION
+ * consistency must reflect at least this position. Thread-safe.
  */
 final class SessionToken {
   private final AtomicReference<@Nullable ConsistencyToken> highest = new AtomicReference<>();
 
   /**
-   * Of the last write of keys or documents that was acknowledged in each epoch, while it may be
-   * lost.
+   * The position of the last acknowledged key or document write in each epoch, kept for as long as
+   * a failover could lose the write.
    */
   private final ConcurrentSkipListMap<Long, ConsistencyToken> written =
       new ConcurrentSkipListMap<>();
 
   /**
-   * Of the last put in each term that was acknowledged before its commit. Kept apart from the rest,
-   * which no change of leader loses.
+   * The position of the last put in each term that was acknowledged before commit. These are
+   * tracked separately because, unlike other writes, they can be lost in a leader change.
    */
   private final ConcurrentSkipListMap<Long, ConsistencyToken> tentative =
       new ConcurrentSkipListMap<>();
 
-  /** The last term of which tentative puts were told as lost. */
-  private volatile long cutTerm = -1;
+  /** The last term whose uncommitted puts were reported to the application as lost. */
+  private volatile long truncatedTerm = -1;
 
   @Nullable ConsistencyToken get() {
     var committed = highest.get();
@@ -39,7 +39,10 @@ final class SessionToken {
         : committed == null ? last.getValue() : committed.max(last.getValue());
   }
 
-  /** Of the tentative put of the oldest term; null = there is none. */
+  /**
+   * Returns the position of the put acknowledged before commit in the oldest term, or null if there
+   * is none.
+   */
   @Nullable ConsistencyToken firstTentative() {
     var first = tentative.firstEntry();
     return first == null ? null : first.getValue();
@@ -49,35 +52,41 @@ final class SessionToken {
     return write.equals(tentative.get(write.term()));
   }
 
-  /** Of a write that was acknowledged before this epoch, and may not be in it; null = none is. */
-  @Nullable ConsistencyToken doubted(long epoch) {
+  /**
+   * Returns the position of a write that was acknowledged before the given epoch and may not have
+   * survived into it, or null if there is none.
+   */
+  @Nullable ConsistencyToken unverifiedWrite(long epoch) {
     var first = written.firstEntry();
     return first == null || first.getKey() >= epoch ? null : first.getValue();
   }
 
-  /** That write is still there. */
-  void settle(ConsistencyToken write) {
+  /** Records that the write has been verified to still exist. */
+  void markVerified(ConsistencyToken write) {
     if (tentative.remove(write.term(), write)) {
-      saw(write);
+      observe(write);
       written.merge(write.epoch(), write, ConsistencyToken::max);
     } else {
       written.remove(write.epoch(), write);
     }
   }
 
-  /** Of any kind: a refusal tells of the state that it met, too. */
-  void saw(Reply reply) {
+  /**
+   * Records the log position in a reply. Rejections count too, because they also reveal the state
+   * that the request saw.
+   */
+  void observe(Reply reply) {
     if (reply.hasRead()) {
       var read = reply.getRead();
-      var evidence = read.hasEvidence() ? read.getEvidence() : read.getScan().getEvidence();
-      saw(Decode.token(evidence.getToken()));
+      var header = read.hasEvidence() ? read.getEvidence() : read.getScan().getEvidence();
+      observe(Decode.token(header.getToken()));
     } else if (reply.getWrite().getTentative()) {
       var token = Decode.token(reply.getWrite().getToken());
       tentative.merge(token.term(), token, ConsistencyToken::max);
     } else {
       var write = reply.hasWrite() ? reply.getWrite() : reply.getError().getWrite();
       var token = Decode.token(write.getToken());
-      saw(token);
+      observe(token);
       if (token.index() != 0 && hasChangedData(write.getResult())) {
         written.merge(token.epoch(), token, ConsistencyToken::max);
       }
@@ -97,7 +106,7 @@ final class SessionToken {
     };
   }
 
-  void saw(ConsistencyToken token) {
+  void observe(ConsistencyToken token) {
     if (token.index() != 0) {
       highest.accumulateAndGet(
           token, (old, seen) -> old == null || seen == null ? seen : old.max(seen));
@@ -105,21 +114,25 @@ final class SessionToken {
   }
 
   /**
-   * The history that it was on is gone, and the caller has been told: later reads start afresh.
+   * Discards a rolled-back position after its loss has been reported to the application, so that
+   * later reads no longer require it.
    *
-   * @param epoch of the cluster; what was seen in earlier ones is told only once
+   * @param epoch the cluster's current epoch; positions from earlier epochs are discarded too, so
+   *     that a loss is reported only once
    */
   void forget(ConsistencyToken lost, long epoch) {
     if (tentative.remove(lost.term()) != null) {
-      cutTerm = lost.term();
+      truncatedTerm = lost.term();
     }
     tentative.values().removeIf(write -> write.epoch() < epoch);
-    var cut = lost.term() == cutTerm; // what was committed before it is still there
+    var truncated = lost.term() == truncatedTerm; // earlier committed writes survive
     highest.updateAndGet(
-        now ->
-            now == null || now.epoch() < epoch || (!cut && now.max(lost).equals(lost))
+        current ->
+            current == null
+                    || current.epoch() < epoch
+                    || (!truncated && current.max(lost).equals(lost))
                 ? null
-                : now);
+                : current);
     written.headMap(epoch).clear();
   }
 }

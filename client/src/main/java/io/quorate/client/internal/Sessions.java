@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a session when the first write needs one, and another when it expired or was idle for half
- * its time to live. Only touched by the loop.
+ * Manages the client's session. Opens one for the first write, and replaces it when it has expired
+ * or has been idle for half of its TTL. Confined to the event loop.
  */
 final class Sessions {
   private final ClientSettings settings;
@@ -33,16 +33,16 @@ final class Sessions {
   }
 
   /**
-   * Gives the call its sequence, once. False: it waits for a session and will be attempted when
-   * there is one.
+   * Assigns the call a session and sequence number unless it already has them. Returns false if a
+   * session must be opened first; the call is then retried once the session is open.
    */
-  boolean enter(Call call, long now) {
+  boolean assignSequence(Call call, long now) {
     if (call.session != null) {
       return true;
     }
     var session = current;
     if (session != null && !session.isStale(now)) {
-      call.enter(session, session.begin(now));
+      call.assignSession(session, session.begin(now));
       return true;
     }
     current = null;
@@ -51,7 +51,10 @@ final class Sessions {
     return false;
   }
 
-  /** Opening bears repetition: a session that nobody uses expires. */
+  /**
+   * Opens a session unless one is already being opened. The request is safe to retry, because an
+   * unused session simply expires.
+   */
   private void open() {
     if (opening != null) {
       return;
@@ -63,20 +66,20 @@ final class Sessions {
     var scope = new CallScope(settings.timeout().toNanos());
     opening = scope;
     var unused =
-        calls.submit(new Request.Write(operation, null, false), scope).whenComplete(this::opened);
+        calls.submit(new Request.Write(operation, null, false), scope).whenComplete(this::onOpened);
   }
 
-  private void opened(@Nullable Response answer, @Nullable Throwable failed) {
+  private void onOpened(@Nullable Response response, @Nullable Throwable failed) {
     opening = null;
     var failure = failed;
-    if (answer != null) {
-      var result = answer.reply().getWrite().getResult().getSession();
+    if (response != null) {
+      var result = response.reply().getWrite().getResult().getSession();
       if (result.getSessionId() == 0) {
-        // Sequences without a session would not be remembered by anybody.
+        // Without a session ID, the server could not deduplicate retries.
         failure =
             Failures.exception(
                 ErrorDetails.of(
-                    ErrorCode.INTERNAL, Outcome.UNKNOWN, "the node answered without a session id"));
+                    ErrorCode.INTERNAL, Outcome.UNKNOWN, "the node's response has no session ID"));
       } else {
         current =
             new Session(
@@ -85,45 +88,54 @@ final class Sessions {
                 System.nanoTime());
       }
     }
-    var calling = List.copyOf(waiting);
+    var waiters = List.copyOf(waiting);
     waiting.clear();
-    for (var call : calling) {
-      if (failure instanceof QuorateException refused) {
-        note(call, refused.attempts());
-        calls.sessionRefused(call, refused);
+    for (var call : waiters) {
+      if (failure instanceof QuorateException exception) {
+        addHistory(call, exception.attempts());
+        calls.onSessionFailure(call, exception);
       } else {
         calls.attempt(call);
       }
     }
   }
 
-  /** Tells a call that waits for a session in vain what stood in the way. */
-  void explain(Call call) {
+  /**
+   * Copies the errors from opening the session into a call that timed out while waiting for that
+   * session.
+   */
+  void copyOpenErrors(Call call) {
     var scope = opening;
     var open = scope == null ? null : scope.current();
     if (open != null && waiting.contains(call)) {
-      note(call, open.history());
-      call.lastError = open.lastError == null ? null : ofSession(open.lastError);
+      addHistory(call, open.history());
+      call.lastError = open.lastError == null ? null : asUnsentError(open.lastError);
     }
   }
 
-  private static void note(Call call, List<String> attempts) {
-    attempts.forEach(attempt -> call.note("opening a session: " + attempt));
+  private static void addHistory(Call call, List<String> attempts) {
+    attempts.forEach(attempt -> call.addHistory("opening a session: " + attempt));
   }
 
-  /** Whether the session was opened may be unknown; the call itself was never sent. */
-  private static Error ofSession(Error error) {
+  /**
+   * Adapts an error from opening a session for a waiting call. The call was never sent, so it must
+   * not inherit an UNKNOWN outcome.
+   */
+  private static Error asUnsentError(Error error) {
     return Failures.outcome(error) != io.quorate.proto.v1.Outcome.UNKNOWN
         ? error
         : Error.newBuilder()
             .setCode(io.quorate.proto.v1.ErrorCode.UNAVAILABLE)
-            .setMessage("no session could be opened")
+            .setMessage("could not open a session")
             .setNode(error.getNode())
             .build();
   }
 
-  /** A call has ended: its sequence is settled, or held for {@code resolve}. */
-  void ended(Call call, boolean unknown) {
+  /**
+   * Records that a call has completed. If its outcome is unknown, its sequence number is retained
+   * for {@code resolve}.
+   */
+  void onCallDone(Call call, boolean unknown) {
     var session = call.session;
     if (session == null) {
       return;
@@ -141,13 +153,16 @@ final class Sessions {
     }
   }
 
-  /** It may have been opened in a part of the history that is lost. */
+  /**
+   * Discards the current session, which may have been opened in a part of the log that was rolled
+   * back.
+   */
   void forget() {
     current = null;
   }
 
-  /** The operation's fate is known to the caller now. */
-  void resolved(OperationId operation) {
+  /** Releases the sequence number of an operation whose outcome has been resolved. */
+  void onResolved(OperationId operation) {
     var session = current;
     if (session != null && session.id() == operation.sessionId()) {
       session.end(operation.sequence());
@@ -155,10 +170,10 @@ final class Sessions {
   }
 
   /**
-   * Closes the session on the server, unless operations are in flight or wait there to be resolved;
-   * null when there is nothing to do.
+   * Closes the session on the server. Returns null without closing it if there is no session, or if
+   * operations are still in flight or unresolved.
    */
-  @Nullable CompletableFuture<Response> close(long patienceNanos) {
+  @Nullable CompletableFuture<Response> close(long timeoutNanos) {
     var session = current;
     current = null;
     if (session == null || !session.isSettled()) {
@@ -168,6 +183,6 @@ final class Sessions {
         Operation.newBuilder()
             .setCloseSession(CloseSession.newBuilder().setSessionId(session.id()))
             .build();
-    return calls.submit(new Request.Write(operation, null, false), new CallScope(patienceNanos));
+    return calls.submit(new Request.Write(operation, null, false), new CallScope(timeoutNanos));
   }
 }

@@ -5,71 +5,77 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One timer for all calls. Nearly every call is answered long before anything is due, and to set
- * and cancel a timer for each costs more than to look at all of them now and then. Only on the
- * loop.
+ * A single timer shared by all calls. Nearly every call completes long before its timeout, so
+ * scanning all calls occasionally is cheaper than scheduling and cancelling a timer for each.
+ * Confined to the event loop.
  */
 final class SharedTimer {
-  /** Between two looks: so much may it be late, however many calls are due one after the other. */
-  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  /**
+   * The minimum interval between two runs of the task. It is also the most that the timer adds to a
+   * deadline, however many calls are due.
+   */
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final ClientEventLoop loop;
-  private final Runnable look;
+  private final Runnable task;
   private @Nullable Future<?> timer;
-  private boolean looking;
+  private boolean running;
 
-  /** Whether something is due, at {@link #at}. */
-  private boolean awaited;
+  /** Whether a run has been requested for the time {@link #dueAtNanos}. */
+  private boolean armed;
 
-  private long at;
-  private long restsUntil = System.nanoTime();
+  private long dueAtNanos;
+  private long earliestRunNanos = System.nanoTime();
 
   /**
-   * @param look deals with whatever is due, and says {@link #by} for what is next
+   * Creates a timer.
+   *
+   * @param task the task that handles everything that is due, and calls {@link #runBy} with the
+   *     next due time
    */
-  SharedTimer(ClientEventLoop loop, Runnable look) {
+  SharedTimer(ClientEventLoop loop, Runnable task) {
     this.loop = loop;
-    this.look = look;
+    this.task = task;
   }
 
   /**
-   * Something is due then.
+   * Ensures that the task runs when the given time is reached, or earlier.
    *
-   * @param nanos on the scale of {@link System#nanoTime}
+   * @param nanos the due time as a {@link System#nanoTime} value
    */
-  void by(long nanos) {
-    if (!awaited || nanos - at < 0) {
-      awaited = true;
-      at = nanos;
-      if (!looking) {
-        set();
+  void runBy(long nanos) {
+    if (!armed || nanos - dueAtNanos < 0) {
+      armed = true;
+      dueAtNanos = nanos;
+      if (!running) {
+        reschedule();
       }
     }
   }
 
-  private void set() {
-    awaited = false; // unless nothing goes wrong
+  private void reschedule() {
+    armed = false; // stays false if scheduling throws
     if (timer != null) {
       timer.cancel(false);
     }
     var now = System.nanoTime();
-    timer = loop.schedule(this::ring, Math.max(at - now, restsUntil - now));
-    awaited = true;
+    timer = loop.schedule(this::fire, Math.max(dueAtNanos - now, earliestRunNanos - now));
+    armed = true;
   }
 
-  private void ring() {
-    awaited = false;
-    looking = true;
+  private void fire() {
+    armed = false;
+    running = true;
     try {
-      look.run();
-    } catch (Throwable bug) {
-      by(System.nanoTime()); // somebody may not have been looked at
-      throw bug;
+      task.run();
+    } catch (Throwable e) {
+      runBy(System.nanoTime()); // the task may have skipped some calls
+      throw e;
     } finally {
-      looking = false;
-      restsUntil = System.nanoTime() + REST_NANOS;
-      if (awaited) {
-        set();
+      running = false;
+      earliestRunNanos = System.nanoTime() + MIN_INTERVAL_NANOS;
+      if (armed) {
+        reschedule();
       }
     }
   }

@@ -5,7 +5,7 @@ import io.quorate.client.Op;
 import io.quorate.client.Transaction;
 import java.util.List;
 
-/** How many bytes of keys and values a call carries, for {@link InFlightLimiter}. */
+/** Estimates the size in bytes of the keys and values in a call, for {@link InFlightLimiter}. */
 final class Sizes {
   private Sizes() {}
 

@@ -15,12 +15,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks all nodes for the cluster's status in parallel, and merges their views. Blocks. */
+/**
+ * Queries all nodes for the cluster status in parallel and merges their views. Blocks the calling
+ * thread.
+ */
 record StatusCollector(UnaryCalls unary, Duration timeout) {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-  /** A node itself waits up to one second for members that do not answer. */
-  private static final Duration ANSWER_TIMEOUT = Duration.ofMillis(2500);
+  /**
+   * The timeout for each node's response. A node itself waits up to one second for unresponsive
+   * members.
+   */
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(2500);
 
   private static final Comparator<ClusterStatus> BY_AUTHORITY =
       Comparator.comparingLong(ClusterStatus::getEpoch)
@@ -32,22 +38,23 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
 
   ClusterStatus run() {
     var start = System.nanoTime();
-    var first = unary.ask(ClusterGrpc.getStatusMethod(), request(timeout), timeout);
-    var left = timeout.minusNanos(System.nanoTime() - start);
-    var limit = left.compareTo(ANSWER_TIMEOUT) < 0 ? left : ANSWER_TIMEOUT;
+    var first = unary.query(ClusterGrpc.getStatusMethod(), request(timeout), timeout);
+    var remaining = timeout.minusNanos(System.nanoTime() - start);
+    var limit = remaining.compareTo(RESPONSE_TIMEOUT) < 0 ? remaining : RESPONSE_TIMEOUT;
     if (limit.toMillis() < 1) return first;
     var addresses = new LinkedHashSet<>(unary.addresses());
     first.getNodesList().forEach(node -> addresses.add(node.getAddress()));
     addresses.remove("");
-    row(first, first.getReportedBy()).ifPresent(node -> addresses.remove(node.getAddress()));
+    findNode(first, first.getReportedBy()).ifPresent(node -> addresses.remove(node.getAddress()));
     var pending =
         addresses.stream()
             .map(
-                each ->
-                    CompletableFuture.supplyAsync(() -> ask(each, limit), StatusCollector::start))
+                address ->
+                    CompletableFuture.supplyAsync(
+                        () -> query(address, limit), StatusCollector::start))
             .toList();
     var views = new ArrayList<>(List.of(first));
-    pending.forEach(answer -> answer.join().ifPresent(views::add));
+    pending.forEach(future -> future.join().ifPresent(views::add));
     return merge(views);
   }
 
@@ -58,19 +65,19 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   }
 
   private static StatusRequest request(Duration limit) {
-    return StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverMs(limit)).build();
+    return StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(limit)).build();
   }
 
-  private Optional<ClusterStatus> ask(String address, Duration limit) {
+  private Optional<ClusterStatus> query(String address, Duration limit) {
     ClusterStatus view;
     try {
       var method = ClusterGrpc.getStatusMethod();
-      view = unary.callOf(address, method, request(limit), CONNECT_TIMEOUT, limit, true);
-    } catch (QuorateException unreachable) {
-      return Optional.empty(); // the other views say whether the members can reach it
+      view = unary.callNode(address, method, request(limit), CONNECT_TIMEOUT, limit, true);
+    } catch (QuorateException e) {
+      return Optional.empty(); // other nodes report its reachability
     }
     if (!view.getReportedBy().isEmpty()) return Optional.of(view);
-    var name = // an older server does not name itself
+    var name = // older servers omit their own name
         view.getNodesList().stream()
             .filter(node -> node.getAddress().equals(address))
             .map(NodeStatus::getId)
@@ -78,7 +85,10 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
     return Optional.of(view.toBuilder().setReportedBy(name.orElse("")).build());
   }
 
-  /** Returns the most authoritative view of the first view's cluster, with the disagreements. */
+  /**
+   * Returns the most authoritative view of the cluster that the first view belongs to, with a
+   * warning for each disagreement among the views.
+   */
   static ClusterStatus merge(List<ClusterStatus> views) {
     var group = views.get(0).getGroupId();
     var byNode = new TreeMap<String, ClusterStatus>();
@@ -100,7 +110,7 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
       secondLeader(view, best).ifPresent(warnings::add);
       for (var i = 0; i < merged.getNodesCount(); i++) {
         var listed = merged.getNodes(i);
-        var own = row(view, view.getReportedBy());
+        var own = findNode(view, view.getReportedBy());
         if (!listed.getReachable() && own.filter(it -> isSame(it, listed)).isPresent()) {
           merged.setNodes(i, cutOff(own.get(), listed));
         }
@@ -111,7 +121,7 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
 
   private static Optional<String> unreachableFromPeers(
       ClusterStatus view, Collection<ClusterStatus> all) {
-    var own = row(view, view.getReportedBy()).orElse(NodeStatus.getDefaultInstance());
+    var own = findNode(view, view.getReportedBy()).orElse(NodeStatus.getDefaultInstance());
     var peers =
         all.stream()
             .filter(
@@ -121,14 +131,14 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
             .map(ClusterStatus::getReportedBy)
             .toList();
     if (peers.isEmpty()) return Optional.empty();
-    var leads = isFromLeader(view);
+    var isLeader = isFromLeader(view);
     return Optional.of(
         "%s answers%s, but %s cannot reach it%s"
             .formatted(
                 view.getReportedBy(),
-                leads && view.getWritable() ? " and accepts writes" : "",
+                isLeader && view.getWritable() ? " and accepts writes" : "",
                 String.join(", ", peers),
-                leads && view.getMode().equals("primary-replica")
+                isLeader && view.getMode().equals("primary-replica")
                     ? "; repair the network, or stop this primary before you promote a replica"
                     : ""));
   }
@@ -160,12 +170,15 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
     return !view.getLeader().isEmpty() && view.getLeader().equals(view.getReportedBy());
   }
 
-  /** Compares ids too, because a replacement has the name of the member that it replaces. */
+  /**
+   * Returns whether two entries describe the same node. Compares IDs as well as names, because a
+   * replacement node has the name of the member that it replaces.
+   */
   private static boolean isSame(NodeStatus one, NodeStatus other) {
     return one.getId().equals(other.getId()) && one.getNodeId().equals(other.getNodeId());
   }
 
-  private static Optional<NodeStatus> row(ClusterStatus view, String name) {
+  private static Optional<NodeStatus> findNode(ClusterStatus view, String name) {
     return view.getNodesList().stream()
         .filter(node -> node.getId().equals(name) && node.getReachable())
         .findFirst();

@@ -4,7 +4,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.client.ConsistencyToken;
 import java.util.Base64;
 
-/** A token as text: base64url of the protocol's message, so that every language can read it. */
+/**
+ * Converts consistency tokens to and from text. The text is the protobuf message in base64url, so
+ * clients in any language can parse it.
+ */
 public final class TokenText {
   private TokenText() {}
 
@@ -20,10 +23,10 @@ public final class TokenText {
       if (message.getIndex() != 0 || message.getTerm() != 0) {
         return Decode.token(message);
       }
-    } catch (IllegalArgumentException | InvalidProtocolBufferException invalid) {
-      // Told below, with the whole text.
+    } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+      // Reported below, with the full text.
     }
     throw new IllegalArgumentException(
-        "not a token: \"" + text + "\"; pass on what a write or a read answered");
+        "invalid consistency token \"" + text + "\"; pass a token returned by a write or a read");
   }
 }

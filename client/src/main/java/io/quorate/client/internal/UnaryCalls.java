@@ -33,116 +33,136 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Calls that do not travel on the stream: one question, one answer, the caller's thread waits. */
+/**
+ * Makes unary gRPC calls, which bypass the shared stream and block the calling thread. Thread-safe.
+ */
 final class UnaryCalls {
   /**
-   * How long the first node may take to answer a question before another is asked; the next ones
-   * have longer, since each begins anew.
+   * The timeout of the first attempt of an idempotent request, after which another node is tried.
+   * Later attempts get longer timeouts, because each starts from scratch.
    */
-  private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long FIRST_ATTEMPT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** A node looks for a leader for 2 s before it says that there is none. */
-  private static final long LAST_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /**
+   * The minimum time that must remain to retry a non-idempotent request. A node waits 2 s for a
+   * leader before it reports that there is none.
+   */
+  private static final long MIN_RETRY_TIME_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final Backoff BACKOFF = new Backoff(10, 200);
 
-  private final ClientContext core;
+  private final ClientContext context;
 
-  UnaryCalls(ClientContext core) {
-    this.core = core;
+  UnaryCalls(ClientContext context) {
+    this.context = context;
   }
 
   /**
-   * A little less than the caller has, so that the server's answer arrives before the caller's own
-   * time-out.
+   * Returns the timeout in milliseconds to send to the server. It is slightly shorter than the
+   * caller's, so that the server's response arrives before the caller times out.
    */
-  static int serverMs(Duration bound) {
-    var millis = Math.min(Integer.MAX_VALUE, bound.toMillis());
+  static int serverTimeoutMs(Duration timeout) {
+    var millis = Math.min(Integer.MAX_VALUE, timeout.toMillis());
     return (int) Math.max(1, millis - Math.min(100, millis / 10));
   }
 
-  /** Asks what may be asked repeatedly: of one node after the other, until the deadline. */
-  <Q, A> A ask(MethodDescriptor<Q, A> method, Q question, Duration timeout) {
-    return call(method, question, timeout, true);
+  /** Sends an idempotent request, retrying on other nodes until the deadline. */
+  <Q, A> A query(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+    return call(method, request, timeout, true);
   }
 
-  /** Sends what must not be sent twice: to another node only if it surely had no effect. */
+  /**
+   * Sends a non-idempotent request. Retries on another node only if the previous attempt definitely
+   * had no effect.
+   */
   <Q, A> A send(MethodDescriptor<Q, A> method, Q command, Duration timeout) {
     return call(method, command, timeout, false);
   }
 
   private <Q, A> A call(
-      MethodDescriptor<Q, A> method, Q request, Duration timeout, boolean repeatable) {
+      MethodDescriptor<Q, A> method, Q request, Duration timeout, boolean idempotent) {
     var scope = new CallScope(timeout.toNanos());
     var attempts = new ArrayList<String>();
     var last = "";
     for (var count = 0; ; count++) {
-      var link = connect(scope, last);
-      last = link.node().address();
+      var connection = connect(scope, last);
+      last = connection.node().address();
       var remaining = scope.deadline() - System.nanoTime();
       try {
-        return once(
-            link.channel(),
+        return callOnce(
+            connection.channel(),
             method,
             request,
-            repeatable ? Math.min(ATTEMPT_NANOS << Math.min(count, 8), remaining) : remaining);
+            idempotent
+                ? Math.min(FIRST_ATTEMPT_TIMEOUT_NANOS << Math.min(count, 8), remaining)
+                : remaining);
       } catch (StatusRuntimeException failed) {
         var error = Failures.error(failed.getTrailers());
-        attempts.add(link.node() + ": " + Failures.text(failed.getStatus(), failed.getTrailers()));
-        var again = repeatable ? isAnotherWorthAsking(error) : hadNoEffect(error);
-        // Cut off in the middle, a last attempt would only make an outcome unknown that is known.
-        var delay = BACKOFF.delay(count) + (repeatable ? 0 : LAST_NANOS);
+        attempts.add(
+            connection.node() + ": " + Failures.text(failed.getStatus(), failed.getTrailers()));
+        var retry = idempotent ? isRetryable(error) : hadNoEffect(error);
+        // Do not start an attempt that the deadline could cut short, because that would turn a
+        // known outcome into an unknown one.
+        var delay = BACKOFF.delay(count) + (idempotent ? 0 : MIN_RETRY_TIME_NANOS);
         remaining = scope.deadline() - System.nanoTime();
-        if (!again || remaining <= delay || Thread.currentThread().isInterrupted()) {
-          throw exception(failed, error, repeatable, link.node().name, attempts);
+        if (!retry || remaining <= delay || Thread.currentThread().isInterrupted()) {
+          throw exception(failed, error, idempotent, connection.node().name, attempts);
         }
         LockSupport.parkNanos(BACKOFF.delay(count));
       }
     }
   }
 
-  /** Asks the node at {@code address} only, over a connection of its own. */
-  <Q, A> A askOf(String address, MethodDescriptor<Q, A> method, Q question, Duration timeout) {
-    return callOf(address, method, question, Duration.ZERO, timeout, true);
+  /**
+   * Sends an idempotent request to the node at {@code address} only, over a dedicated connection.
+   */
+  <Q, A> A queryNode(String address, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+    return callNode(address, method, request, Duration.ZERO, timeout, true);
   }
 
-  /** The same with what has an effect. */
-  <Q, A> A sendTo(String address, MethodDescriptor<Q, A> method, Q command, Duration timeout) {
-    return callOf(address, method, command, timeout, timeout, false);
+  /**
+   * Sends a non-idempotent request to the node at {@code address} only, over a dedicated
+   * connection.
+   */
+  <Q, A> A sendToNode(String address, MethodDescriptor<Q, A> method, Q command, Duration timeout) {
+    return callNode(address, method, command, timeout, timeout, false);
   }
 
-  /** All nodes that this client knows of, whether they serve it or not. */
+  /** Returns the addresses of all nodes known to this client, whether or not they are connected. */
   Collection<String> addresses() {
-    var addresses = new LinkedHashSet<>(core.settings.endpoints());
-    core.calls.members().topology().nodes().forEach(node -> addresses.add(node.address()));
+    var addresses = new LinkedHashSet<>(context.settings.endpoints());
+    context.calls.members().topology().nodes().forEach(node -> addresses.add(node.address()));
     return addresses;
   }
 
   /**
-   * @param patience for the node to take the connection, before anything is sent; zero = it is sent
-   *     at once
+   * Sends a request to the node at {@code address} over a dedicated connection.
+   *
+   * @param connectTimeout how long to wait for the connection before sending the request, or zero
+   *     to send it without waiting
    */
-  <Q, A> A callOf(
+  <Q, A> A callNode(
       String address,
       MethodDescriptor<Q, A> method,
       Q request,
-      Duration patience,
+      Duration connectTimeout,
       Duration timeout,
-      boolean repeatable) {
+      boolean idempotent) {
     var deadline = System.nanoTime() + timeout.toNanos();
     resolve(address, timeout);
-    var channel = core.channels.open(address, timeout.toMillis());
+    var channel = context.channels.open(address, timeout.toMillis());
     try {
-      if (!patience.isZero()) {
-        awaitReady(channel, address, Math.min(patience.toNanos(), deadline - System.nanoTime()));
+      if (!connectTimeout.isZero()) {
+        awaitReady(
+            channel, address, Math.min(connectTimeout.toNanos(), deadline - System.nanoTime()));
       }
-      return once(channel, method, request, deadline - System.nanoTime());
+      return callOnce(channel, method, request, deadline - System.nanoTime());
     } catch (StatusRuntimeException failed) {
       var text = address + ": " + Failures.text(failed.getStatus(), failed.getTrailers());
       throw exception(
           failed,
           Failures.error(failed.getTrailers()),
-          repeatable,
+          idempotent,
           address,
           new ArrayList<>(List.of(text)));
     } finally {
@@ -150,71 +170,74 @@ final class UnaryCalls {
     }
   }
 
-  /** A process that stands still does not complete the HTTP/2 handshake. */
+  /**
+   * Blocks until the channel is connected. A paused process fails this check, because it cannot
+   * complete the HTTP/2 handshake.
+   */
   private static void awaitReady(ManagedChannel channel, String address, long nanos) {
     var deadline = System.nanoTime() + nanos;
     for (var state = channel.getState(true); state != READY; state = channel.getState(true)) {
       if (state != IDLE && state != CONNECTING) {
-        throw unsent(ErrorCode.UNAVAILABLE, address, "it cannot be connected to");
+        throw notSent(ErrorCode.UNAVAILABLE, address, "connection failed");
       }
       var changed = new CountDownLatch(1);
       channel.notifyWhenStateChanged(state, changed::countDown);
       try {
         if (!changed.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-          throw unsent(ErrorCode.TIMEOUT, address, "it does not answer");
+          throw notSent(ErrorCode.TIMEOUT, address, "connection timed out");
         }
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
-        throw unsent(ErrorCode.CANCELLED, address, "interrupted before it was asked");
+        throw notSent(ErrorCode.CANCELLED, address, "interrupted before the request was sent");
       }
     }
   }
 
-  private static QuorateException unsent(ErrorCode code, String address, String trouble) {
-    return Failures.exception(ErrorDetails.of(code, Outcome.NOT_APPLIED, address + ": " + trouble));
+  private static QuorateException notSent(ErrorCode code, String address, String reason) {
+    return Failures.exception(ErrorDetails.of(code, Outcome.NOT_APPLIED, address + ": " + reason));
   }
 
   private void resolve(String address, Duration timeout) {
     var resolution = new FutureTask<>(() -> Channels.resolve(address));
     try {
-      core.loop.names().execute(resolution);
-    } catch (RejectedExecutionException closed) {
+      context.loop.dnsExecutor().execute(resolution);
+    } catch (RejectedExecutionException e) {
       throw Failures.exception(
-          ErrorDetails.of(ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "this client was closed"));
+          ErrorDetails.of(ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "the client is closed"));
     }
     ErrorCode code;
-    String trouble;
+    String reason;
     try {
       resolution.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
       return;
     } catch (ExecutionException failed) {
       boolean unknown = failed.getCause() instanceof UnknownHostException;
       code = unknown ? ErrorCode.UNAVAILABLE : ErrorCode.INVALID_ARGUMENT;
-      trouble = unknown ? Channels.UNRESOLVED : "not an address: HOST:PORT is one";
+      reason = unknown ? Channels.UNRESOLVED_MESSAGE : "invalid address; expected HOST:PORT";
     } catch (TimeoutException late) {
       code = ErrorCode.TIMEOUT;
-      trouble = "the name was not resolved within " + timeout.toMillis() + " ms";
+      reason = "DNS lookup timed out after " + timeout.toMillis() + " ms";
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       code = ErrorCode.CANCELLED;
-      trouble = "interrupted before it was asked";
+      reason = "interrupted before the request was sent";
     }
-    throw unsent(code, address, trouble);
+    throw notSent(code, address, reason);
   }
 
   private Connection connect(CallScope scope, String except) {
     var remaining = Duration.ofNanos(Math.max(1, scope.deadline() - System.nanoTime()));
-    var wanted = new Request.Connection(ReadPreference.PRIMARY_PREFERRED, except);
-    return core.block(remaining, 0, inner -> core.calls.submit(wanted, inner)).link();
+    var request = new Request.Connection(ReadPreference.PRIMARY_PREFERRED, except);
+    return context.block(remaining, 0, inner -> context.calls.submit(request, inner)).connection();
   }
 
-  private static <Q, A> A once(
+  private static <Q, A> A callOnce(
       Channel channel, MethodDescriptor<Q, A> method, Q request, long nanos) {
     var options = CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, nanos), TimeUnit.NANOSECONDS);
     return ClientCalls.blockingUnaryCall(channel, method, options, request);
   }
 
-  private static boolean isAnotherWorthAsking(@Nullable Error error) {
+  private static boolean isRetryable(@Nullable Error error) {
     return error == null
         || switch (error.getCode()) {
           case NOT_LEADER, UNAVAILABLE, OVERLOADED, TIMEOUT, DATA_CORRUPT -> true;
@@ -234,25 +257,25 @@ final class UnaryCalls {
   private static QuorateException exception(
       StatusRuntimeException failed,
       @Nullable Error error,
-      boolean repeatable,
+      boolean idempotent,
       String node,
       List<String> attempts) {
     var code = error == null ? code(failed.getStatus()) : Failures.code(error.getCode());
-    var unheard = failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
-    var outcome = repeatable || unheard ? Outcome.NOT_APPLIED : outcome(error);
+    var unimplemented = failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
+    var outcome = idempotent || unimplemented ? Outcome.NOT_APPLIED : outcome(error);
     var message =
         error == null
             ? Failures.text(failed.getStatus(), failed.getTrailers())
             : error.getMessage();
     if (outcome == Outcome.UNKNOWN) {
-      message += "; it may have been done: look at the status";
+      message += "; the operation may have been applied: check the cluster status to find out";
     }
     var failure =
         new ErrorDetails(
             code,
             outcome,
             message,
-            isAnotherWorthAsking(error),
+            isRetryable(error),
             Optional.empty(),
             error == null || error.getNode().isEmpty() ? node : error.getNode(),
             attempts,

@@ -1,17 +1,19 @@
 /**
- * How the client works.
+ * The implementation of the Java client. This package is not part of the public API, and it is the
+ * only one that depends on gRPC and the protobuf messages.
  *
- * <p>A put: {@code KvImpl → Core.block → KvCalls.put → Calls.submit ═ loop ═ Calls.attempt →
- * Sessions.enter (its sequence) → Router (the leader's node) → Link (queued, sent as soon as the
- * stream is free) ═ node ═ Link → Calls.onReply → KvCalls (result) → the waiting thread}.
+ * <p>A blocking put passes from {@code KvImpl} through {@code ClientContext} to {@code KvCalls},
+ * which builds the request and submits it to {@code CallDispatcher}. On the event loop, {@code
+ * Router} picks a node (normally the leader), {@code Sessions} assigns a sequence number, and
+ * {@code Connection} queues the request and sends it as soon as the stream is writable. The
+ * response returns through {@code CallDispatcher} to {@code KvCalls}, which decodes the result for
+ * the waiting thread.
  *
- * <p>Threads: each client has one {@link io.quorate.client.internal.ClientEventLoop}, whose thread
- * is also that of the sockets. Calls, sessions, members and links are touched by it alone, so there
- * are no locks and no states between states; user threads only put calls in an inbox. Futures of
- * the asynchronous API complete on another thread, so that users cannot stall the loop; blocking
- * calls are woken by the loop itself.
- *
- * <p>This is the only package that imports gRPC and the protocol.
+ * <p>Each client has one {@link io.quorate.client.internal.ClientEventLoop}, whose thread also
+ * performs the socket I/O. Calls, sessions, members and connections are confined to that thread and
+ * need no locks; application threads only add calls to a queue. Futures of the asynchronous API
+ * complete on a separate thread so that application code cannot stall the event loop. Blocking
+ * calls are woken directly by the event loop.
  */
 @NullMarked
 package io.quorate.client.internal;

@@ -8,31 +8,31 @@ class BatchPolicyTest {
   private static final long SLOW = 2 * BatchPolicy.SLOW_NANOS;
 
   @Test
-  void aFewWaitAQuarterOfARoundTripAfterTheLastFrame() {
+  void delaysASmallBatchByAQuarterRoundTrip() {
     assertEquals(SLOW / 4, BatchPolicy.waitNanos(12, 100, SLOW, 0));
     assertEquals(SLOW / 4 - 1000, BatchPolicy.waitNanos(12, 100, SLOW, 1000));
     assertEquals(0, BatchPolicy.waitNanos(12, 100, SLOW, SLOW));
   }
 
   @Test
-  void manyDoNot() {
+  void sendsALargeBatchImmediately() {
     assertEquals(0, BatchPolicy.waitNanos(13, 100, SLOW, 0));
   }
 
   @Test
-  void nobodyWaitsWhereFewAreUnderWay() {
+  void sendsImmediatelyWhenFewRequestsAreInFlight() {
     assertEquals(0, BatchPolicy.waitNanos(1, 0, SLOW, 0));
     assertEquals(0, BatchPolicy.waitNanos(1, 8, SLOW, 0));
   }
 
   @Test
-  void nobodyWaitsForAQuickNode() {
+  void sendsImmediatelyToAFastNode() {
     assertEquals(0, BatchPolicy.waitNanos(1, 100, BatchPolicy.SLOW_NANOS - 1, 0));
-    assertEquals(0, BatchPolicy.waitNanos(1, 100, 0, 0)); // nothing was measured
+    assertEquals(0, BatchPolicy.waitNanos(1, 100, 0, 0)); // no samples yet
   }
 
   @Test
-  void aLongWayIsNoReasonToWaitLong() {
-    assertEquals(BatchPolicy.MOST_NANOS, BatchPolicy.waitNanos(1, 100, 100 * SLOW, 0));
+  void capsTheDelayAtHighLatency() {
+    assertEquals(BatchPolicy.MAX_DELAY_NANOS, BatchPolicy.waitNanos(1, 100, 100 * SLOW, 0));
   }
 }

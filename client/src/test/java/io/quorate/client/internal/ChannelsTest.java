@@ -11,9 +11,9 @@ class ChannelsTest {
   private static final int THREADS = 8;
   private static final int CHANNELS = 200;
 
-  /** Whoever asks one node for its status opens a channel of its own. */
+  /** Application threads open their own channels, for example to query one node's status. */
   @Test
-  void manyThreadsMayOpenAtOnce() {
+  void opensChannelsConcurrently() {
     var loop = new ClientEventLoop(null);
     var channels = new Channels(loop);
     var threads = Executors.newFixedThreadPool(THREADS);
@@ -23,10 +23,10 @@ class ChannelsTest {
         done.add(CompletableFuture.runAsync(() -> openAndClose(channels), threads));
       }
       CompletableFuture.allOf(done.toArray(CompletableFuture[]::new)).join();
-      await().until(channels::isQuiet);
+      await().until(channels::allTerminated);
     } finally {
       threads.shutdown();
-      loop.later(() -> loop.close(channels::isQuiet));
+      loop.tryExecute(() -> loop.close(channels::allTerminated));
     }
   }
 

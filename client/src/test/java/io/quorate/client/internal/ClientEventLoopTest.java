@@ -26,46 +26,51 @@ class ClientEventLoopTest {
   private final ClientEventLoop loop = new ClientEventLoop(null);
 
   @Test
-  void itGoesOnUntilItIsQuiet() throws InterruptedException {
-    var quiet = new AtomicBoolean();
-    var asked = new CountDownLatch(3);
-    loop.later(
+  void keepsRunningUntilTheStopConditionHolds() throws InterruptedException {
+    var canStop = new AtomicBoolean();
+    var polls = new CountDownLatch(3);
+    loop.tryExecute(
         () ->
             loop.close(
                 () -> {
-                  asked.countDown();
-                  return quiet.get();
+                  polls.countDown();
+                  return canStop.get();
                 }));
-    assertTrue(asked.await(5, TimeUnit.SECONDS));
-    assertTrue(loop.later(() -> {}), "what connects still needs it");
-    loop.names().execute(() -> {});
-    quiet.set(true);
-    await().until(() -> !loop.later(() -> {}));
+    assertTrue(polls.await(5, TimeUnit.SECONDS));
+    assertTrue(
+        loop.tryExecute(() -> {}),
+        "the event loop should keep running for pending connection attempts");
+    loop.dnsExecutor().execute(() -> {});
+    canStop.set(true);
+    await().until(() -> !loop.tryExecute(() -> {}));
   }
 
   @Test
-  void itDoesNotWaitForLong() {
-    loop.later(() -> loop.close(() -> false));
-    await().until(() -> !loop.later(() -> {}));
+  void stopsAfterATimeout() {
+    loop.tryExecute(() -> loop.close(() -> false));
+    await().until(() -> !loop.tryExecute(() -> {}));
   }
 
   @Test
-  void channelsAreQuietOnceTheyHaveEnded() throws Exception {
+  void reportsWhenAllChannelsHaveTerminated() throws Exception {
     var channels = new Channels(loop);
-    assertTrue(channels.isQuiet());
+    assertTrue(channels.allTerminated());
     var channel = channels.open("127.0.0.1:1", 1_000);
-    assertFalse(channels.isQuiet());
+    assertFalse(channels.allTerminated());
     var call = channel.newCall(KvGrpc.getStreamMethod(), CallOptions.DEFAULT);
     call.start(new ClientCall.Listener<>() {}, new Metadata());
     channel.shutdownNow();
     assertTrue(channel.awaitTermination(5, TimeUnit.SECONDS));
-    assertTrue(channels.isQuiet());
-    loop.later(() -> loop.close(channels::isQuiet));
+    assertTrue(channels.allTerminated());
+    loop.tryExecute(() -> loop.close(channels::allTerminated));
   }
 
-  /** Without waiting, about one in thirty left a rejected task in gRPC's log. */
+  /**
+   * Regression test: when close did not wait for the channels, about one client in thirty made gRPC
+   * log a rejected task.
+   */
   @Test
-  void closingWhileItConnectsLogsNothing() {
+  void closingWhileConnectingLogsNoWarnings() {
     var warnings = new ConcurrentLinkedQueue<String>();
     var handler =
         new Handler() {
@@ -95,7 +100,7 @@ class ClientEventLoopTest {
       assertEquals(0, warnings.size(), warnings::toString);
     } finally {
       grpc.removeHandler(handler);
-      loop.later(() -> loop.close(() -> true));
+      loop.tryExecute(() -> loop.close(() -> true));
     }
   }
 

@@ -59,14 +59,14 @@ class DecodeReplicationTest {
           .build();
 
   @Test
-  void thePrimaryAndWhoFollowsIt() {
+  void decodesReplicationStatus() {
     assertEquals(
         new ReplicationStatus("semi-sync", "n1", "host1:7400", 1, 100, 1_000_000, 1500),
         new DecodeReplication(CLUSTER).status());
   }
 
   @Test
-  void aSilentPrimaryIsNoReplicaAndNobodyIsConnectedToIt() {
+  void unresponsivePrimaryIsNotListedAndHasNoConnectedReplicas() {
     var cluster = CLUSTER.toBuilder().clearLeader();
     cluster.getReplicationBuilder().setPrimary("n1");
     var replication = new DecodeReplication(cluster.build());
@@ -76,7 +76,7 @@ class DecodeReplicationTest {
   }
 
   @Test
-  void whatWasMoved() {
+  void decodesReplicationStats() {
     assertEquals(
         new ReplicationStats(
             5010,
@@ -91,7 +91,7 @@ class DecodeReplicationTest {
   }
 
   @Test
-  void eachReplicaWithWhatIsKnownOfIt() {
+  void decodesEachReplica() {
     assertEquals(
         List.of(
             new Replica(
@@ -118,7 +118,7 @@ class DecodeReplicationTest {
   }
 
   @Test
-  void withoutALeaderNothingIsKnown() {
+  void reportsUnknownValuesWithoutALeader() {
     var status = ClusterStatus.newBuilder().setMode("consensus").build();
     assertEquals(
         new ReplicationStatus("consensus", "", "", 0, -1, -1, -1),

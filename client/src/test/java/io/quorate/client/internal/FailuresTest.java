@@ -11,18 +11,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class FailuresTest {
 
-  /** One that is forgotten here would end the stream that it comes on. */
+  /**
+   * A response with an error code that has no mapping would close the stream on which it arrives.
+   */
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ERROR_CODE_UNSPECIFIED", "UNRECOGNIZED", "INTERNAL"})
-  void everyCodeOfTheProtocolHasAMeaning(io.quorate.proto.v1.ErrorCode code) {
+  void mapsEveryProtocolErrorCode(io.quorate.proto.v1.ErrorCode code) {
     assertNotEquals(ErrorCode.INTERNAL, Failures.code(code));
   }
 
   @Test
-  void aNodesOtherPortsLeadToTheRightOne() {
-    var answer = Status.UNIMPLEMENTED.withDescription("Method not found: quorate.v1.Kv/Stream");
-    assertTrue(Failures.text(answer, null).contains("base_port"));
+  void wrongPortErrorPointsToTheClientPort() {
+    var status = Status.UNIMPLEMENTED.withDescription("Method not found: quorate.v1.Kv/Stream");
+    assertTrue(Failures.text(status, null).contains("base_port"));
   }
 }

@@ -12,36 +12,36 @@ class RetryBudgetTest {
 
   private int spendAll(long now) {
     var spent = 0;
-    while (budget.spend(now)) {
+    while (budget.tryAcquire(now)) {
       spent++;
     }
     return spent;
   }
 
   @Test
-  void everyOneOf256CallersHasAQuickRetry() {
+  void startsWith256Tokens() {
     assertEquals(256, spendAll(0));
   }
 
   @Test
-  void callsAndTimeEarnRetries() {
+  void refillsWithCallsAndTime() {
     var unused = spendAll(0);
-    assertFalse(budget.spend(0));
+    assertFalse(budget.tryAcquire(0));
     for (var i = 0; i < 6; i++) {
-      budget.earn();
+      budget.onCall();
     }
-    assertTrue(budget.spend(0));
+    assertTrue(budget.tryAcquire(0));
     assertEquals(10, spendAll(TimeUnit.SECONDS.toNanos(1)), 1);
   }
 
   @Test
-  void backOffGrowsToItsBoundAndIsJittered() {
+  void backoffGrowsToItsMaximumWithJitter() {
     var backoff = new Backoff(5, 200);
     for (var count = 0; count < 70; count++) {
-      var whole = Math.min(200, 5L << Math.min(count, 20));
+      var fullDelayMs = Math.min(200, 5L << Math.min(count, 20));
       var delay = backoff.delay(count);
-      assertTrue(delay >= TimeUnit.MILLISECONDS.toNanos(whole) / 2, () -> "" + delay);
-      assertTrue(delay <= TimeUnit.MILLISECONDS.toNanos(whole), () -> "" + delay);
+      assertTrue(delay >= TimeUnit.MILLISECONDS.toNanos(fullDelayMs) / 2, () -> "" + delay);
+      assertTrue(delay <= TimeUnit.MILLISECONDS.toNanos(fullDelayMs), () -> "" + delay);
     }
   }
 }

@@ -16,7 +16,7 @@ class SessionTest {
   }
 
   @Test
-  void theMarkIsTheHighestSequenceWithoutAGapBelow() {
+  void watermarkIsTheHighestContiguousSequence() {
     begin(3);
     session.end(2);
     assertEquals(0, session.acknowledged());
@@ -28,7 +28,7 @@ class SessionTest {
   }
 
   @Test
-  void anUnknownSequenceHoldsTheMarkUntilItIsSettled() {
+  void unknownOutcomeHoldsTheWatermarkUntilResolved() {
     begin(2);
     session.endUnknown(1);
     session.end(2);
@@ -40,52 +40,52 @@ class SessionTest {
   }
 
   @Test
-  void theOldestUnknownIsGivenUpWhenThereAreTooMany() {
-    begin(Session.MOST_UNKNOWN + 1);
-    for (var sequence = 1; sequence <= Session.MOST_UNKNOWN; sequence++) {
+  void abandonsTheOldestUnknownWhenThereAreTooMany() {
+    begin(Session.MAX_UNKNOWN + 1);
+    for (var sequence = 1; sequence <= Session.MAX_UNKNOWN; sequence++) {
       session.endUnknown(sequence);
     }
     assertEquals(0, session.acknowledged());
-    session.endUnknown(Session.MOST_UNKNOWN + 1);
+    session.endUnknown(Session.MAX_UNKNOWN + 1);
     assertEquals(1, session.acknowledged());
   }
 
   @Test
-  void oneUnknownDoesNotHoldResultsWithoutBound() {
-    begin(Session.MOST_HELD + 2);
+  void limitsTheResultsRetainedForOneUnknown() {
+    begin(Session.MAX_RETAINED + 2);
     session.endUnknown(1);
-    for (var sequence = 2; sequence <= Session.MOST_HELD + 1; sequence++) {
+    for (var sequence = 2; sequence <= Session.MAX_RETAINED + 1; sequence++) {
       session.end(sequence);
     }
     assertEquals(0, session.acknowledged());
-    session.end(Session.MOST_HELD + 2);
-    assertEquals(Session.MOST_HELD + 2, session.acknowledged());
+    session.end(Session.MAX_RETAINED + 2);
+    assertEquals(Session.MAX_RETAINED + 2, session.acknowledged());
   }
 
   @Test
-  void unknownOnesThatHoldTheMarkAreGivenUpWhenTheSessionIsFull() {
+  void abandonsBlockingUnknownsWhenTheSessionIsFull() {
     begin(5);
     session.endUnknown(5);
     session.endUnknown(1);
     session.end(2);
     session.endUnknown(3);
-    session.giveUpHolders();
+    session.abandonBlockingUnknowns();
     assertEquals(3, session.acknowledged());
   }
 
   @Test
-  void aCallInFlightIsNeverGivenUp() {
-    begin(Session.MOST_HELD + 10);
-    for (var sequence = 2; sequence <= Session.MOST_HELD + 10; sequence++) {
+  void neverAbandonsACallInFlight() {
+    begin(Session.MAX_RETAINED + 10);
+    for (var sequence = 2; sequence <= Session.MAX_RETAINED + 10; sequence++) {
       session.end(sequence);
     }
     assertEquals(0, session.acknowledged());
     session.end(1);
-    assertEquals(Session.MOST_HELD + 10, session.acknowledged());
+    assertEquals(Session.MAX_RETAINED + 10, session.acknowledged());
   }
 
   @Test
-  void aSessionThatWasIdleForHalfItsTimeIsStale() {
+  void isStaleAfterHalfItsTtlIdle() {
     assertFalse(session.isStale(500));
     assertTrue(session.isStale(501));
     var unused = session.begin(400);

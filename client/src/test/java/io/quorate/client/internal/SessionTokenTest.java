@@ -16,27 +16,27 @@ class SessionTokenTest {
 
   private void put(Token at) {
     var result = OperationResult.newBuilder().setPut(PutResult.getDefaultInstance());
-    token.saw(
+    token.observe(
         Reply.newBuilder()
             .setWrite(WriteReply.newBuilder().setResult(result).setToken(at))
             .build());
   }
 
   @Test
-  void aWriteOfAnEarlierEpochIsDoubtedUntilItIsSettled() {
+  void writeFromAnEarlierEpochNeedsVerification() {
     put(Token.newBuilder().setEpoch(1).setTerm(1).setIndex(7).build());
-    assertNull(token.doubted(1));
-    var write = token.doubted(2);
+    assertNull(token.unverifiedWrite(1));
+    var write = token.unverifiedWrite(2);
     assertNotNull(write);
     assertEquals(7, write.index());
-    token.settle(write);
-    assertNull(token.doubted(2));
+    token.markVerified(write);
+    assertNull(token.unverifiedWrite(2));
   }
 
-  /** Else the client would look for ever for a write that nobody can name. */
+  /** Otherwise the client would try indefinitely to verify a write that has no log position. */
   @Test
-  void aWriteOfUnknownPositionIsNotDoubted() {
+  void writeWithoutAPositionNeedsNoVerification() {
     put(Token.getDefaultInstance());
-    assertNull(token.doubted(1));
+    assertNull(token.unverifiedWrite(1));
   }
 }

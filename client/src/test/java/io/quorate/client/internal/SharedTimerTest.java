@@ -12,7 +12,7 @@ class SharedTimerTest {
   private static final long LONG = TimeUnit.HOURS.toNanos(1);
 
   private final ClientEventLoop loop = new ClientEventLoop(null);
-  private final Semaphore looks = new Semaphore(0);
+  private final Semaphore runs = new Semaphore(0);
 
   @AfterEach
   void close() {
@@ -20,44 +20,44 @@ class SharedTimerTest {
   }
 
   @Test
-  void whatIsDueSoonerIsNotKeptWaitingByWhatWasAskedForFirst() throws Exception {
-    var alarm = new SharedTimer(loop, looks::release);
+  void earlierDueTimeReplacesALaterOne() throws Exception {
+    var timer = new SharedTimer(loop, runs::release);
     loop.run(
         () -> {
-          alarm.by(System.nanoTime() + LONG);
-          alarm.by(System.nanoTime() + 1);
+          timer.runBy(System.nanoTime() + LONG);
+          timer.runBy(System.nanoTime() + 1);
         });
-    assertTrue(looks.tryAcquire(10, TimeUnit.SECONDS));
+    assertTrue(runs.tryAcquire(10, TimeUnit.SECONDS));
   }
 
   @Test
-  void aLookThatFailsIsRepeated() throws Exception {
+  void rerunsATaskThatThrows() throws Exception {
     var fails = new AtomicBoolean(true);
-    var alarm =
+    var timer =
         new SharedTimer(
             loop,
             () -> {
-              looks.release();
+              runs.release();
               if (fails.getAndSet(false)) {
-                throw new IllegalStateException("this one is meant to fail");
+                throw new IllegalStateException("injected failure");
               }
             });
-    loop.run(() -> alarm.by(System.nanoTime()));
-    assertTrue(looks.tryAcquire(2, 10, TimeUnit.SECONDS));
+    loop.run(() -> timer.runBy(System.nanoTime()));
+    assertTrue(runs.tryAcquire(2, 10, TimeUnit.SECONDS));
   }
 
   @Test
-  void whatALookAsksForComes() throws Exception {
-    var alarms = new SharedTimer[1];
-    alarms[0] =
+  void taskCanScheduleItsNextRun() throws Exception {
+    var timers = new SharedTimer[1];
+    timers[0] =
         new SharedTimer(
             loop,
             () -> {
-              looks.release();
-              alarms[0].by(System.nanoTime() + LONG);
-              alarms[0].by(System.nanoTime());
+              runs.release();
+              timers[0].runBy(System.nanoTime() + LONG);
+              timers[0].runBy(System.nanoTime());
             });
-    loop.run(() -> alarms[0].by(System.nanoTime()));
-    assertTrue(looks.tryAcquire(3, 10, TimeUnit.SECONDS));
+    loop.run(() -> timers[0].runBy(System.nanoTime()));
+    assertTrue(runs.tryAcquire(3, 10, TimeUnit.SECONDS));
   }
 }

@@ -163,7 +163,7 @@ public final class DrillRun {
             .endpoints(order.endpoints())
             .timeout(order.timeout())
             .clientName("quorate-drill")
-            .concern(WriteConcern.COMMITTED)
+            .writeConcern(WriteConcern.COMMITTED)
             .recordHistory(order.history())
             .build();
     var load = new Workload(client, prefix, order.seed());

@@ -154,7 +154,7 @@ final class Workload {
   }
 
   private static Kv elsewhere(Kv kv) {
-    return kv.withPreference(ReadPreference.SECONDARY_PREFERRED);
+    return kv.withReadPreference(ReadPreference.SECONDARY_PREFERRED);
   }
 
   /** Failures are what a drill is about; the history has them. */

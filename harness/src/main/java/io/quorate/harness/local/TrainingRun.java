@@ -33,7 +33,7 @@ public final class TrainingRun {
 
   @SuppressWarnings("CatchAndPrintStackTrace") // the build shows it
   public static void main(String[] args) throws Exception {
-    RocksLibrary.unpackBesideJar(); // which nodes then need not do, each for itself
+    RocksLibrary.extractNextToJar(); // which nodes then need not do, each for itself
     // Its name is given by whoever records with a node's options; others are not used.
     if (args.length > 0) AotCache.seal(Path.of(System.getProperty("java.class.path")), args[0]);
     var folder = Files.createTempDirectory("quorate-training");
@@ -124,12 +124,12 @@ public final class TrainingRun {
       calls.forEach(CompletableFuture::join);
       if (promotes) { // nobody can wait for class files while there is no primary
         var replication = client.replication().withTimeout(PATIENCE);
-        replication.autoFailover(false);
+        replication.setAutoFailover(false);
         replication.promote("", false);
         kv.put("key", "value");
         replication.promote("", false);
         kv.put("key", "value");
-        replication.autoFailover(true);
+        replication.setAutoFailover(true);
       }
     }
   }

@@ -3,7 +3,10 @@ package io.quorate.harness.text;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows of text in aligned columns, two blanks apart, under a heading; no trailing blanks. */
+/**
+ * Formats a header and rows as aligned columns, separated by two spaces and without trailing
+ * whitespace.
+ */
 public final class Table {
   private final List<List<String>> rows = new ArrayList<>();
 
@@ -18,7 +21,7 @@ public final class Table {
     return this;
   }
 
-  /** The lines, each ended by a line feed. */
+  /** Returns the formatted table, with a line feed after each row. */
   @Override
   public String toString() {
     var text = new StringBuilder();

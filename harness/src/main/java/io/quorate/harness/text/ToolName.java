@@ -1,8 +1,11 @@
 package io.quorate.harness.text;
 
-/** The tool as its user calls it: {@code ./quorate} in a source tree, which is on no path. */
+/**
+ * Holds the name that the user invoked the CLI with. In a source tree this is {@code ./quorate},
+ * which is not on the {@code PATH}.
+ */
 public final class ToolName {
-  /** For hints that are copied into a shell. */
+  /** The command name to use in hints that users copy into a shell. */
   public static final String NAME = System.getProperty("quorate.command", "quorate");
 
   private ToolName() {}

@@ -21,43 +21,47 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 
-/** That errors in a node's log are found, laid out as the server's own configuration has it. */
+/**
+ * Tests that {@link LogFile} finds errors in log lines formatted with the server's own Logback
+ * configuration.
+ */
 class LogFileTest {
-  private static final List<Pattern> FULL = List.of(Pattern.compile("space left"));
+  private static final List<Pattern> DISK_FULL_ERRORS = List.of(Pattern.compile("space left"));
 
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
 
   @Test
-  void anErrorIsToldWithItsNodeAndQuoted() throws Exception {
+  void reportsTheNodeAndQuotesTheError() throws Exception {
     var error = line(Level.ERROR, "this node halts: its state is not the leader's");
     var log = log(line(Level.INFO, "n2 is up"), error, line(Level.WARN, "no majority"));
-    assertEquals("n2 logged 1 errors: " + error, complaint(log, List.of()));
+    assertEquals("n2 logged 1 errors: " + error, failureMessage(log, List.of()));
   }
 
   @Test
-  void onlyWhatTheTestProvokesIsAllowed() throws Exception {
-    var provoked = line(Level.ERROR, "no space left: this node leaves its group");
+  void allowsOnlyExpectedErrors() throws Exception {
+    var expected = line(Level.ERROR, "no space left: this node leaves its group");
     var error = line(Level.ERROR, "a read failed");
-    log(line(Level.INFO, "n2 is up"), provoked).requireNoErrors("n2", FULL);
-    assertEquals("n2 logged 1 errors: " + error, complaint(log(provoked, error), FULL));
+    log(line(Level.INFO, "n2 is up"), expected).requireNoErrors("n2", DISK_FULL_ERRORS);
+    assertEquals(
+        "n2 logged 1 errors: " + error, failureMessage(log(expected, error), DISK_FULL_ERRORS));
   }
 
   @Test
-  void whatTheJvmItselfSaysIsAnError() throws Exception {
+  void treatsJvmCrashOutputAsAnError() throws Exception {
     for (var error :
         List.of(
             "Exception in thread \"main\" java.lang.NullPointerException",
             "# A fatal error has been detected by the Java Runtime Environment:",
             "Terminating due to java.lang.OutOfMemoryError: Java heap space")) {
-      assertEquals("n2 logged 1 errors: " + error, complaint(log(error), List.of()));
+      assertEquals("n2 logged 1 errors: " + error, failureMessage(log(error), List.of()));
     }
   }
 
   private LogFile log(String... lines) throws IOException {
-    return new LogFile(Files.write(folder.resolve("node.log"), List.of(lines)));
+    return new LogFile(Files.write(tempDir.resolve("node.log"), List.of(lines)));
   }
 
-  private static String complaint(LogFile log, List<Pattern> allowed) {
+  private static String failureMessage(LogFile log, List<Pattern> allowed) {
     var failure = assertThrows(AssertionError.class, () -> log.requireNoErrors("n2", allowed));
     return String.valueOf(failure.getMessage());
   }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class TableTest {
   @Test
-  void columnsAreAlignedAndLinesEndWithText() {
+  void alignsColumnsWithoutTrailingSpaces() {
     assertEquals(
         "NODE  LAG\nn1    -\nn100  7\n",
         new Table("NODE", "LAG").row("n1", "-").row("n100", 7).toString());

@@ -1,13 +1,13 @@
 package io.quorate.server.api;
 
 /**
- * Who asks.
+ * Identifies the sender of a request.
  *
- * @param name what a client calls itself, else its address; of a request that another node
- *     forwards, the name of who asked that node, else its own
+ * @param name the name that the client gave, or else its address; for a forwarded request, the name
+ *     of the original caller, or else the name of the forwarding node
  */
 public record Caller(Origin origin, String name) {
-  /** Where a request comes from. */
+  /** The source of a request: a client, another node that forwards it, or this node itself. */
   public enum Origin {
     CLIENT,
     NODE,
@@ -16,7 +16,10 @@ public record Caller(Origin origin, String name) {
 
   public static final Caller SELF = new Caller(Origin.SELF, "this node");
 
-  /** Another node forwards it. It goes no further, else it could travel in circles. */
+  /**
+   * Returns whether another node forwarded the request. Such a request is never forwarded again,
+   * which prevents loops.
+   */
   public boolean isNode() {
     return origin == Origin.NODE;
   }

@@ -2,7 +2,9 @@ package io.quorate.server.api;
 
 import java.util.concurrent.CompletionException;
 
-/** What a future failed with, without what futures wrap round it. */
+/**
+ * Unwraps {@link CompletionException}s to find the exception that a future actually failed with.
+ */
 public final class Causes {
   private Causes() {}
 

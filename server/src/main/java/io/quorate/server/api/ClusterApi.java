@@ -17,31 +17,33 @@ import io.quorate.proto.v1.TransferRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What cluster.proto offers, on any node: it forwards to the leader what only the leader can do.
- * Failures are RequestExceptions. May block: called on virtual threads.
+ * The cluster administration calls defined in cluster.proto. Any node accepts them, and forwards
+ * those that require the leader. Failures are reported as {@link RequestException}. The methods may
+ * block and are called on virtual threads.
  */
 public interface ClusterApi {
-  CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext call);
+  CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context);
 
-  CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext call);
+  CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext context);
 
-  CompletableFuture<LeaderChange> transferLeadership(TransferRequest request, RequestContext call);
+  CompletableFuture<LeaderChange> transferLeadership(
+      TransferRequest request, RequestContext context);
 
-  CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext call);
+  CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext context);
 
-  CompletableFuture<ElectionList> elections(ElectionsRequest request, RequestContext call);
+  CompletableFuture<ElectionList> elections(ElectionsRequest request, RequestContext context);
 
-  CompletableFuture<MembershipReply> addNode(AddNodeRequest request, RequestContext call);
+  CompletableFuture<MembershipReply> addNode(AddNodeRequest request, RequestContext context);
 
-  CompletableFuture<MembershipReply> removeNode(NodeRequest request, RequestContext call);
+  CompletableFuture<MembershipReply> removeNode(NodeRequest request, RequestContext context);
 
-  CompletableFuture<MembershipReply> promoteNode(NodeRequest request, RequestContext call);
+  CompletableFuture<MembershipReply> promoteNode(NodeRequest request, RequestContext context);
 
-  CompletableFuture<MembershipReply> demoteNode(NodeRequest request, RequestContext call);
+  CompletableFuture<MembershipReply> demoteNode(NodeRequest request, RequestContext context);
 
-  CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext call);
+  CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext context);
 
-  CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext call);
+  CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext context);
 
-  CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext call);
+  CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context);
 }

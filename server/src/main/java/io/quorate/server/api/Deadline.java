@@ -3,7 +3,8 @@ package io.quorate.server.api;
 import java.time.Duration;
 
 /**
- * The instant, on this process's monotonic clock, after which nobody waits for the answer any more.
+ * The time, on this process's monotonic clock, after which the caller no longer waits for a
+ * response.
  */
 public record Deadline(long nanoTime) {
   public static final Duration DEFAULT = Duration.ofSeconds(5);
@@ -12,7 +13,7 @@ public record Deadline(long nanoTime) {
     return new Deadline(System.nanoTime() + duration.toNanos());
   }
 
-  /** From a request's {@code timeout_ms}, where 0 means {@link #DEFAULT}. */
+  /** Returns the deadline for a request's {@code timeout_ms}, where 0 means {@link #DEFAULT}. */
   public static Deadline ofRequest(int timeoutMs) {
     return after(timeoutMs == 0 ? DEFAULT : Duration.ofMillis(Integer.toUnsignedLong(timeoutMs)));
   }
@@ -25,7 +26,7 @@ public record Deadline(long nanoTime) {
     return other.nanoTime - nanoTime < 0 ? other : this;
   }
 
-  /** Not negative. */
+  /** Returns the time left until the deadline, or zero if it has passed. */
   public Duration remaining() {
     return Duration.ofNanos(Math.max(0, nanoTime - System.nanoTime()));
   }

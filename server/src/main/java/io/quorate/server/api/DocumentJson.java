@@ -11,13 +11,15 @@ import io.quorate.proto.v1.Value;
 import java.math.BigDecimal;
 import java.math.MathContext;
 
-/** Documents, their metadata, and filters as JSON. */
+/** Converts documents, their metadata and filters to and from JSON. */
 public final class DocumentJson {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   private DocumentJson() {}
 
-  /** Without version and indexes. */
+  /**
+   * Converts a document's ID, metadata and vector to JSON. The version and log indexes are omitted.
+   */
   public static ObjectNode of(Document document) {
     ObjectNode json = JSON.objectNode().put("id", document.getId());
     json.set("metadata", of(document.getMetadata()));
@@ -42,7 +44,7 @@ public final class DocumentJson {
       case BOOLEAN -> JSON.booleanNode(value.getBoolean());
       case LIST -> {
         ArrayNode list = JSON.arrayNode();
-        value.getList().getValuesList().forEach(each -> list.add(of(each)));
+        value.getList().getValuesList().forEach(element -> list.add(of(element)));
         yield list;
       }
       case OBJECT -> of(value.getObject());
@@ -51,9 +53,9 @@ public final class DocumentJson {
   }
 
   /**
-   * Converts metadata or a filter.
+   * Converts metadata or a filter from JSON.
    *
-   * @param json an object
+   * @param json a JSON object
    * @throws RequestException if a number fits neither a 64-bit integer nor a double
    */
   public static Fields fields(JsonNode json) {
@@ -81,7 +83,7 @@ public final class DocumentJson {
       value.setBoolean(json.booleanValue());
     } else if (json.isArray()) {
       value.getListBuilder();
-      json.forEach(each -> value.getListBuilder().addValues(value(each)));
+      json.forEach(element -> value.getListBuilder().addValues(value(element)));
     } else if (json.isObject()) {
       value.setObject(fields(json));
     }
@@ -89,8 +91,8 @@ public final class DocumentJson {
   }
 
   /**
-   * Accepts every way of printing a double: up to 17 significant digits, or more if they are the
-   * digits of the double's exact value.
+   * Stores a decimal number without losing precision. Accepts any printed form of a double: up to
+   * 17 significant digits, or more if they are the digits of the double's exact value.
    */
   private static void setDecimal(Value.Builder value, BigDecimal decimal) {
     double nearest = decimal.doubleValue();

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/** The group's id as it stands on the wire: 16 bytes. */
+/** Converts a group ID between its UUID text and its 16-byte wire format. */
 public final class GroupIdCodec {
   private static final int BYTES = 16;
 
@@ -19,7 +19,7 @@ public final class GroupIdCodec {
     return ByteString.copyFrom(buffer.flip());
   }
 
-  /** For messages, so of anything that came. */
+  /** Formats a received group ID for use in messages. Accepts malformed IDs of any length. */
   public static String text(ByteString group) {
     ByteBuffer buffer = group.asReadOnlyByteBuffer();
     return group.size() == BYTES

@@ -5,18 +5,21 @@ import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.Outcome;
 import java.util.Optional;
 
-/** What a node tells its callers of its group, and whether they mean the same one. */
+/**
+ * Builds the group identity that a node sends to its callers, and checks that a caller is
+ * addressing the same group.
+ */
 public final class GroupIdentities {
-  /** Of what clients and nodes say to each other. */
+  /** The version of the protocol that clients and nodes speak. */
   public static final int PROTOCOL = 1;
 
   private GroupIdentities() {}
 
   /**
-   * The cluster as others are told of it.
+   * Returns the identity of a cluster as it is sent to clients and peers.
    *
-   * @param clusterId UUID text, the same in all its epochs
-   * @param cluster its configured name
+   * @param clusterId the cluster's UUID, which is the same in all epochs
+   * @param cluster the configured name of the cluster
    */
   public static GroupIdentity of(String clusterId, long epoch, String cluster) {
     return GroupIdentity.newBuilder()
@@ -28,34 +31,35 @@ public final class GroupIdentities {
   }
 
   /**
-   * What a caller is answered who belongs to another cluster, or has seen a later epoch; empty = it
-   * is served.
+   * Returns the error for a caller that belongs to another cluster or has seen a later epoch, or
+   * empty if the caller can be served.
    */
-  public static Optional<RequestException> refusal(GroupIdentity own, GroupIdentity caller) {
-    if (!caller.getGroupId().equals(own.getGroupId())) {
+  public static Optional<RequestException> rejection(GroupIdentity local, GroupIdentity caller) {
+    if (!caller.getGroupId().equals(local.getGroupId())) {
       return Optional.of(
           RequestException.of(
               ErrorCode.WRONG_CLUSTER,
               Outcome.NOT_APPLIED,
-              "this node is of "
-                  + text(own)
-                  + ", the caller of another cluster, "
+              "this node belongs to "
+                  + text(local)
+                  + ", but the caller expects another cluster, "
                   + text(caller)
-                  + ". If the cluster was replaced, restart the application, or make a new client;"
+                  + ". If the cluster was replaced, restart the application or create a new client;"
                   + " otherwise correct the endpoints"));
     }
-    return caller.getEpoch() <= own.getEpoch()
+    return caller.getEpoch() <= local.getEpoch()
         ? Optional.empty()
         : Optional.of(
             RequestException.of(
                 ErrorCode.EPOCH_CHANGED,
                 Outcome.NOT_APPLIED,
-                "this node is still in epoch %d, the cluster has gone on to %d: ask another node"
-                    .formatted(own.getEpoch(), caller.getEpoch())));
+                "this node is still in epoch %d, but the cluster has moved to epoch %d; try another node"
+                    .formatted(local.getEpoch(), caller.getEpoch())));
   }
 
-  private static String text(GroupIdentity of) {
+  private static String text(GroupIdentity identity) {
     return "\"%s\" (epoch %d, group %s)"
-        .formatted(of.getCluster(), of.getEpoch(), GroupIdCodec.text(of.getGroupId()));
+        .formatted(
+            identity.getCluster(), identity.getEpoch(), GroupIdCodec.text(identity.getGroupId()));
   }
 }

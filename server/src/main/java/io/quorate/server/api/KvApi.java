@@ -1,4 +1,4 @@
 package io.quorate.server.api;
 
-/** What the calls of clients on keys come to on this node. */
+/** The entry points for client reads and writes on this node. */
 public record KvApi(WriteApi writes, ReadApi reads) {}

@@ -9,29 +9,34 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Serves reads at the consistency asked for, from this node's own state, with evidence. Failures
- * are RequestExceptions. Any thread; never blocks.
+ * Serves reads from this node's local state at the requested consistency level. Every reply
+ * includes a response header. Failures are reported as {@link RequestException}. Thread-safe; never
+ * blocks.
  */
 public interface ReadApi {
-  CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call);
+  CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context);
 
   /**
-   * Gets that ask for the same consistency (their options are equal but for the time-out): they can
-   * be answered from one state. Each has its own outcome, in the order of the requests.
+   * Serves a batch of gets whose options are equal except for the timeout, so that they can be read
+   * from one snapshot. Returns one future for each get, in request order.
    *
-   * @param answering completes the futures, of gets that are answered together in one task
+   * @param replyExecutor the executor that completes the futures; gets that are served together are
+   *     completed in one task
    */
   default List<CompletableFuture<ReadReply>> readAll(
-      List<ReadRequest> gets, RequestContext call, Executor answering) {
-    return gets.stream().map(get -> read(get, call)).toList();
+      List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
+    return gets.stream().map(get -> read(get, context)).toList();
   }
 
-  /** Opens a pinned scan whose pages are pulled one by one; close it. */
-  CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call);
+  /**
+   * Opens a scan over a pinned snapshot. The caller pulls the pages one at a time and must close
+   * the scan.
+   */
+  CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context);
 
-  /** A range being read from one pinned state. Not thread-safe. */
+  /** A range scan over one pinned snapshot. Not thread-safe. */
   interface PinnedScan extends AutoCloseable {
-    /** The next page; its next_page is empty on the last. */
+    /** Returns the next page. On the last page, {@code next_page} is empty. */
     ScanPage next();
 
     @Override

@@ -3,22 +3,23 @@ package io.quorate.server.api;
 import java.time.Duration;
 
 /**
- * The context of a request: its deadline and its caller.
+ * The context of a request: its deadline, its caller and its memory reservation.
  *
- * @param memory grows as the request allocates; the endpoint closes it once the reply is sent
+ * @param memory the reservation, which grows as the request allocates; the endpoint closes it once
+ *     the reply is sent
  */
 public record RequestContext(Deadline deadline, Caller caller, RequestMemory.Reservation memory) {
-  /** Creates a call without a memory limit. */
+  /** Creates a context without a memory limit. */
   public RequestContext(Deadline deadline, Caller caller) {
     this(deadline, caller, RequestMemory.unlimited());
   }
 
-  /** This node's own. */
-  public static RequestContext own(Duration limit) {
-    return new RequestContext(Deadline.after(limit), Caller.SELF);
+  /** Returns a context for a request that this node makes itself. */
+  public static RequestContext internal(Duration timeout) {
+    return new RequestContext(Deadline.after(timeout), Caller.SELF);
   }
 
-  /** Returns the same call with another deadline. */
+  /** Returns a copy of this context with a different deadline. */
   public RequestContext withDeadline(Deadline other) {
     return new RequestContext(other, caller, memory);
   }

@@ -5,8 +5,9 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 
 /**
- * Why a request failed and what became of it, as the client will be told. The factories fix the
- * outcome of each code; see error.proto. Carries no stack trace: it is an answer, not a bug.
+ * A failed request, with the error code and outcome that are returned to the client. The factory
+ * methods set the outcome that belongs to each code; see error.proto. The exception has no stack
+ * trace, because it represents a response and not a bug.
  */
 public final class RequestException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -51,12 +52,18 @@ public final class RequestException extends RuntimeException {
             .build());
   }
 
-  /** The deadline passed; {@code outcome} is UNKNOWN once a write was handed to the log. */
+  /**
+   * Returns the error for an expired deadline. {@code outcome} must be {@code UNKNOWN} once a write
+   * has been submitted to the log.
+   */
   public static RequestException timeout(Outcome outcome, String message) {
     return of(ErrorCode.TIMEOUT, outcome, message);
   }
 
-  /** Submitted, and then the leader changed: it may still commit. */
+  /**
+   * Returns the error for a write that was submitted before the leader changed. The write may still
+   * commit.
+   */
   public static RequestException leadershipLost(String message) {
     return of(ErrorCode.LEADERSHIP_LOST, Outcome.UNKNOWN, message);
   }

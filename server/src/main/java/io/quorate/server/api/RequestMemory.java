@@ -3,13 +3,13 @@ package io.quorate.server.api;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 /**
- * Limits the memory that requests and replies hold at the same time, across gRPC, HTTP and writes
- * forwarded by other nodes. A request reserves memory before it allocates it, and is refused with
- * {@code OVERLOADED} if none is available. See design record 035.
+ * Limits the total memory held by requests and replies, across gRPC, HTTP and writes forwarded by
+ * other nodes. A request reserves memory before allocating it, and is rejected with {@code
+ * OVERLOADED} if none is available. See design record 035.
  *
- * <p>Two rules keep the limit from starving anything. A request may exceed the limit while the
- * others hold at most a quarter of it, so every valid request succeeds on an idle node. And small
- * requests have an allowance of their own, so large ones cannot lock them out.
+ * <p>Two rules prevent starvation. First, a request may exceed the limit while all other requests
+ * hold at most a quarter of it, so every valid request succeeds on an idle node. Second, small
+ * requests have a separate allowance, so large ones cannot lock them out.
  *
  * <p>Thread-safe.
  */
@@ -40,7 +40,7 @@ public final class RequestMemory {
     return PROCESS;
   }
 
-  /** Returns a reservation that is never refused and counts toward no shared limit. */
+  /** Returns a reservation that can always grow and does not count toward any shared limit. */
   public static Reservation unlimited() {
     return new RequestMemory(Long.MAX_VALUE).open();
   }
@@ -74,7 +74,7 @@ public final class RequestMemory {
     if (!admitted) {
       throw RequestException.overloaded(
           RETRY_AFTER_MS,
-          "requests in progress hold %d bytes of memory and the limit is %d (a quarter of the heap); retry later, or send fewer large requests at once"
+          "requests in progress hold %d bytes of memory and the limit is %d (a quarter of the heap); retry later, or send fewer large requests concurrently"
               .formatted(reserved, limit));
     }
     resize(reservation, wanted);
@@ -94,11 +94,11 @@ public final class RequestMemory {
     private Reservation() {}
 
     /**
-     * Starts an attempt at work whose need is not known. After a refusal, it reserves several times
-     * what the last attempt reached. Otherwise concurrent attempts would keep refusing each other
-     * halfway through, and none would finish.
+     * Starts an attempt at work whose memory requirement is unknown. After a rejection, this
+     * reserves in advance several times the amount that the last attempt reached. Otherwise
+     * concurrent attempts would keep starving each other halfway through, and none would finish.
      *
-     * @throws RequestException {@code OVERLOADED} if that much is not available yet
+     * @throws RequestException {@code OVERLOADED} if that amount is not available yet
      */
     public synchronized void beginAttempt() {
       if (advance > 0) {
@@ -107,7 +107,7 @@ public final class RequestMemory {
       }
     }
 
-    /** Releases what a refused attempt reserved beyond {@code bytesBefore}. */
+    /** Releases the memory that a rejected attempt reserved beyond {@code bytesBefore}. */
     public synchronized void abandonAttempt(long bytesBefore) {
       advance = Math.min(limit, Math.max(advance, ADVANCE_FACTOR * (bytes - bytesBefore)));
       resize(bytesBefore);

@@ -1,8 +1,9 @@
 package io.quorate.server.api;
 
 /**
- * Why the node cannot start, said to its operator: what was expected, what was found, what to do.
- * The process ends with status 1, or 2 when it was started with a wrong configuration.
+ * Thrown when a node cannot start. The message tells the operator what was expected, what was found
+ * and what to do. The process exits with status 1, or with status 2 if the configuration is
+ * invalid.
  */
 public final class StartupException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -29,7 +30,10 @@ public final class StartupException extends RuntimeException {
     this.kind = kind;
   }
 
-  /** The configuration does not fit the data directory that it names, or the other nodes. */
+  /**
+   * Returns an exception for a configuration that conflicts with the data directory or with the
+   * other nodes.
+   */
   public static StartupException misconfigured(String message) {
     return new StartupException(message, Kind.MISCONFIGURED);
   }
@@ -38,7 +42,10 @@ public final class StartupException extends RuntimeException {
     return kind == Kind.MISCONFIGURED;
   }
 
-  /** The node was removed or has halted. Its ports keep reporting the reason until it is closed. */
+  /**
+   * Returns an exception for a node that was removed or has halted. The node's ports keep reporting
+   * the reason until the node is closed.
+   */
   public static StartupException retired(String message) {
     return new StartupException(message, Kind.RETIRED);
   }
@@ -48,13 +55,13 @@ public final class StartupException extends RuntimeException {
   }
 
   /**
-   * A port that cannot be listened on.
+   * Returns an exception for a port that cannot be bound.
    *
-   * @param what such as "gRPC"
-   * @param key the setting that names the port
+   * @param protocol the name of the protocol, such as "gRPC"
+   * @param key the setting that configures the port
    */
   public static StartupException port(
-      String what, String host, int port, String key, Throwable failure) {
+      String protocol, String host, int port, String key, Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {
       root = root.getCause();
@@ -62,12 +69,12 @@ public final class StartupException extends RuntimeException {
     String reason = String.valueOf(root.getMessage());
     String advice =
         reason.contains("in use")
-            ? "another process has it; stop that, or choose another with " + key
+            ? "another process is using the port; stop it, or choose another port with " + key
             : "listen.host must be an address of this machine, and "
                 + key
                 + " a port that this user may open";
     return new StartupException(
-        "cannot listen for %s on %s:%d: %s (%s)".formatted(what, host, port, advice, reason),
+        "cannot listen for %s on %s:%d: %s (%s)".formatted(protocol, host, port, advice, reason),
         failure);
   }
 }

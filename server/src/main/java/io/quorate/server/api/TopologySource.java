@@ -2,14 +2,17 @@ package io.quorate.server.api;
 
 import io.quorate.proto.v1.Topology;
 
-/** Who leads and who is there, as told to clients. Any thread. */
+/** Supplies the current leader and members to be sent to clients. Thread-safe. */
 public interface TopologySource {
   Topology current();
 
-  /** The listener is called after each change, on any thread, and must not block. */
+  /**
+   * Registers a listener that is called after each topology change. The listener may run on any
+   * thread and must not block.
+   */
   Subscription onChange(Runnable listener);
 
-  /** Ends the calls. */
+  /** A listener registration. Closing it unregisters the listener. */
   interface Subscription extends AutoCloseable {
     @Override
     void close();

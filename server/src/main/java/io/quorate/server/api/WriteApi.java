@@ -14,19 +14,22 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * Takes clients' writes, whoever leads. Failures are RequestExceptions. Any thread; never blocks.
+ * Accepts client writes on any node, whether or not it is the leader. Failures are reported as
+ * {@link RequestException}. Thread-safe; never blocks.
  */
 public interface WriteApi {
   /**
-   * Writes that came together share an entry of the log where there is room. Each has its own
-   * outcome, in the order of the requests, and its own time-out where that ends before the call's.
+   * Submits a batch of writes, which share one log entry if they fit. Returns one future for each
+   * write, in request order. A write's own timeout applies if it expires before the deadline of the
+   * batch.
    *
-   * @param answering completes the futures, of writes that end together in one task
+   * @param replyExecutor the executor that completes the futures; writes that finish together are
+   *     completed in one task
    */
   List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, RequestContext call, Executor answering);
+      List<WriteRequest> writes, RequestContext context, Executor replyExecutor);
 
-  /** Whether the answer may hold values of keys. */
+  /** Returns whether the response to the operation may contain the values of keys. */
   static boolean returnsValues(Operation operation) {
     return switch (operation.getKindCase()) {
       case PUT -> operation.getPut().getReturnPrevious();

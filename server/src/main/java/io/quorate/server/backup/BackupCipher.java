@@ -18,22 +18,22 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encrypts and authenticates contents of any size with one key, by AES-GCM.
+ * Encrypts and authenticates backup files of any size with AES-GCM. The encrypted format is:
  *
  * <pre>
- * "QBK1" salt:16 (piece of up to 1 MiB, encrypted, and its tag:16)…
+ * "QBK1" salt:16 (encrypted segment of up to 1 MiB, tag:16)…
  * </pre>
  *
- * Each content has a key of its own, the HMAC-SHA-256 of its salt under the user's key, so that
- * numbering the pieces is enough to never use a nonce twice. The nonce also says which piece is the
- * last: none can be left out, moved or added.
+ * <p>Each file is encrypted with its own key, the HMAC-SHA-256 of its salt under the user's key, so
+ * the segment number is sufficient as a unique nonce. The nonce also marks the last segment, so
+ * segments cannot be removed, reordered or appended without detection.
  */
 final class BackupCipher {
   private static final byte[] MAGIC = {'Q', 'B', 'K', '1'};
   private static final int SALT_BYTES = 16;
   private static final int HEADER_BYTES = MAGIC.length + SALT_BYTES;
   private static final int TAG_BYTES = 16;
-  private static final int PIECE_BYTES = 1 << 20;
+  private static final int SEGMENT_BYTES = 1 << 20;
   private static final int NONCE_BYTES = 12;
 
   private final SecretKeySpec key;
@@ -42,53 +42,54 @@ final class BackupCipher {
     this.key = new SecretKeySpec(key, "HmacSHA256");
   }
 
-  /** With the key in the file: 64 hexadecimal digits. */
+  /** Creates a cipher from a key file that contains 64 hexadecimal digits. */
   static BackupCipher read(Path file) throws IOException {
     String text = Files.readString(file).strip();
     if (!text.matches("[0-9a-fA-F]{64}")) {
       throw new IOException(
-          file + " is not a key of 64 hexadecimal digits: make one with openssl rand -hex 32");
+          file + " is not a key of 64 hexadecimal digits; generate one with openssl rand -hex 32");
     }
     return new BackupCipher(HexFormat.of().parseHex(text));
   }
 
-  /** Tells keys apart, and nothing of them. */
+  /** Returns a short fingerprint that identifies the key without revealing it. */
   String id() {
     return HexFormat.of().formatHex(hmac("id".getBytes(StandardCharsets.US_ASCII)), 0, 4);
   }
 
-  /** Whether the content was written by {@link #encrypt}. */
-  static boolean isOn(byte[] content) {
+  /** Returns whether the content starts with the header that {@link #encrypt} writes. */
+  static boolean isEncrypted(byte[] content) {
     return content.length >= HEADER_BYTES
         && Arrays.equals(content, 0, MAGIC.length, MAGIC, 0, MAGIC.length);
   }
 
-  /** Size of the content in so many sealed bytes. */
-  static long openSize(long sealedBytes) {
-    long pieces = sealedBytes - HEADER_BYTES;
-    return pieces - TAG_BYTES * Math.ceilDiv(pieces, (long) PIECE_BYTES + TAG_BYTES);
+  /** Returns the plaintext size of an encrypted file with the given size. */
+  static long plaintextSize(long encryptedBytes) {
+    long bodyBytes = encryptedBytes - HEADER_BYTES;
+    return bodyBytes - TAG_BYTES * Math.ceilDiv(bodyBytes, (long) SEGMENT_BYTES + TAG_BYTES);
   }
 
-  /** Writes the content encrypted; closes neither. */
-  void encrypt(InputStream content, OutputStream sealed) throws IOException {
+  /** Encrypts the input stream to the output stream, without closing either. */
+  void encrypt(InputStream content, OutputStream ciphertext) throws IOException {
     byte[] salt = new byte[SALT_BYTES];
     new SecureRandom().nextBytes(salt);
-    sealed.write(MAGIC);
-    sealed.write(salt);
-    var _ = convert(Cipher.ENCRYPT_MODE, salt, PIECE_BYTES, content, sealed);
+    ciphertext.write(MAGIC);
+    ciphertext.write(salt);
+    var _ = transform(Cipher.ENCRYPT_MODE, salt, SEGMENT_BYTES, content, ciphertext);
   }
 
   /**
-   * Writes the content as it was; closes neither. False when it was written with another key, or
-   * has been changed since: then what was written is worth nothing.
+   * Decrypts the input stream to the output stream, without closing either. Returns false if the
+   * input was encrypted with another key or has been modified, in which case the output must be
+   * discarded.
    */
-  boolean decrypt(InputStream sealed, OutputStream content) throws IOException {
-    byte[] header = sealed.readNBytes(HEADER_BYTES);
-    if (!isOn(header)) {
+  boolean decrypt(InputStream ciphertext, OutputStream content) throws IOException {
+    byte[] header = ciphertext.readNBytes(HEADER_BYTES);
+    if (!isEncrypted(header)) {
       return false;
     }
     byte[] salt = Arrays.copyOfRange(header, MAGIC.length, HEADER_BYTES);
-    return convert(Cipher.DECRYPT_MODE, salt, PIECE_BYTES + TAG_BYTES, sealed, content);
+    return transform(Cipher.DECRYPT_MODE, salt, SEGMENT_BYTES + TAG_BYTES, ciphertext, content);
   }
 
   private byte[] hmac(byte[] text) {
@@ -101,23 +102,27 @@ final class BackupCipher {
     }
   }
 
-  /** False when a piece is not what this key has encrypted. */
-  private boolean convert(int mode, byte[] salt, int pieceBytes, InputStream from, OutputStream to)
+  /**
+   * Encrypts or decrypts a stream segment by segment. Returns false if a segment fails
+   * authentication.
+   */
+  private boolean transform(
+      int mode, byte[] salt, int segmentBytes, InputStream from, OutputStream to)
       throws IOException {
-    var own = new SecretKeySpec(hmac(salt), "AES");
+    var fileKey = new SecretKeySpec(hmac(salt), "AES");
     try {
       Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-      byte[] piece = from.readNBytes(pieceBytes);
+      byte[] segment = from.readNBytes(segmentBytes);
       for (int number = 0; ; number++) {
-        byte[] next = from.readNBytes(pieceBytes);
+        byte[] next = from.readNBytes(segmentBytes);
         int last = next.length == 0 ? 1 : 0;
         byte[] nonce = ByteBuffer.allocate(NONCE_BYTES).putInt(number).putInt(last).array();
-        cipher.init(mode, own, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce));
-        to.write(cipher.doFinal(piece));
+        cipher.init(mode, fileKey, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce));
+        to.write(cipher.doFinal(segment));
         if (last == 1) {
           return true;
         }
-        piece = next;
+        segment = next;
       }
     } catch (AEADBadTagException e) {
       return false;

@@ -31,42 +31,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes one backup: copies the state of a node, stores what the place does not have yet, and proves
- * it from there before the manifest is written.
+ * Creates one backup. Downloads a checkpoint from a node, uploads the files that the repository
+ * does not have yet, and verifies the stored copy before it writes the manifest.
  */
 public final class BackupJob {
   private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").withZone(ZoneOffset.UTC);
 
-  private final BackupStore backups;
+  private final BackupStore store;
   private final CheckpointSource source;
   private final Options options;
   private final Throttle throttle;
 
-  /** What the place has already, of all its backups. */
-  private final Map<ManifestFile, BackupManifest.Content> known = new HashMap<>();
+  /** The files that the repository already contains, across all its restorable backups. */
+  private final Map<ManifestFile, BackupManifest.Content> storedFiles = new HashMap<>();
 
   /**
-   * The node to copy from.
+   * The node to back up.
    *
-   * @param index that it has applied: the backup has at least that
+   * @param index the node's applied index; the backup includes at least the entries up to this
+   *     index
    */
   public record Source(String cluster, String groupId, String node, String address, long index) {}
 
   /**
-   * A new backup.
+   * The result of a successful backup.
    *
-   * @param copiedBytes what the place did not have before
+   * @param copiedBytes the total size of the files that had to be uploaded
    */
-  public record Made(BackupManifest backup, CatalogEntry entry, long copiedBytes) {}
+  public record Result(BackupManifest backup, CatalogEntry entry, long copiedBytes) {}
 
   /**
-   * How to make a backup.
+   * The options of a backup.
    *
-   * @param scheduled whether a node's schedule makes it, and may therefore prune it
-   * @param changeKey whether to accept a key that is not the repository's and make it the new one
-   * @param bytesPerSecond limits copying, storing and verifying together; 0 for no limit
+   * @param scheduled whether a node's scheduler creates the backup, and may therefore prune it
+   * @param changeKey whether to accept a key other than the repository's and make it the current
+   *     key
+   * @param bytesPerSecond the combined rate limit for downloading, storing and verifying; 0 means
+   *     no limit
    */
   public record Options(boolean scheduled, boolean changeKey, long bytesPerSecond) {
     static Options scheduled(long bytesPerSecond) {
@@ -75,63 +78,67 @@ public final class BackupJob {
   }
 
   /** Prepares a manual backup with the repository's current key and no rate limit. */
-  public BackupJob(BackupStore backups, CheckpointSource source) {
-    this(backups, source, new Options(false, false, 0));
+  public BackupJob(BackupStore store, CheckpointSource source) {
+    this(store, source, new Options(false, false, 0));
   }
 
-  public BackupJob(BackupStore backups, CheckpointSource source, Options options) {
-    this.backups = backups;
+  public BackupJob(BackupStore store, CheckpointSource source, Options options) {
+    this.store = store;
     this.options = options;
     this.throttle = new Throttle(options.bytesPerSecond());
     this.source = throttle.limit(source);
   }
 
   /**
-   * Blocks until the backup counts.
+   * Creates the backup, and blocks until it is verified and its manifest is stored.
    *
-   * @throws RequestException as {@link CheckpointFetcher#fetch} fails, REFUSED if the key is not
-   *     the repository's, or DATA_CORRUPT if verification fails; no backup was created
+   * @throws RequestException if {@link CheckpointFetcher#fetch} fails, with {@code REFUSED} if the
+   *     key is not the repository's, or with {@code DATA_CORRUPT} if verification fails; no backup
+   *     was created
    */
-  public Made run(Source from) throws IOException, InterruptedException {
-    Repository place = backups.place();
-    try (Closeable _ = place.lock(Repository.Work.BACKUP)) {
-      for (BackupStore.Listed each : backups.list(checkedCatalog())) {
-        if (each.backup() != null && each.isWhole()) {
-          each.backup().files().forEach(file -> known.put(file.file(), file));
+  public Result run(Source from) throws IOException, InterruptedException {
+    Repository repository = store.repository();
+    try (Closeable _ = repository.lock(Repository.Operation.BACKUP)) {
+      for (BackupStore.Listed listed : store.list(checkedCatalog())) {
+        if (listed.backup() != null && listed.isRestorable()) {
+          listed.backup().files().forEach(file -> storedFiles.put(file.file(), file));
         }
       }
-      deleteLinks(place.scratch());
+      deleteLinks(repository.scratch());
       StagedCheckpoint staged = fetch(from);
-      Made made = store(from, staged);
-      DurableFiles.deleteTree(place.scratch());
-      return made;
+      Result result = store(from, staged);
+      DurableFiles.deleteTree(repository.scratch());
+      return result;
     }
   }
 
   private Catalog checkedCatalog() throws IOException {
-    Catalog catalog = backups.catalog();
+    Catalog catalog = store.catalog();
     if (!options.changeKey()) {
-      backups.requireKey(catalog);
+      store.requireKey(catalog);
     }
     return catalog;
   }
 
-  /** Of a run that was interrupted: what they lead to may be gone, or be replaced. */
-  private static void deleteLinks(Path folder) throws IOException {
-    if (Files.isDirectory(folder)) {
-      try (var left = Files.walk(folder)) {
-        for (Path each : left.filter(Files::isSymbolicLink).toList()) {
-          Files.delete(each);
+  /**
+   * Deletes the symbolic links that an interrupted backup left behind, because their targets may
+   * have been deleted or replaced.
+   */
+  private static void deleteLinks(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
+      try (var paths = Files.walk(directory)) {
+        for (Path link : paths.filter(Files::isSymbolicLink).toList()) {
+          Files.delete(link);
         }
       }
     }
   }
 
   private StagedCheckpoint fetch(Source from) throws IOException, InterruptedException {
-    Path scratch = backups.place().scratch();
+    Path scratch = store.repository().scratch();
     try (var fetcher =
         new CheckpointFetcher(scratch, source, TransferConfig.DEFAULT, this::provide)) {
-      backups.progress().at("waiting for " + from.node(), 0, 0);
+      store.progress().onProgress("waiting for " + from.node(), 0, 0);
       CompletableFuture<StagedCheckpoint> fetched =
           fetcher.fetch(List.of(from.address()), from.groupId(), from.index());
       while (true) {
@@ -139,87 +146,92 @@ public final class BackupJob {
           return fetched.get(100, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
           TransferStats stats = fetcher.stats();
-          backups
+          store
               .progress()
-              .at("copying from " + from.node(), stats.bytesReceived(), stats.bytesTotal());
+              .onProgress("copying from " + from.node(), stats.bytesReceived(), stats.bytesTotal());
         } catch (ExecutionException e) {
           switch (e.getCause()) {
             case RequestException refused -> throw refused;
-            case IOException failed -> throw failed;
-            case null, default -> throw new IOException("the state could not be copied", e);
+            case IOException cause -> throw cause;
+            case null, default ->
+                throw new IOException("failed to download the node's checkpoint", e);
           }
         }
       }
     }
   }
 
-  /** Most files of a node are the same ones in its next backup. */
+  /**
+   * Links a file that the repository already has, so that it is not downloaded again. Consecutive
+   * backups of a node share most of their files.
+   */
   private void provide(ManifestFile file, Path target) throws IOException {
-    BackupManifest.Content same = known.get(file);
-    Path there = same == null ? null : backups.place().file(same.object()).orElse(null);
-    if (there == null) {
+    BackupManifest.Content stored = storedFiles.get(file);
+    Path existing = stored == null ? null : store.repository().file(stored.object()).orElse(null);
+    if (existing == null) {
       return;
     }
     throttle.acquire(file.sizeBytes());
-    if (isSame(there, file)) {
-      Files.createSymbolicLink(target, there);
+    if (checksumMatches(existing, file)) {
+      Files.createSymbolicLink(target, existing);
     }
   }
 
-  private static boolean isSame(Path there, ManifestFile file) {
+  private static boolean checksumMatches(Path existing, ManifestFile file) {
     try {
-      return Checkpoint.crc32c(there) == file.crc32c();
+      return Checkpoint.crc32c(existing) == file.crc32c();
     } catch (IOException e) {
-      LOG.warn("{} cannot be read, and is copied again", there, e);
+      LOG.warn("{} cannot be read and will be copied again", existing, e);
       return false;
     }
   }
 
-  private Made store(Source from, StagedCheckpoint staged) throws IOException {
+  private Result store(Source from, StagedCheckpoint staged) throws IOException {
     Manifest manifest = staged.manifest();
-    Path copy = backups.place().scratch().resolve("proof");
+    Path copy = store.repository().scratch().resolve("proof");
     DurableFiles.deleteTree(copy);
     Files.createDirectories(copy);
     List<BackupManifest.Content> files = new ArrayList<>();
     long done = 0;
     long copied = 0;
     for (ManifestFile file : manifest.files()) {
-      backups.progress().at("storing", done, manifest.totalBytes());
+      store.progress().onProgress("storing", done, manifest.totalBytes());
       Path received = staged.directory().resolve(file.name());
       throttle.acquire(file.sizeBytes());
       BackupManifest.Content stored =
           Files.isSymbolicLink(received)
-              ? Objects.requireNonNull(known.get(file))
+              ? Objects.requireNonNull(storedFiles.get(file))
               : new BackupManifest.Content(
                   file.name(), file.sizeBytes(), file.crc32c(), Sha256.of(received));
       // Check just before uploading: a concurrent backup may have stored the object meanwhile, and
       // some servers drop an object as soon as another upload to its name begins.
-      if (!isSound(stored, received, copy)) {
-        backups.place().put(stored.object(), received);
-        backups.read(stored, copy, false);
+      if (!isIntact(stored, received, copy)) {
+        store.repository().put(stored.object(), received);
+        store.read(stored, copy, false);
         copied += file.sizeBytes();
       }
-      Files.deleteIfExists(received); // it has been read back, and the disk need not have it twice
+      Files.deleteIfExists(received); // already read back, so free the space
       files.add(stored);
       done += file.sizeBytes();
     }
-    return commit(from, manifest, files, backups.prove(copy, throttle), copied);
+    return commit(from, manifest, files, store.verifyState(copy, throttle), copied);
   }
 
   /**
-   * Reads back what the place had before. If that is damaged, what the node has sent replaces it.
+   * Reads a stored object back and returns whether it is intact. If it is missing or corrupt, the
+   * caller uploads the file that the node sent.
    */
-  private boolean isSound(BackupManifest.Content stored, Path received, Path copy)
+  private boolean isIntact(BackupManifest.Content stored, Path received, Path copy)
       throws IOException {
     try {
-      backups.read(stored, copy, false);
+      store.read(stored, copy, false);
       return true;
-    } catch (RequestException damaged) {
-      if (Files.isSymbolicLink(received)) { // to the very file, which was sound a moment ago
-        throw damaged;
+    } catch (RequestException e) {
+      if (Files.isSymbolicLink(received)) { // a link to this object, so no other copy
+        throw e;
       }
-      if (known.containsKey(stored.file())) {
-        LOG.warn("{}; it is copied again", damaged.error().getMessage());
+      if (storedFiles.containsKey(stored.file())) {
+        LOG.warn("{}; it will be copied again", e.error().getMessage());
       }
       Files.deleteIfExists(copy.resolve(stored.name()));
       return false;
@@ -227,11 +239,11 @@ public final class BackupJob {
   }
 
   /** Writes the catalog entry and then the manifest, which makes the backup visible. */
-  private Made commit(
+  private Result commit(
       Source from,
       Manifest manifest,
       List<BackupManifest.Content> files,
-      StateVerification proof,
+      StateVerification verification,
       long copied)
       throws IOException {
     Catalog catalog = checkedCatalog(); // again, because backups to a bucket can overlap
@@ -239,25 +251,25 @@ public final class BackupJob {
     var backup =
         new BackupManifest(
             BackupManifest.FORMAT,
-            unusedId(catalog, TIME.format(now) + "-" + proof.applied().index()),
+            unusedId(catalog, TIME.format(now) + "-" + verification.applied().index()),
             now.toString(),
             from.cluster(),
             from.groupId(),
             from.node(),
             options.scheduled() ? null : System.getProperty("user.name"),
-            proof.applied().term(),
-            proof.applied().index(),
-            proof.timeMs(),
-            proof.digest(),
-            proof.keys(),
-            proof.documents(),
+            verification.applied().term(),
+            verification.applied().index(),
+            verification.timeMs(),
+            verification.digest(),
+            verification.keys(),
+            verification.documents(),
             manifest.format(),
-            proof.entryVersion(),
+            verification.entryVersion(),
             files);
     byte[] json = backup.toJson();
-    Path file = backups.place().scratch().resolve("manifest.json");
+    Path file = store.repository().scratch().resolve("manifest.json");
     Files.write(file, json);
-    backups.requireObjects(backup);
+    store.requireObjects(backup);
     String name = BackupStore.manifestName(backup.id(), json);
     CatalogEntry entry =
         CatalogEntry.of(
@@ -265,24 +277,27 @@ public final class BackupJob {
             name,
             catalog.nextSequence(),
             options.scheduled() ? CatalogEntry.Kind.SCHEDULED : CatalogEntry.Kind.MANUAL,
-            backups.keyId(),
-            timeline(from.groupId(), proof, catalog.nextSequence()));
-    backups.catalogStore().add(entry);
-    backups.place().put(name, file);
-    try { // no lock keeps a bucket's own rules or a person from deleting
-      backups.requireObjects(backup);
-    } catch (RequestException gone) {
+            store.keyId(),
+            timeline(from.groupId(), verification, catalog.nextSequence()));
+    store.catalogStore().add(entry);
+    store.repository().put(name, file);
+    try { // the lock does not stop lifecycle rules or manual deletes
+      store.requireObjects(backup);
+    } catch (RequestException missing) {
       try {
-        backups.place().delete(name);
-      } catch (IOException e) { // without the right to, it stays in the list as incomplete
-        gone.addSuppressed(e);
+        store.repository().delete(name);
+      } catch (IOException e) { // without delete permission, it is listed as incomplete
+        missing.addSuppressed(e);
       }
-      throw gone;
+      throw missing;
     }
-    return new Made(backup, entry, copied);
+    return new Result(backup, entry, copied);
   }
 
-  /** Adds a counter if another backup has the same second and index. */
+  /**
+   * Returns a unique backup ID, appending a counter if another backup has the same timestamp and
+   * index.
+   */
   private static String unusedId(Catalog catalog, String base) {
     List<String> used = catalog.backups().stream().map(CatalogEntry::id).toList();
     String id = base;
@@ -293,15 +308,15 @@ public final class BackupJob {
   }
 
   /** Reads the timeline from the state itself, so it is right even if a restore went unrecorded. */
-  private static Timeline timeline(String groupId, StateVerification proof, long sequence)
+  private static Timeline timeline(String groupId, StateVerification verification, long sequence)
       throws IOException {
-    Timeline own = Timeline.of(groupId, proof.history());
-    if (proof.origin().isEmpty()) {
-      return own;
+    Timeline current = Timeline.of(groupId, verification.history());
+    if (verification.origin().isEmpty()) {
+      return current;
     }
     Timeline origin =
-        BackupManifest.parse(proof.origin().array(), CatalogEntry.FORMAT, Timeline.class);
+        BackupManifest.parse(verification.origin().array(), CatalogEntry.FORMAT, Timeline.class);
     // The cluster may have been restored from another repository with higher sequence numbers.
-    return origin.followedBy(own, Math.min(origin.startSequence(), sequence));
+    return origin.followedBy(current, Math.min(origin.startSequence(), sequence));
   }
 }

@@ -16,19 +16,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a backup consists of, and what it is proved to hold.
+ * Lists the files of a backup, and the verified properties of the state that they contain.
  *
- * @param id sorts by time
- * @param created ISO 8601, when the copy was complete
- * @param cluster its configured name
- * @param groupId the cluster's identity, which a restored one does not have
- * @param node that it was copied from
- * @param user the operating-system user who created it; null for scheduled and older backups
- * @param index of the last log entry that it contains
- * @param timeMs cluster time of that entry
- * @param digest of the state at the index, as each node had it there, and as its records add up to
- * @param stateFormat version of the files' content
- * @param entryVersion the newest one of the log entries that the state is made of
+ * @param id the backup's ID, which sorts by creation time
+ * @param created the time at which the copy was complete, in ISO 8601 format
+ * @param cluster the configured name of the cluster
+ * @param groupId the identity of the cluster; a new cluster restored from the backup gets a
+ *     different one
+ * @param node the node that was backed up
+ * @param user the operating-system user who created the backup; null for scheduled and older
+ *     backups
+ * @param index the index of the last log entry that the backup includes
+ * @param timeMs the cluster time of that entry
+ * @param digest the state digest at that index, which every node had there and which was recomputed
+ *     from the backup's records
+ * @param stateFormat the on-disk format version of the files
+ * @param entryVersion the highest format version among the log entries applied to the state
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record BackupManifest(
@@ -50,7 +53,7 @@ public record BackupManifest(
     List<Content> files) {
   static final int FORMAT = 1;
 
-  /** How the names of files begin in a place. */
+  /** The name prefix of data files in a repository. */
   static final String OBJECTS = "objects/";
 
   private static final Pattern ID = Pattern.compile("[0-9-]{1,64}");
@@ -63,17 +66,17 @@ public record BackupManifest(
           .build();
 
   /**
-   * One of its files.
+   * One file of a backup.
    *
-   * @param name in a folder of the state
-   * @param sha256 of the content, which is also the object's name
+   * @param name the name of the file in the state directory
+   * @param sha256 the hash of the file's content, which is also its object name in the repository
    */
   public record Content(String name, long sizeBytes, int crc32c, String sha256) {
     public Content {
       if (!SHA_256.matcher(sha256).matches()) {
-        throw new IllegalArgumentException(name + " has no SHA-256: \"" + sha256 + "\"");
+        throw new IllegalArgumentException(name + " has an invalid SHA-256: \"" + sha256 + "\"");
       }
-      var _ = new ManifestFile(name, sizeBytes, crc32c); // which takes plain names only
+      var _ = new ManifestFile(name, sizeBytes, crc32c); // validates the file name
     }
 
     ManifestFile file() {
@@ -87,7 +90,7 @@ public record BackupManifest(
 
   public BackupManifest {
     if (!ID.matcher(id).matches()) {
-      throw new IllegalArgumentException("not the id of a backup: \"" + id + "\"");
+      throw new IllegalArgumentException("invalid backup ID: \"" + id + "\"");
     }
     files = List.copyOf(files);
   }
@@ -126,7 +129,7 @@ public record BackupManifest(
     int format = tree.path("format").asInt();
     if (format > maxFormat) {
       throw new IllegalArgumentException(
-          "it has format %d, and this program knows formats up to %d: use the newer program"
+          "it has format %d, but this version supports only formats up to %d; use a newer version of Quorate"
               .formatted(format, maxFormat));
     }
     return JSON.treeToValue(tree, type);

@@ -28,11 +28,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backs up this node when the latest backup on its cluster's timeline is older than the interval.
+ * Backs up this node when the latest backup on its cluster's timeline is older than the configured
+ * interval.
  *
- * <p>Every node runs a schedule, without coordination: each waits longer than the one ranked before
- * it, the leader longest, and then finds that a new backup exists. The work runs on one thread;
- * {@link #status} may be called from any thread.
+ * <p>Every node runs a scheduler, without coordination. Each node waits longer than the node ranked
+ * before it, and the leader waits longest, so usually the first node creates the backup and the
+ * others find that none is due. The work runs on one thread; {@link #status} may be called from any
+ * thread.
  */
 public final class BackupScheduler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
@@ -41,11 +43,14 @@ public final class BackupScheduler implements AutoCloseable {
   private static final Duration MAX_DELAY_PER_RANK = Duration.ofMinutes(10);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(10);
 
-  /** How often to check that the latest backup's objects still exist, which lists all objects. */
+  /**
+   * How often to check that the latest backup's objects still exist. The check lists all objects in
+   * the repository.
+   */
   private static final Duration RECHECK_INTERVAL = Duration.ofHours(1);
 
   private final NodeConfig.Backup config;
-  private final Supplier<Optional<Turn>> turns;
+  private final Supplier<Optional<NodeState>> nodeStates;
   private final Environment environment;
   private final InstantSource clock;
   private final Thread thread = NodeThreads.platform().name("quorate-backup").unstarted(this::run);
@@ -54,32 +59,33 @@ public final class BackupScheduler implements AutoCloseable {
   private volatile String error = "";
   private volatile @Nullable CatalogEntry latest;
 
-  // Only used by the schedule's thread.
-  private @Nullable BackupStore backups;
+  // Accessed only by the scheduler thread.
+  private @Nullable BackupStore store;
   private Instant recheckAt = Instant.MIN;
   private Instant notDueAt;
 
   /**
-   * This node's current state.
+   * The state of this node that determines whether and when it creates a backup.
    *
-   * @param group the epoch that the node is in
-   * @param rank how many other nodes get the chance to make a due backup first
+   * @param group the group in the node's current epoch
+   * @param rank the number of other nodes that get the chance to create a due backup first
    */
-  public record Turn(BackupJob.Source source, GroupSpec group, int rank) {
+  public record NodeState(BackupJob.Source source, GroupSpec group, int rank) {
     /** Returns whether the backup's last entry is part of this node's log. */
     boolean contains(CatalogEntry backup) {
-      EpochHistory lineage = group.lineage();
+      EpochHistory history = group.lineage();
       return backup.groupId().equals(group.groupId())
           && (group.hasTerm(backup.term())
-              || (lineage != null && lineage.has(new TermIndex(backup.term(), backup.index()))));
+              || (history != null
+                  && history.containsEntry(new TermIndex(backup.term(), backup.index()))));
     }
   }
 
-  /** The schedule's access to the repository and to the node, which tests replace. */
+  /** Gives the scheduler access to the repository and the node. Tests replace it. */
   interface Environment {
     BackupStore open() throws IOException;
 
-    BackupJob.Made run(BackupStore backups, BackupJob.Source source, BackupJob.Options options)
+    BackupJob.Result run(BackupStore store, BackupJob.Source source, BackupJob.Options options)
         throws IOException, InterruptedException;
   }
 
@@ -87,56 +93,62 @@ public final class BackupScheduler implements AutoCloseable {
     @Override
     public BackupStore open() throws IOException {
       @Nullable Path keyFile = config.keyFile().isEmpty() ? null : Path.of(config.keyFile());
-      return BackupStore.at(config.to(), keyFile, ProgressListener.NONE);
+      return BackupStore.open(config.repository(), keyFile, ProgressListener.NONE);
     }
 
     @Override
-    public BackupJob.Made run(
-        BackupStore backups, BackupJob.Source source, BackupJob.Options options)
+    public BackupJob.Result run(
+        BackupStore store, BackupJob.Source source, BackupJob.Options options)
         throws IOException, InterruptedException {
       try (var node = new BackupSource()) {
-        return new BackupJob(backups, node, options).run(source);
+        return new BackupJob(store, node, options).run(source);
       }
     }
   }
 
   /**
-   * Creates a schedule that is not running yet.
+   * Creates a scheduler without starting it.
    *
-   * @param turns returns empty while this node has no state to back up
+   * @param nodeStates supplies this node's current state, or empty while it has no data to back up
    */
-  public BackupScheduler(NodeConfig.Backup config, Supplier<Optional<Turn>> turns) {
-    this(config, turns, new Production(config), InstantSource.system());
+  public BackupScheduler(NodeConfig.Backup config, Supplier<Optional<NodeState>> nodeStates) {
+    this(config, nodeStates, new Production(config), InstantSource.system());
   }
 
   BackupScheduler(
       NodeConfig.Backup config,
-      Supplier<Optional<Turn>> turns,
+      Supplier<Optional<NodeState>> nodeStates,
       Environment environment,
       InstantSource clock) {
     this.config = config;
-    this.turns = turns;
+    this.nodeStates = nodeStates;
     this.environment = environment;
     this.clock = clock;
     this.notDueAt = clock.instant();
   }
 
-  /** Runs the schedule until it is closed. Does nothing if no repository is configured. */
+  /**
+   * Starts the scheduler thread, which runs until {@link #close}. Does nothing if no repository is
+   * configured.
+   */
   public void start() {
-    if (!config.to().isEmpty()) {
+    if (!config.repository().isEmpty()) {
       thread.start();
     }
   }
 
-  /** Returns what the last poll found, without blocking; empty if no repository is configured. */
+  /**
+   * Returns the backup status as of the last poll, or empty if no repository is configured. Does
+   * not block.
+   */
   public Optional<BackupStatus> status() {
-    if (config.to().isEmpty()) {
+    if (config.repository().isEmpty()) {
       return Optional.empty();
     }
     BackupStatus.Builder status =
         BackupStatus.newBuilder()
-            .setRepository(config.to())
-            .setIntervalMs(config.every().toMillis())
+            .setRepository(config.repository())
+            .setIntervalMs(config.interval().toMillis())
             .setFailures(failures.get())
             .setError(error);
     CatalogEntry backup = latest;
@@ -147,7 +159,10 @@ public final class BackupScheduler implements AutoCloseable {
     return Optional.of(status.build());
   }
 
-  /** Ranks the members by name. The leader is the busiest node and comes last. */
+  /**
+   * Returns a node's position in the order in which members attempt a due backup. Members are
+   * ordered by name, except that the leader, which is the busiest node, comes last.
+   */
   public static int rank(String node, String leader, List<String> members) {
     return node.equals(leader)
         ? members.size()
@@ -158,8 +173,8 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   private void run() {
-    Duration interval = min(config.every().dividedBy(20), MAX_POLL_INTERVAL);
-    Duration maxRetry = min(config.every(), MAX_RETRY_INTERVAL);
+    Duration interval = min(config.interval().dividedBy(20), MAX_POLL_INTERVAL);
+    Duration maxRetry = min(config.interval(), MAX_RETRY_INTERVAL);
     Duration pause = interval;
     try {
       while (true) {
@@ -172,12 +187,12 @@ public final class BackupScheduler implements AutoCloseable {
     }
   }
 
-  /** Makes a backup and prunes if a backup is due. Returns false if that failed. */
+  /** Creates a backup and prunes old ones if a backup is due. Returns false on failure. */
   boolean poll() throws InterruptedException {
     try {
-      Optional<Turn> turn = turns.get();
-      if (turn.isPresent()) {
-        backUpIfDue(turn.get());
+      Optional<NodeState> nodeState = nodeStates.get();
+      if (nodeState.isPresent()) {
+        backUpIfDue(nodeState.get());
       }
       error = "";
     } catch (RepositoryLockedException e) {
@@ -185,72 +200,74 @@ public final class BackupScheduler implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       error = Objects.requireNonNullElse(e.getMessage(), e.toString());
       failures.incrementAndGet();
-      LOG.warn("scheduled backup to {} failed: {}", config.to(), error);
+      LOG.warn("scheduled backup to {} failed: {}", config.repository(), error);
       return false;
     }
     return true;
   }
 
-  private void backUpIfDue(Turn turn) throws IOException, InterruptedException {
-    if (backups == null) {
-      backups = environment.open();
+  private void backUpIfDue(NodeState nodeState) throws IOException, InterruptedException {
+    if (store == null) {
+      store = environment.open();
     }
-    BackupStore repository = backups;
-    if (!repository.place().isBegun()) {
+    BackupStore repository = store;
+    if (!repository.repository().isInitialized()) {
       throw new IOException(
           "%s is not a backup repository; check that the disk is mounted, or initialize it with `quorate backup create %s`"
-              .formatted(config.to(), config.to()));
+              .formatted(config.repository(), config.repository()));
     }
     Catalog catalog = repository.catalog();
     repository.requireKey(catalog);
-    if (!isDue(repository, catalog, turn)) {
+    if (!isDue(repository, catalog, nodeState)) {
       return;
     }
-    BackupJob.Made made =
+    BackupJob.Result created =
         environment.run(
-            repository, turn.source(), BackupJob.Options.scheduled(config.bytesPerSecond()));
-    latest = made.entry();
+            repository, nodeState.source(), BackupJob.Options.scheduled(config.bytesPerSecond()));
+    latest = created.entry();
     notDueAt = clock.instant();
     LOG.info(
         "created backup {} in {}: {} bytes, of which {} were uploaded",
-        made.backup().id(),
-        config.to(),
-        made.backup().sizeBytes(),
-        made.copiedBytes());
-    report();
-    if (config.keep() > 0) {
-      prune(repository, made.backup());
+        created.backup().id(),
+        config.repository(),
+        created.backup().sizeBytes(),
+        created.copiedBytes());
+    pingMonitor();
+    if (config.retention() > 0) {
+      prune(repository, created.backup());
     }
   }
 
-  private boolean isDue(BackupStore repository, Catalog catalog, Turn turn) throws IOException {
+  private boolean isDue(BackupStore repository, Catalog catalog, NodeState nodeState)
+      throws IOException {
     Instant now = clock.instant();
-    CatalogEntry found = findLatest(repository, catalog, turn, now);
+    CatalogEntry found = findLatest(repository, catalog, nodeState, now);
     latest = found;
     if (found != null
-        && now.isBefore(found.time().plus(config.every()))
-        && !hasWrongTimeline(catalog, turn)) {
+        && now.isBefore(found.time().plus(config.interval()))
+        && !hasWrongTimeline(catalog, nodeState)) {
       notDueAt = now;
       return false;
     }
-    Duration delay = min(config.every().dividedBy(20), MAX_DELAY_PER_RANK);
-    return !now.isBefore(notDueAt.plus(delay.multipliedBy(turn.rank())));
+    Duration delay = min(config.interval().dividedBy(20), MAX_DELAY_PER_RANK);
+    return !now.isBefore(notDueAt.plus(delay.multipliedBy(nodeState.rank())));
   }
 
   /** Returns the most recent restorable backup that is part of this node's log. */
   private @Nullable CatalogEntry findLatest(
-      BackupStore repository, Catalog catalog, Turn turn, Instant now) throws IOException {
+      BackupStore repository, Catalog catalog, NodeState nodeState, Instant now)
+      throws IOException {
     List<CatalogEntry> candidates =
         catalog.backups().stream()
-            .filter(turn::contains)
-            .filter(backup -> !backup.time().isAfter(now)) // made with a clock that is ahead
+            .filter(nodeState::contains)
+            .filter(backup -> !backup.time().isAfter(now)) // created by a clock that is ahead
             .sorted(Comparator.comparing(CatalogEntry::time).reversed())
             .toList();
     for (CatalogEntry backup : candidates) {
       if (backup.equals(latest) && now.isBefore(recheckAt)) {
         return backup;
       }
-      if (repository.isWhole(backup)) {
+      if (repository.isRestorable(backup)) {
         recheckAt = now.plus(RECHECK_INTERVAL);
         return backup;
       }
@@ -259,36 +276,36 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   /**
-   * Returns whether the repository would restore a timeline that this cluster is not on, in a way
-   * that a new backup corrects: it has missed a forced promotion or an in-place restore, or it
-   * regards this running cluster as replaced by a restore test.
+   * Returns whether the repository's current timeline differs from this cluster's in a way that a
+   * new backup would correct. This happens if the repository has missed a forced promotion or an
+   * in-place restore, or regards this running cluster as replaced by a test restore.
    */
-  private static boolean hasWrongTimeline(Catalog catalog, Turn turn) {
-    Catalog.Cluster cluster = catalog.cluster(turn.group().groupId()).orElseThrow();
+  private static boolean hasWrongTimeline(Catalog catalog, NodeState nodeState) {
+    Catalog.Cluster cluster = catalog.cluster(nodeState.group().groupId()).orElseThrow();
     CatalogEntry head = cluster.head();
     boolean missedEpoch =
-        TermHistory.epochOf(head.term()) < turn.group().epoch()
+        TermHistory.epochOf(head.term()) < nodeState.group().epoch()
             && Catalog.last(catalog.timeline(cluster))
-                .filter(backup -> !turn.contains(backup))
+                .filter(backup -> !nodeState.contains(backup))
                 .isPresent();
     return missedEpoch || catalog.isReplacedProvisionally(cluster);
   }
 
-  private void prune(BackupStore repository, BackupManifest made) throws IOException {
+  private void prune(BackupStore repository, BackupManifest created) throws IOException {
     List<String> unreadable;
     try {
-      unreadable = repository.pruneScheduled(config.keep(), made).unreadable();
+      unreadable = repository.pruneScheduled(config.retention(), created).unreadable();
     } catch (RepositoryLockedException e) {
       throw e;
     } catch (IOException | RuntimeException e) {
       throw new IOException(
-          "backup %s succeeded, but pruning failed: %s".formatted(made.id(), e.getMessage()), e);
+          "backup %s succeeded, but pruning failed: %s".formatted(created.id(), e.getMessage()), e);
     }
     if (!unreadable.isEmpty()) {
       LOG.warn(
           "{} has backups that this node cannot read and does not prune: {}; remove them with"
               + " `quorate backup prune --unreadable`",
-          config.to(),
+          config.repository(),
           String.join(", ", unreadable));
     }
   }
@@ -298,13 +315,13 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   /** Pings an external monitor, which alerts when the pings stop. A failure is only logged. */
-  private void report() throws InterruptedException {
-    if (config.reportUrl().isEmpty()) {
+  private void pingMonitor() throws InterruptedException {
+    if (config.pingUrl().isEmpty()) {
       return;
     }
     try (HttpClient client = HttpClient.newBuilder().connectTimeout(REPORT_TIMEOUT).build()) {
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create(config.reportUrl())).timeout(REPORT_TIMEOUT).build();
+          HttpRequest.newBuilder(URI.create(config.pingUrl())).timeout(REPORT_TIMEOUT).build();
       int status = client.send(request, BodyHandlers.discarding()).statusCode();
       if (status >= 400) {
         LOG.warn("the backup succeeded, but backup.report_url returned status {}", status);

@@ -20,11 +20,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The backups in one place. For one thread. */
+/** Lists, selects, verifies and prunes the backups in one repository. Not thread-safe. */
 public final class BackupStore {
   static final String MANIFESTS = "backups/";
 
-  /** Digits of a manifest's SHA-256 in its name. */
+  /** The number of hexadecimal digits of a manifest's SHA-256 that appear in its object name. */
   private static final int HASH_DIGITS = 16;
 
   private static final Pattern OTHER_SCHEME = Pattern.compile("^[A-Za-z][A-Za-z0-9+.-]+:/");
@@ -32,27 +32,33 @@ public final class BackupStore {
   static final Pattern MANIFEST =
       Pattern.compile(MANIFESTS + "([0-9-]+)\\.([0-9a-f]{" + HASH_DIGITS + "})\\.json");
 
-  /** Stands for the key of an encrypted backup that predates the catalog. */
+  /**
+   * A placeholder key ID for an encrypted backup that was created before the repository had a
+   * catalog.
+   */
   private static final String UNKNOWN_KEY = "?";
 
-  private final Repository place;
+  private final Repository repository;
   private final ProgressListener progress;
   private final String keyId;
   private final CatalogStore catalogStore;
 
-  /** The node whose configuration supplies the key, for error messages; may be empty. */
+  /**
+   * The name of the node whose configuration supplies the key, for error messages. May be empty.
+   */
   private final String node;
 
   /**
-   * A backup in the repository.
+   * A backup as it appears in a listing of the repository.
    *
-   * @param name the name of its manifest
-   * @param backup null if the manifest cannot be read
-   * @param entry null if the backup predates the catalog and its manifest cannot be read
+   * @param name the object name of its manifest
+   * @param backup the manifest, or null if it cannot be read
+   * @param entry the catalog entry, or null if the backup predates the catalog and its manifest
+   *     cannot be read
    * @param abandoned whether a restore or a forced promotion left it off the current timeline
    * @param formerKey whether it is unreadable only because the repository's key has since changed;
    *     always false unless the repository was opened with its current key
-   * @param problem why it cannot be restored; empty if no problem is known
+   * @param problem the reason why it cannot be restored, or empty if no problem is known
    */
   public record Listed(
       String id,
@@ -66,59 +72,69 @@ public final class BackupStore {
       return entry != null && !other.mayBeNewerThan(entry);
     }
 
-    /** Whether it can be restored, as far as the list can say. */
-    public boolean isWhole() {
+    /**
+     * Returns whether the backup appears to be restorable. The content of its files has not been
+     * verified.
+     */
+    public boolean isRestorable() {
       return problem.isEmpty();
     }
   }
 
   /**
-   * What {@link #prune} has deleted.
+   * The result of {@link #prune}.
    *
-   * @param backups ids
-   * @param unreadable ids of the remaining backups that cannot be read; all objects that they might
-   *     need remain too
+   * @param backups the IDs of the deleted backups
+   * @param unreadable the IDs of the remaining backups that cannot be read; all objects that they
+   *     might need were kept
    */
   public record Pruned(List<String> backups, int files, long bytes, List<String> unreadable) {}
 
-  BackupStore(Repository place, ProgressListener progress) {
-    this(place, progress, "");
+  BackupStore(Repository repository, ProgressListener progress) {
+    this(repository, progress, "");
   }
 
-  private BackupStore(Repository place, ProgressListener progress, String node) {
+  private BackupStore(Repository repository, ProgressListener progress, String node) {
     this.node = node;
-    this.place = place;
+    this.repository = repository;
     this.progress = progress;
-    this.keyId = place instanceof EncryptedRepository sealed ? sealed.keyId() : "";
-    this.catalogStore = new CatalogStore(place, keyId);
+    this.keyId = repository instanceof EncryptedRepository encrypted ? encrypted.keyId() : "";
+    this.catalogStore = new CatalogStore(repository, keyId);
   }
 
   /**
-   * In a folder, which need not exist, or in a bucket.
+   * Opens a repository in a directory, which need not exist yet, or in an S3 bucket.
    *
-   * @param where a path, or {@code s3://BUCKET/PREFIX}
-   * @param keyFile of those that are encrypted; null = they are not
+   * @param location a path, or {@code s3://BUCKET/PREFIX}
+   * @param keyFile the file that contains the encryption key, or null for no encryption
    */
-  public static BackupStore at(String where, @Nullable Path keyFile, ProgressListener progress)
+  public static BackupStore open(String location, @Nullable Path keyFile, ProgressListener progress)
       throws IOException {
-    if (!where.startsWith("s3://") && OTHER_SCHEME.matcher(where).find()) {
+    if (!location.startsWith("s3://") && OTHER_SCHEME.matcher(location).find()) {
       throw new IllegalArgumentException(
-          "\"%s\" is neither a folder nor s3://BUCKET/PREFIX".formatted(where));
+          "\"%s\" is neither a directory nor s3://BUCKET/PREFIX".formatted(location));
     }
-    Repository place =
-        where.startsWith("s3://") ? S3Repository.of(where) : new FileRepository(Path.of(where));
+    Repository repository =
+        location.startsWith("s3://")
+            ? S3Repository.of(location)
+            : new FileRepository(Path.of(location));
     return new BackupStore(
-        keyFile == null ? place : new EncryptedRepository(place, BackupCipher.read(keyFile)),
+        keyFile == null
+            ? repository
+            : new EncryptedRepository(repository, BackupCipher.read(keyFile)),
         progress);
   }
 
-  /** Returns this repository with key errors that refer to the named node's configuration. */
+  /**
+   * Returns a view of this store whose encryption key errors refer to the named node's
+   * configuration.
+   */
   public BackupStore onNode(String name) {
-    return new BackupStore(place, progress, name);
+    return new BackupStore(repository, progress, name);
   }
 
-  Repository place() {
-    return place;
+  Repository repository() {
+    return repository;
   }
 
   ProgressListener progress() {
@@ -133,7 +149,10 @@ public final class BackupStore {
     return catalogStore.load();
   }
 
-  /** Identifies the key that the repository was opened with; empty if there is none. */
+  /**
+   * Returns the ID of the key that the repository was opened with, or an empty string if there is
+   * no key.
+   */
   String keyId() {
     return keyId;
   }
@@ -146,7 +165,7 @@ public final class BackupStore {
   }
 
   List<Listed> list(Catalog catalog) throws IOException {
-    SortedMap<String, Long> objects = place.list(BackupManifest.OBJECTS);
+    SortedMap<String, Long> objects = repository.list(BackupManifest.OBJECTS);
     List<Listed> found = new ArrayList<>();
     boolean hasCurrentKey = currentKey(catalog).equals(keyId);
     for (CatalogEntry entry : catalog.backups()) {
@@ -155,13 +174,14 @@ public final class BackupStore {
     }
     for (Catalog.Unknown unknown :
         catalog.unknown().stream().sorted(Comparator.comparing(Catalog.Unknown::id)).toList()) {
-      int at = found.size();
-      while (at > 0 && found.get(at - 1).isKnownToFollow(unknown)) {
-        at--;
+      int position = found.size();
+      while (position > 0 && found.get(position - 1).isKnownToFollow(unknown)) {
+        position--;
       }
       String problem = problem(unknown).error().getMessage();
       found.add(
-          at, new Listed(unknown.id(), unknown.manifest(), null, null, false, false, problem));
+          position,
+          new Listed(unknown.id(), unknown.manifest(), null, null, false, false, problem));
     }
     return found;
   }
@@ -188,7 +208,7 @@ public final class BackupStore {
     if (!entry.keyId().equals(keyId)) {
       throw RequestException.refused("backup " + entry.id() + " " + mismatch(entry.keyId()));
     }
-    return parseManifest(entry.manifest(), place.read(entry.manifest()));
+    return parseManifest(entry.manifest(), repository.read(entry.manifest()));
   }
 
   private RequestException problem(Catalog.Unknown unknown) {
@@ -204,7 +224,8 @@ public final class BackupStore {
   static BackupManifest parseManifest(String name, byte[] json) throws IOException {
     try {
       if (!name.endsWith(manifestSuffix(json))) {
-        throw RequestException.corrupt(name + " is damaged: its SHA-256 is not in its name");
+        throw RequestException.corrupt(
+            name + " is damaged: its content does not match the checksum in its name");
       }
       BackupManifest backup = BackupManifest.parse(json);
       if (!name.equals(manifestName(backup.id(), json))) {
@@ -217,10 +238,10 @@ public final class BackupStore {
   }
 
   /** Returns whether the backup's manifest can be read and all of its objects exist. */
-  boolean isWhole(CatalogEntry entry) throws IOException {
+  boolean isRestorable(CatalogEntry entry) throws IOException {
     return entry.keyId().equals(keyId)
-        && listed(entry, false, false, place.list(BackupManifest.OBJECTS))
-            .filter(Listed::isWhole)
+        && listed(entry, false, false, repository.list(BackupManifest.OBJECTS))
+            .filter(Listed::isRestorable)
             .isPresent();
   }
 
@@ -230,7 +251,8 @@ public final class BackupStore {
       if (size == null) {
         return file.object() + " is missing";
       } else if (size != file.sizeBytes()) {
-        return "%s has %d bytes, and had %d".formatted(file.object(), size, file.sizeBytes());
+        return "%s has %d bytes, but should have %d"
+            .formatted(file.object(), size, file.sizeBytes());
       }
     }
     return "";
@@ -239,7 +261,8 @@ public final class BackupStore {
   // ---- keys ----
 
   /**
-   * Checks that the repository was opened with its current key: that of the last backup written.
+   * Checks that the repository was opened with its current key, which is the key of the most
+   * recently written backup.
    *
    * @throws RequestException REFUSED if the key is missing, unexpected or different
    */
@@ -248,7 +271,7 @@ public final class BackupStore {
     if (!current.equals(keyId)) {
       throw RequestException.refused(
           "backup repository %s %s. To change the repository's key, run `quorate backup create --change-key --key-file NEW_KEY`; without --key-file, --change-key turns encryption off"
-              .formatted(place, mismatch(current)));
+              .formatted(repository, mismatch(current)));
     }
   }
 
@@ -310,28 +333,29 @@ public final class BackupStore {
   /**
    * Returns the latest backup on the current timeline that matches a filter.
    *
-   * @param wanted describes the filter in error messages
+   * @param description describes the filter in error messages
    * @throws RequestException as {@link #newest()}
    */
-  public BackupManifest newestOnTimeline(String wanted, Predicate<CatalogEntry> filter)
+  public BackupManifest newestOnTimeline(String description, Predicate<CatalogEntry> filter)
       throws IOException {
     Catalog catalog = catalog();
     return restorable(
-        catalog, latestOnTimeline(catalog, filter), wanted + " on the current timeline");
+        catalog, latestOnTimeline(catalog, filter), description + " on the current timeline");
   }
 
   /**
    * Returns the backup with the highest log index that matches a filter, on any timeline.
    *
-   * @param wanted describes the filter in error messages
+   * @param description describes the filter in error messages
    * @throws RequestException as {@link #newest()}
    */
-  public BackupManifest newest(String wanted, Predicate<CatalogEntry> filter) throws IOException {
+  public BackupManifest newest(String description, Predicate<CatalogEntry> filter)
+      throws IOException {
     Catalog catalog = catalog();
     return restorable(
         catalog,
         catalog.backups().stream().sorted(Catalog.BY_INDEX.reversed()).filter(filter).findFirst(),
-        wanted);
+        description);
   }
 
   /** Returns the ids of the abandoned backups that were created after the given one. */
@@ -356,7 +380,7 @@ public final class BackupStore {
       throw RequestException.refused(
           "%s has backups of %d clusters; choose one with --id %s"
               .formatted(
-                  place,
+                  repository,
                   candidates.size(),
                   candidates.stream()
                       .map(CatalogEntry::id)
@@ -375,33 +399,33 @@ public final class BackupStore {
     }
   }
 
-  private BackupManifest restorable(Catalog catalog, Optional<CatalogEntry> chosen, String wanted)
-      throws IOException {
+  private BackupManifest restorable(
+      Catalog catalog, Optional<CatalogEntry> chosen, String description) throws IOException {
     if (chosen.isPresent()) {
       return requireObjects(readManifest(chosen.get()));
     }
     List<Listed> all = list(catalog);
     if (all.isEmpty()) {
-      throw RequestException.notFound("there is no backup in " + place);
+      throw RequestException.notFound("there is no backup in " + repository);
     }
     throw RequestException.notFound(
         "no backup in %s matches %s; it contains %s%s"
             .formatted(
-                place,
-                wanted,
+                repository,
+                description,
                 all.stream()
-                    .map(each -> each.id + (each.abandoned ? " (abandoned)" : ""))
+                    .map(listed -> listed.id + (listed.abandoned ? " (abandoned)" : ""))
                     .collect(Collectors.joining(", ")),
                 all.reversed().stream()
-                    .filter(each -> each.entry == null)
+                    .filter(listed -> listed.entry == null)
                     .findFirst()
-                    .map(each -> ". " + each.problem)
+                    .map(listed -> ". " + listed.problem)
                     .orElse("")));
   }
 
   /** Returns the backup; throws DATA_CORRUPT if one of its objects is missing or truncated. */
   BackupManifest requireObjects(BackupManifest backup) throws IOException {
-    String missing = missing(backup, place.list(BackupManifest.OBJECTS));
+    String missing = missing(backup, repository.list(BackupManifest.OBJECTS));
     if (!missing.isEmpty()) {
       throw RequestException.corrupt(
           "backup %s cannot be restored: %s".formatted(backup.id(), missing));
@@ -409,97 +433,106 @@ public final class BackupStore {
     return backup;
   }
 
-  // ---- what they hold ----
+  // ---- verifying ----
 
   /**
-   * Reads every byte of the backup, opens it, and counts its records together.
+   * Reads the entire backup, opens it, and recomputes the digest from its records.
    *
-   * @throws RequestException DATA_CORRUPT, naming what is damaged or missing
+   * @throws RequestException DATA_CORRUPT, with a message that names the corrupt or missing file
    */
   public void verify(BackupManifest backup) throws IOException {
     try (var scratch = new ScratchDirectory()) {
-      if (place.file(BackupManifest.OBJECTS).isEmpty()) {
-        requireSpace(scratch.folder(), backup.sizeBytes());
+      if (repository.file(BackupManifest.OBJECTS).isEmpty()) {
+        requireSpace(scratch.directory(), backup.sizeBytes());
       }
-      assemble(backup.files(), scratch.folder(), false);
-      requireSame(backup, prove(scratch.folder()));
-    }
-  }
-
-  /** Before anything is copied there. */
-  static void requireSpace(Path folder, long bytes) throws IOException {
-    long usable = Files.getFileStore(folder).getUsableSpace();
-    if (bytes > usable) {
-      throw new IOException(
-          "%s has room for %d bytes; the backup needs %d".formatted(folder, usable, bytes));
+      assemble(backup.files(), scratch.directory(), false);
+      requireMatchesManifest(backup, verifyState(scratch.directory()));
     }
   }
 
   /**
-   * Puts the files into an empty folder, where each is compared with its checksum.
-   *
-   * @param own as files that belong to the caller; else they are only read
+   * Throws an {@link IOException} if the directory's file system has less than the given space
+   * available.
    */
-  void assemble(List<BackupManifest.Content> files, Path directory, boolean own)
+  static void requireSpace(Path directory, long bytes) throws IOException {
+    long usable = Files.getFileStore(directory).getUsableSpace();
+    if (bytes > usable) {
+      throw new IOException(
+          "%s has only %d bytes available, but the backup needs %d"
+              .formatted(directory, usable, bytes));
+    }
+  }
+
+  /**
+   * Places a backup's files in an empty directory and verifies their checksums.
+   *
+   * @param copy whether the caller needs its own copies; if false, the files may be links into the
+   *     repository and must not be modified
+   */
+  void assemble(List<BackupManifest.Content> files, Path directory, boolean copy)
       throws IOException {
     long total = files.stream().mapToLong(BackupManifest.Content::sizeBytes).sum();
     long done = 0;
     for (BackupManifest.Content file : files) {
-      progress.at("reading", done, total);
-      read(file, directory, own);
+      progress.onProgress("reading", done, total);
+      read(file, directory, copy);
       done += file.sizeBytes();
     }
   }
 
-  /** One of them. */
-  void read(BackupManifest.Content file, Path directory, boolean own) throws IOException {
+  /**
+   * Places one file of a backup in the directory and verifies its checksum, like {@link #assemble}.
+   */
+  void read(BackupManifest.Content file, Path directory, boolean copy) throws IOException {
     Path target = directory.resolve(file.name());
     try {
-      Optional<Path> there = own ? Optional.empty() : place.file(file.object());
-      if (there.isPresent()) {
-        Files.createSymbolicLink(target, there.get());
+      Optional<Path> localFile = copy ? Optional.empty() : repository.file(file.object());
+      if (localFile.isPresent()) {
+        Files.createSymbolicLink(target, localFile.get());
       } else {
-        place.get(file.object(), target);
+        repository.get(file.object(), target);
       }
       int found = Checkpoint.crc32c(target);
       if (found != file.crc32c()) {
         throw damaged(
-            file, "is damaged: it has CRC32C %08x, and had %08x".formatted(found, file.crc32c()));
+            file,
+            "is damaged: its CRC32C is %08x, but should be %08x".formatted(found, file.crc32c()));
       }
     } catch (NoSuchFileException e) {
       throw damaged(file, "is missing");
     } catch (IOException e) {
-      if (!Files.isSymbolicLink(target)) { // it may be the disk that it is copied to
+      if (!Files.isSymbolicLink(target)) { // the local disk may be at fault
         throw e;
       }
       throw damaged(file, "cannot be read: " + e.getMessage());
     }
   }
 
-  private RequestException damaged(BackupManifest.Content file, String what) {
+  private RequestException damaged(BackupManifest.Content file, String problem) {
     return RequestException.corrupt(
-        "%s in %s, which is %s of the state, %s"
-            .formatted(file.object(), place, file.name(), what));
+        "%s in %s (state file %s) %s".formatted(file.object(), repository, file.name(), problem));
   }
 
-  /** What the state in a folder is, by its records. */
-  StateVerification prove(Path directory) {
-    return prove(directory, new Throttle(0));
+  /** Opens the state in a directory and recomputes its digest from its records. */
+  StateVerification verifyState(Path directory) {
+    return verifyState(directory, new Throttle(0));
   }
 
-  StateVerification prove(Path directory, Throttle throttle) {
+  StateVerification verifyState(Path directory, Throttle throttle) {
     try {
       return StateVerification.of(
-          directory, records -> progress.at("records counted", records, 0), throttle::acquire);
+          directory,
+          records -> progress.onProgress("records verified", records, 0),
+          throttle::acquire);
     } catch (CorruptStateException e) {
       throw RequestException.corrupt(String.valueOf(e.getMessage()));
     }
   }
 
-  static void requireSame(BackupManifest backup, StateVerification found) {
+  static void requireMatchesManifest(BackupManifest backup, StateVerification found) {
     if (!found.digest().equals(backup.digest()) || found.applied().index() != backup.index()) {
       throw RequestException.corrupt(
-          "backup %s has digest %s at index %d; its manifest says %s at %d"
+          "backup %s has digest %s at index %d, but its manifest specifies %s at %d"
               .formatted(
                   backup.id(),
                   found.digest(),
@@ -526,12 +559,16 @@ public final class BackupStore {
     return new PruneJob(this, keep, _ -> true, unreadable, null).run();
   }
 
-  /** Prunes only the scheduled backups of the cluster that has just made and verified this one. */
-  Pruned pruneScheduled(int keep, BackupManifest made) throws IOException {
-    Predicate<CatalogEntry> own =
+  /**
+   * Prunes only the scheduled backups of one cluster, after that cluster has created and verified
+   * the given backup.
+   */
+  Pruned pruneScheduled(int keep, BackupManifest created) throws IOException {
+    Predicate<CatalogEntry> scope =
         entry ->
-            entry.kind() == CatalogEntry.Kind.SCHEDULED && entry.groupId().equals(made.groupId());
-    return new PruneJob(this, keep, own, false, made).run();
+            entry.kind() == CatalogEntry.Kind.SCHEDULED
+                && entry.groupId().equals(created.groupId());
+    return new PruneJob(this, keep, scope, false, created).run();
   }
 
   static String manifestName(String id, byte[] json) {

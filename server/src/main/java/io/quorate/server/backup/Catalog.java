@@ -23,7 +23,10 @@ final class Catalog {
   private static final Comparator<CatalogEntry> BY_SEQUENCE =
       Comparator.comparingLong(CatalogEntry::sequence).thenComparing(CatalogEntry::id);
 
-  /** The order along a timeline. The log index continues across every kind of restore. */
+  /**
+   * Orders the entries of a timeline by log index, which keeps increasing across every kind of
+   * restore.
+   */
   static final Comparator<CatalogEntry> BY_INDEX =
       Comparator.comparingLong(CatalogEntry::index).thenComparing(BY_SEQUENCE);
 
@@ -35,30 +38,36 @@ final class Catalog {
   private final List<Cluster> active;
 
   /**
-   * A manifest that has no entry and cannot be read.
+   * A backup manifest that has no catalog entry and cannot be read.
    *
-   * @param encrypted whether it is encrypted
-   * @param damage what is wrong with its content; empty if it could not be decrypted
+   * @param encrypted whether the manifest is encrypted
+   * @param damage a description of the corruption, or empty if the manifest could not be decrypted
    */
   record Unknown(String id, String manifest, boolean encrypted, String damage) {
-    /** Returns whether it appears to need a different key, or none. */
+    /** Returns whether the manifest appears to need a different encryption key, or no key. */
     boolean otherKey() {
       return damage.isEmpty();
     }
 
-    /** After the upgrade the key can only change explicitly, so another key is a former one. */
+    /**
+     * Returns whether this backup may be newer than the given catalog entry. Once a repository has
+     * a catalog its key can only change explicitly, so a manifest that needs another key is older
+     * than every stored entry.
+     */
     boolean mayBeNewerThan(CatalogEntry entry) {
       return !(otherKey() && entry.sequence() > 0) && id.compareTo(entry.id()) > 0;
     }
   }
 
   /**
-   * The entries of one cluster.
+   * A summary of one cluster's catalog entries.
    *
    * @param head the entry with the highest log position, which defines the cluster's timeline
-   * @param root the original cluster, shared by all that were restored from it
-   * @param start the sequence at which it was restored; 0 if it was bootstrapped empty
-   * @param last the highest sequence of its entries
+   * @param root the group ID of the original cluster, shared by all clusters that were restored
+   *     from it
+   * @param start the sequence number at which the cluster was restored, or 0 if it was bootstrapped
+   *     empty
+   * @param last the highest sequence number of its entries
    */
   record Cluster(CatalogEntry head, String root, long start, long last, boolean hasBackups) {
     static Cluster of(List<CatalogEntry> entries) {
@@ -79,8 +88,9 @@ final class Catalog {
     }
 
     /**
-     * A related cluster takes over if it was restored after this one's last entry. A cluster
-     * without backups may be a restore test, so it yields to any later entry.
+     * Returns whether another cluster with the same root supersedes this one, because it was
+     * restored after this cluster's last entry. A cluster without backups may be only a test
+     * restore, so any later entry of the other cluster supersedes it.
      */
     boolean isReplacedBy(Cluster other) {
       return root.equals(other.root) && (hasBackups ? other.start : other.last) > last;
@@ -92,8 +102,10 @@ final class Catalog {
   }
 
   /**
-   * @param entries restores, and backups whose manifest exists
-   * @param problem why the most recent entry cannot be read; empty if it can
+   * Creates a catalog.
+   *
+   * @param entries the restores, and the backups whose manifest exists
+   * @param problem the reason why the most recent entry cannot be read, or empty if it can
    */
   Catalog(List<CatalogEntry> entries, List<Unknown> unknown, long nextSequence, String problem) {
     this.backups =
@@ -128,7 +140,10 @@ final class Catalog {
     return problem;
   }
 
-  /** Returns the clusters that have not been replaced. If there is one, its timeline is current. */
+  /**
+   * Returns the clusters that have not been replaced by a restore. If there is exactly one, its
+   * timeline is the current timeline.
+   */
   List<Cluster> active() {
     return active;
   }
@@ -147,7 +162,10 @@ final class Catalog {
     return active.stream().noneMatch(cluster -> cluster.contains(backup));
   }
 
-  /** Returns whether a backup is the latest on the timeline of every related active cluster. */
+  /**
+   * Returns whether a backup is the latest on the timeline of every active cluster that descends
+   * from the same original cluster.
+   */
   boolean isOnlyLatest(CatalogEntry backup) {
     return backups.contains(backup)
         && active.stream()
@@ -206,7 +224,10 @@ final class Catalog {
     return new Retention(expired, Set.copyOf(latest), satisfied);
   }
 
-  /** Returns whether the backup belongs to this active cluster or to a related, replaced one. */
+  /**
+   * Returns whether the backup belongs to this active cluster, or to a replaced cluster that
+   * descends from the same original cluster.
+   */
   private boolean isResponsibleFor(Cluster cluster, CatalogEntry backup) {
     Cluster owner = cluster(backup.groupId()).orElseThrow();
     return owner.equals(cluster) || (owner.root.equals(cluster.root) && !active.contains(owner));

@@ -7,18 +7,19 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A backup or a restore in a repository's history. Entries are never encrypted, so that the history
- * remains readable after a key change. They contain no user data.
+ * Records a backup or a restore in a repository's history. Entries are never encrypted, so that the
+ * history remains readable after a key change. They contain no user data.
  *
- * @param sequence higher than that of every entry that existed when this one was written; 0 for a
- *     backup that predates the catalog
- * @param id the backup that was created or restored
+ * @param sequence a number higher than that of every entry that existed when this one was written;
+ *     0 for a backup that predates the catalog
+ * @param id the ID of the backup that was created or restored
  * @param manifest the name of that backup's manifest
- * @param created ISO 8601
- * @param keyId identifies the backup's encryption key; empty if it is not encrypted
+ * @param created the creation time, in ISO 8601 format
+ * @param keyId the ID of the backup's encryption key, or empty if it is not encrypted
  * @param groupId the cluster that was backed up or restored into
- * @param term of the backup's last log entry; for a restore, the term before the new epoch's first
- * @param index of the backup's last log entry
+ * @param term the term of the backup's last log entry; for a restore, the term before the new
+ *     epoch's first
+ * @param index the index of the backup's last log entry
  * @param timeline the log entries that the backup contains
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
@@ -36,13 +37,16 @@ public record CatalogEntry(
     Timeline timeline) {
   static final int FORMAT = 1;
 
-  /** What caused an entry. */
+  /** The kind of operation that a catalog entry records. */
   public enum Kind {
     @JsonProperty("manual")
     MANUAL,
     @JsonProperty("scheduled")
     SCHEDULED,
-    /** A backup that predates the catalog. Such entries are derived, never stored. */
+    /**
+     * A backup created before the repository had a catalog. Such entries are derived from the
+     * manifest and never stored.
+     */
     @JsonProperty("unknown")
     UNKNOWN,
     @JsonProperty("restore")
@@ -70,7 +74,10 @@ public record CatalogEntry(
         timeline);
   }
 
-  /** Derives the entry of a backup that has none, assuming that its cluster never lost entries. */
+  /**
+   * Derives a catalog entry for a backup that has none, assuming that its cluster never lost log
+   * entries.
+   */
   static CatalogEntry derive(BackupManifest backup, String manifest, String keyId) {
     var span = new TermHistory.Span(0, backup.term(), backup.index());
     return of(
@@ -88,7 +95,7 @@ public record CatalogEntry(
         Instant.now().toString(),
         keyId,
         target,
-        (epoch - 1) * TermHistory.TERMS_OF_AN_EPOCH,
+        (epoch - 1) * TermHistory.TERMS_PER_EPOCH,
         index,
         target.equals(groupId) ? timeline : new Timeline(timeline.segments(), newSequence));
   }

@@ -33,7 +33,7 @@ final class CatalogStore {
   private static final Pattern NAME =
       Pattern.compile(PREFIX + "([0-9]{10,18})\\.([0-9a-f]{16})\\.json");
 
-  private final Repository place;
+  private final Repository repository;
   private final String keyId;
 
   /** Stored entries by their name, and derived entries by the name of their manifest. */
@@ -41,15 +41,16 @@ final class CatalogStore {
 
   private final Map<String, Catalog.Unknown> unreadable = new HashMap<>();
 
-  CatalogStore(Repository place, String keyId) {
-    this.place = place;
+  CatalogStore(Repository repository, String keyId) {
+    this.repository = repository;
     this.keyId = keyId;
   }
 
   Catalog load() throws IOException {
     // An entry is written before its manifest and deleted after it, so list the manifests first.
-    Set<String> manifests = new HashSet<>(place.withoutKey().list(BackupStore.MANIFESTS).keySet());
-    Set<String> names = place.withoutKey().list(PREFIX).keySet();
+    Set<String> manifests =
+        new HashSet<>(repository.withoutKey().list(BackupStore.MANIFESTS).keySet());
+    Set<String> names = repository.withoutKey().list(PREFIX).keySet();
     cache.keySet().removeIf(name -> !names.contains(name) && !manifests.contains(name));
     unreadable.keySet().retainAll(manifests);
     List<CatalogEntry> entries = new ArrayList<>();
@@ -70,7 +71,7 @@ final class CatalogStore {
       } catch (NoSuchFileException e) {
         LOG.debug("{} was pruned after it was listed", name, e);
       } catch (JsonProcessingException | IllegalArgumentException e) {
-        problem = "%s in %s cannot be read: %s".formatted(name, place, e.getMessage());
+        problem = "%s in %s cannot be read: %s".formatted(name, repository, e.getMessage());
       }
     }
     List<Catalog.Unknown> unknown = new ArrayList<>();
@@ -85,7 +86,7 @@ final class CatalogStore {
   private CatalogEntry read(String name, String hash) throws IOException {
     CatalogEntry entry = cache.get(name);
     if (entry == null) {
-      byte[] json = place.withoutKey().read(name);
+      byte[] json = repository.withoutKey().read(name);
       if (!Sha256.of(json).startsWith(hash)) {
         throw new IllegalArgumentException("its content does not match the checksum in its name");
       }
@@ -95,7 +96,7 @@ final class CatalogStore {
     return entry;
   }
 
-  /** Caches what the manifest itself says about a backup that has no entry. */
+  /** Derives a catalog entry from the manifest of a backup that has none, and caches the result. */
   private void derive(String manifest) throws IOException {
     Matcher parts = BackupStore.MANIFEST.matcher(manifest);
     if (!parts.matches() || cache.containsKey(manifest) || unreadable.containsKey(manifest)) {
@@ -104,12 +105,13 @@ final class CatalogStore {
     String id = parts.group(1);
     byte[] json;
     try {
-      json = place.withoutKey().read(manifest);
-      if (BackupCipher.isOn(json) == keyId.isEmpty()) {
-        unreadable.put(manifest, new Catalog.Unknown(id, manifest, BackupCipher.isOn(json), ""));
+      json = repository.withoutKey().read(manifest);
+      if (BackupCipher.isEncrypted(json) == keyId.isEmpty()) {
+        unreadable.put(
+            manifest, new Catalog.Unknown(id, manifest, BackupCipher.isEncrypted(json), ""));
         return;
       }
-      json = keyId.isEmpty() ? json : place.read(manifest);
+      json = keyId.isEmpty() ? json : repository.read(manifest);
     } catch (NoSuchFileException pruned) {
       return;
     } catch (RequestException undecryptable) {
@@ -132,8 +134,8 @@ final class CatalogStore {
     String name =
         String.format(Locale.ROOT, "%s%010d.%.16s.json", PREFIX, entry.sequence(), Sha256.of(json));
     try (var scratch = new ScratchDirectory()) {
-      Path file = Files.write(scratch.folder().resolve("entry.json"), json);
-      place.withoutKey().put(name, file);
+      Path file = Files.write(scratch.directory().resolve("entry.json"), json);
+      repository.withoutKey().put(name, file);
     }
   }
 
@@ -144,7 +146,7 @@ final class CatalogStore {
       if (stored.getKey().startsWith(PREFIX)
           && stored.getValue().describesBackup()
           && !current.contains(stored.getValue())) {
-        place.withoutKey().delete(stored.getKey());
+        repository.withoutKey().delete(stored.getKey());
       }
     }
   }

@@ -14,72 +14,76 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A place whose contents only the holder of a key can read or make. Names are not hidden, nor
- * sizes.
+ * Wraps a repository to encrypt and authenticate its objects, so that they cannot be read or forged
+ * without the key. Object names and sizes are not hidden.
  */
 final class EncryptedRepository implements Repository {
-  private final Repository place;
-  private final BackupCipher seal;
+  private final Repository delegate;
+  private final BackupCipher cipher;
   private final ScratchDirectory scratch = new ScratchDirectory();
 
-  EncryptedRepository(Repository place, BackupCipher seal) {
-    this.place = place;
-    this.seal = seal;
+  EncryptedRepository(Repository delegate, BackupCipher cipher) {
+    this.delegate = delegate;
+    this.cipher = cipher;
   }
 
   String keyId() {
-    return seal.id();
+    return cipher.id();
   }
 
   @Override
   public void put(String name, Path file) throws IOException {
-    Path sealed = file.resolveSibling(file.getFileName() + ".sealed");
+    Path encrypted = file.resolveSibling(file.getFileName() + ".sealed");
     try (InputStream from = Files.newInputStream(file);
-        OutputStream to = Files.newOutputStream(sealed)) {
-      seal.encrypt(from, to);
+        OutputStream to = Files.newOutputStream(encrypted)) {
+      cipher.encrypt(from, to);
     }
     Files.delete(file);
-    place.put(nameWithoutKey(name), sealed);
-    Files.deleteIfExists(sealed);
+    delegate.put(nameWithoutKey(name), encrypted);
+    Files.deleteIfExists(encrypted);
   }
 
   @Override
   public byte[] read(String name) throws IOException {
     var content = new ByteArrayOutputStream();
-    open(name, new ByteArrayInputStream(place.read(nameWithoutKey(name))), content);
+    decrypt(name, new ByteArrayInputStream(delegate.read(nameWithoutKey(name))), content);
     return content.toByteArray();
   }
 
   @Override
   public void get(String name, Path target) throws IOException {
-    Path sealed = target.resolveSibling(target.getFileName() + ".sealed");
+    Path encrypted = target.resolveSibling(target.getFileName() + ".sealed");
     try {
-      place.get(nameWithoutKey(name), sealed);
-      try (InputStream from = Files.newInputStream(sealed);
+      delegate.get(nameWithoutKey(name), encrypted);
+      try (InputStream from = Files.newInputStream(encrypted);
           OutputStream to = Files.newOutputStream(target)) {
-        open(name, from, to);
+        decrypt(name, from, to);
       }
     } finally {
-      Files.deleteIfExists(sealed); // whoever finds the file damaged copies it there again
+      Files.deleteIfExists(encrypted); // a leftover would block a retry
     }
   }
 
-  private void open(String name, InputStream sealed, OutputStream content) throws IOException {
-    if (!seal.decrypt(sealed, content)) {
+  private void decrypt(String name, InputStream encrypted, OutputStream content)
+      throws IOException {
+    if (!cipher.decrypt(encrypted, content)) {
       throw RequestException.corrupt(
-          "%s in %s was encrypted with another key, or is damaged".formatted(name, place));
+          "%s in %s was encrypted with another key, or is damaged".formatted(name, delegate));
     }
   }
 
   @Override
   public Repository withoutKey() {
-    return place;
+    return delegate;
   }
 
-  /** Files of backups with other keys are other files. */
+  /**
+   * Appends the key ID to the names of data files, so that backups with different keys never share
+   * an object.
+   */
   @Override
   public String nameWithoutKey(String name) {
-    return name.startsWith(BackupManifest.OBJECTS) ? name + "." + seal.id() : name;
+    return name.startsWith(BackupManifest.OBJECTS) ? name + "." + cipher.id() : name;
   }
 
   @Override
@@ -91,14 +95,14 @@ final class EncryptedRepository implements Repository {
   public SortedMap<String, Long> list(String prefix) throws IOException {
     String suffix = nameWithoutKey(prefix).substring(prefix.length());
     SortedMap<String, Long> sizes = new TreeMap<>();
-    place
+    delegate
         .list(prefix)
         .forEach(
             (name, size) -> {
               if (name.endsWith(suffix)) {
                 sizes.put(
                     name.substring(0, name.length() - suffix.length()),
-                    BackupCipher.openSize(size));
+                    BackupCipher.plaintextSize(size));
               }
             });
     return sizes;
@@ -106,18 +110,21 @@ final class EncryptedRepository implements Repository {
 
   @Override
   public void delete(String name) throws IOException {
-    place.delete(nameWithoutKey(name));
+    delegate.delete(nameWithoutKey(name));
   }
 
-  /** Not the place's own: what is on its way is not encrypted yet. */
+  /**
+   * Returns a local scratch directory. The underlying repository's scratch directory is not used,
+   * because the staged files are not encrypted yet.
+   */
   @Override
   public Path scratch() throws IOException {
-    return scratch.folder();
+    return scratch.directory();
   }
 
   @Override
-  public Closeable lock(Work work) throws IOException {
-    Closeable lock = place.lock(work);
+  public Closeable lock(Operation work) throws IOException {
+    Closeable lock = delegate.lock(work);
     return () -> {
       try (lock) {
         scratch.close();
@@ -126,12 +133,12 @@ final class EncryptedRepository implements Repository {
   }
 
   @Override
-  public boolean isBegun() throws IOException {
-    return place.isBegun();
+  public boolean isInitialized() throws IOException {
+    return delegate.isInitialized();
   }
 
   @Override
   public String toString() {
-    return place.toString();
+    return delegate.toString();
   }
 }

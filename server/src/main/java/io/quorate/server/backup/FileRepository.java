@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A folder of backups, on whatever file system. Nothing is made before something is written. */
+/**
+ * A backup repository in a directory on any file system. The directory is not created until
+ * something is written.
+ */
 final class FileRepository implements Repository {
   /** Suffix of a file that is still being copied from another file system. */
   static final String PARTIAL = "-partial";
@@ -29,13 +32,13 @@ final class FileRepository implements Repository {
   public void put(String name, Path file) throws IOException {
     Path target = root.resolve(name);
     DurableFiles.createDirectories(target.resolveSibling(""));
-    Path whole = file;
+    Path source = file;
     if (!Files.getFileStore(file).equals(Files.getFileStore(target.resolveSibling("")))) {
-      whole = target.resolveSibling(target.getFileName() + PARTIAL);
-      Files.copy(file, whole, StandardCopyOption.REPLACE_EXISTING);
+      source = target.resolveSibling(target.getFileName() + PARTIAL);
+      Files.copy(file, source, StandardCopyOption.REPLACE_EXISTING);
     }
-    DurableFiles.sync(whole);
-    DurableFiles.rename(whole, target);
+    DurableFiles.sync(source);
+    DurableFiles.rename(source, target);
   }
 
   @Override
@@ -56,9 +59,9 @@ final class FileRepository implements Repository {
   @Override
   public SortedMap<String, Long> list(String prefix) throws IOException {
     SortedMap<String, Long> sizes = new TreeMap<>();
-    Path folder = root.resolve(prefix);
-    if (!Files.notExists(folder)) { // one that cannot be read is not an empty one
-      try (var files = Files.list(folder)) {
+    Path directory = root.resolve(prefix);
+    if (!Files.notExists(directory)) { // an unreadable directory must not look empty
+      try (var files = Files.list(directory)) {
         for (Path file : files.toList()) {
           try {
             sizes.put(prefix + file.getFileName(), Files.size(file));
@@ -82,16 +85,16 @@ final class FileRepository implements Repository {
   }
 
   @Override
-  public boolean isBegun() {
+  public boolean isInitialized() {
     return Files.exists(root.resolve("LOCK"));
   }
 
   @Override
-  public Closeable lock(Work work) throws IOException {
+  public Closeable lock(Operation work) throws IOException {
     try {
       DurableFiles.createDirectories(root);
     } catch (IOException e) {
-      throw new IOException(root + " cannot be made a folder for backups: " + e, e);
+      throw new IOException("cannot create backup directory " + root + ": " + e, e);
     }
     FileChannel channel =
         FileChannel.open(root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -100,7 +103,7 @@ final class FileRepository implements Repository {
         return channel;
       }
     } catch (OverlappingFileLockException heldByThisProcess) {
-      // As if another one held it.
+      // This process holds the lock; treat that like a lock held by another process.
     }
     channel.close();
     throw new RepositoryLockedException(this);

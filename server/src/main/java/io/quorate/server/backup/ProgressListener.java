@@ -1,16 +1,16 @@
 package io.quorate.server.backup;
 
-/** Told how far long work has come. */
+/** Receives progress updates from a long-running backup, verification or restore. */
 @FunctionalInterface
 public interface ProgressListener {
-  /** What nobody looks at. */
-  ProgressListener NONE = (doing, done, total) -> {};
+  /** A listener that ignores all updates. */
+  ProgressListener NONE = (phase, done, total) -> {};
 
   /**
-   * The work is there now.
+   * Reports the current progress.
    *
-   * @param doing such as "copying"
-   * @param done bytes of the total, or a number of anything where that is 0
+   * @param phase the current phase, such as "copying"
+   * @param done the number of bytes processed, or a count of other items if {@code total} is 0
    */
-  void at(String doing, long done, long total);
+  void onProgress(String phase, long done, long total);
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param verified a backup that was just verified and need not be read again
  */
 record PruneJob(
-    BackupStore backups,
+    BackupStore store,
     int keep,
     Predicate<CatalogEntry> scope,
     boolean unreadable,
@@ -40,28 +40,28 @@ record PruneJob(
               + ")?");
 
   BackupStore.Pruned run() throws IOException {
-    try (Closeable _ = backups.place().lock(Repository.Work.PRUNE)) {
-      Catalog catalog = backups.catalog();
-      backups.requireKey(catalog);
+    try (Closeable _ = store.repository().lock(Repository.Operation.PRUNE)) {
+      Catalog catalog = store.catalog();
+      store.requireKey(catalog);
       BackupStore.requireReadable(catalog);
-      List<Listed> all = backups.list(catalog);
+      List<Listed> all = store.list(catalog);
       if (all.isEmpty()) { // the manifests may be missing by accident, so keep the objects
         return new BackupStore.Pruned(List.of(), 0, 0, List.of());
       }
-      Set<CatalogEntry> whole = entries(all, Listed::isWhole);
-      Set<CatalogEntry> readable = entries(all, each -> each.backup() != null);
+      Set<CatalogEntry> restorable = entries(all, Listed::isRestorable);
+      Set<CatalogEntry> readable = entries(all, listed -> listed.backup() != null);
       Catalog.Retention retention =
           catalog.retain(
               keep,
-              scope.and(whole::contains),
+              scope.and(restorable::contains),
               scope.and(entry -> unreadable || readable.contains(entry)));
-      for (Listed each : all) {
-        if (each.entry() != null && retention.successors().contains(each.entry())) {
-          requireRestorable(Objects.requireNonNull(each.backup()));
+      for (Listed listed : all) {
+        if (listed.entry() != null && retention.successors().contains(listed.entry())) {
+          requireRestorable(Objects.requireNonNull(listed.backup()));
         }
       }
       Set<String> expired = expiredManifests(catalog, retention);
-      return delete(all.stream().filter(each -> expired.contains(each.name())).toList());
+      return delete(all.stream().filter(listed -> expired.contains(listed.name())).toList());
     }
   }
 
@@ -85,29 +85,29 @@ record PruneJob(
   private void requireRestorable(BackupManifest latest) throws IOException {
     try {
       if (!latest.equals(verified)) {
-        backups.verify(latest);
+        store.verify(latest);
       }
-    } catch (RequestException damaged) {
+    } catch (RequestException e) {
       throw RequestException.corrupt(
           "nothing was deleted because the latest backup cannot be restored: %s. Create a new backup first"
-              .formatted(damaged.error().getMessage()));
+              .formatted(e.error().getMessage()));
     }
   }
 
   /** Deletes manifests first, so that an interrupted prune leaves only unreferenced objects. */
   private BackupStore.Pruned delete(List<Listed> expired) throws IOException {
-    for (Listed each : expired) {
-      backups.place().delete(each.name());
+    for (Listed listed : expired) {
+      store.repository().delete(listed.name());
     }
     // A second listing guards against a server whose first one was incomplete.
-    List<Listed> remaining = backups.list();
+    List<Listed> remaining = store.list();
     LongSummaryStatistics objects = deleteObjects(remaining);
-    backups.catalogStore().deleteObsolete();
+    store.catalogStore().deleteObsolete();
     return new BackupStore.Pruned(
         expired.stream().map(Listed::id).toList(),
         Math.toIntExact(objects.getCount()),
         objects.getSum(),
-        remaining.stream().filter(each -> each.backup() == null).map(Listed::id).toList());
+        remaining.stream().filter(listed -> listed.backup() == null).map(Listed::id).toList());
   }
 
   /**
@@ -117,17 +117,21 @@ record PruneJob(
   private LongSummaryStatistics deleteObjects(List<Listed> remaining) throws IOException {
     var deleted = new LongSummaryStatistics();
     Set<String> used = new HashSet<>();
-    Set<String> keysInUse = new HashSet<>(); // by unreadable manifests, which may need any object
-    for (Listed each : remaining) {
-      if (each.backup() != null) {
-        each.backup().files().forEach(it -> used.add(backups.place().nameWithoutKey(it.object())));
-      } else if (each.entry() != null) {
-        keysInUse.add(each.entry().keyId());
+    Set<String> keysInUse =
+        new HashSet<>(); // an unreadable manifest may need any object of its key
+    for (Listed listed : remaining) {
+      if (listed.backup() != null) {
+        listed
+            .backup()
+            .files()
+            .forEach(it -> used.add(store.repository().nameWithoutKey(it.object())));
+      } else if (listed.entry() != null) {
+        keysInUse.add(listed.entry().keyId());
       } else {
         return deleted;
       }
     }
-    Repository raw = backups.place().withoutKey();
+    Repository raw = store.repository().withoutKey();
     for (Map.Entry<String, Long> object : raw.list(BackupManifest.OBJECTS).entrySet()) {
       Matcher name = OBJECT.matcher(object.getKey());
       if (name.matches()

@@ -7,63 +7,76 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Where backups lie: contents under names, each written once. Only {@link #delete} needs the right
- * to delete. Its text is what people call it.
+ * The storage that holds backups, as named objects that are each written once. Only {@link #delete}
+ * requires permission to delete. {@code toString} returns the location as shown to users.
  */
 public interface Repository {
-  /** What a place is locked for. */
-  enum Work {
+  /** The operation for which a repository is locked. */
+  enum Operation {
     BACKUP,
     PRUNE
   }
 
   /**
-   * Stores the file under the name, as a whole or not at all, in place of what is there. The place
-   * may take the file away.
+   * Stores a file atomically under the given name, replacing any existing object. The repository
+   * may move or delete the source file.
    */
   void put(String name, Path file) throws IOException;
 
-  /** The whole content, which is small. */
+  /** Reads a small object into memory. */
   byte[] read(String name) throws IOException;
 
   /**
-   * Copies the content to a file that does not exist.
+   * Copies an object to a new local file.
    *
-   * @throws java.nio.file.NoSuchFileException there is none of this name
+   * @throws java.nio.file.NoSuchFileException if the object does not exist
    */
   void get(String name, Path target) throws IOException;
 
-  /** Where the content can be read without copying it; empty = nowhere. */
+  /**
+   * Returns a local path at which the object can be read without copying it, or empty if the
+   * repository does not support that.
+   */
   Optional<Path> file(String name);
 
-  /** Size by name of everything whose name starts with the prefix. */
+  /** Returns the names and sizes of all objects whose names start with the prefix. */
   SortedMap<String, Long> list(String prefix) throws IOException;
 
-  /** Nothing happens when it is not there. */
+  /** Deletes an object if it exists. */
   void delete(String name) throws IOException;
 
-  /** The place with names and contents as they lie there, those of other keys too. */
+  /**
+   * Returns the underlying repository, which exposes names and contents as they are stored,
+   * including objects encrypted with other keys.
+   */
   default Repository withoutKey() {
     return this;
   }
 
-  /** What a name is there. */
+  /** Returns the name under which an object is stored in the underlying repository. */
   default String nameWithoutKey(String name) {
     return name;
   }
 
-  /** A folder for what is on its way into the place. Only used under the lock. */
+  /**
+   * Returns a directory for staging files before they are stored. May be used only while the lock
+   * is held.
+   */
   Path scratch() throws IOException;
 
-  /** Whether backups were ever made here; an empty folder may be a disk that is not mounted. */
-  default boolean isBegun() throws IOException {
+  /**
+   * Returns whether this location has been used for backups before. An empty directory may be the
+   * mount point of a disk that is not mounted.
+   */
+  default boolean isInitialized() throws IOException {
     return true;
   }
 
   /**
-   * Keeps prunes away from a backup, and backups from a prune, until it is closed.
+   * Locks the repository until the result is closed, so that backups and prunes do not run
+   * concurrently.
    *
-   * @throws RepositoryLockedException somebody else is at work there
+   * @throws RepositoryLockedException if a conflicting operation holds the lock
    */
-  Closeable lock(Work work) throws IOException;
+  Closeable lock(Operation operation) throws IOException;
 }

@@ -1,6 +1,6 @@
 package io.quorate.server.backup;
 
-import io.quorate.server.backup.Repository.Work;
+import io.quorate.server.backup.Repository.Operation;
 import io.quorate.server.concurrent.NodeThreads;
 import java.io.Closeable;
 import java.io.IOException;
@@ -13,23 +13,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An object in a bucket that says that a backup or a prune is at work there. Each writes its own
- * marker and then looks for one of the other kind, so at least one of two sees the other and gives
- * up. A marker ends when it is deleted, emptied, or not renewed.
+ * A lock object in an S3 bucket that indicates a running backup or prune.
+ *
+ * <p>Each operation writes its own lock object and then checks for one of the other kind, so at
+ * least one of two conflicting operations sees the other and aborts. A lock is released when its
+ * object is deleted or emptied, and expires if it is not renewed.
  */
 final class RepositoryLock implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(RepositoryLock.class);
 
-  static final String FOLDER = "running/";
+  static final String PREFIX = "running/";
 
-  /** How long others respect it after it was written, by the clock of the bucket. */
-  static final Duration LIFE = Duration.ofMinutes(30);
+  /**
+   * How long other processes respect a lock after it was last written, by the S3 server's clock.
+   */
+  static final Duration TTL = Duration.ofMinutes(30);
 
-  /** How long its owner relies on it. The rest is for requests on their way: S3 allows 15 min. */
-  private static final Duration TRUSTED = Duration.ofMinutes(10);
+  /**
+   * How long the owner relies on its lock after writing it. The rest of the lock's lifetime covers
+   * requests in flight, which S3 accepts for up to 15 minutes.
+   */
+  private static final Duration OWNER_TTL = Duration.ofMinutes(10);
 
-  private static final Duration RENEWAL = Duration.ofMinutes(1);
-  private static final byte[] AT_WORK = {'\n'};
+  private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
+  private static final byte[] LOCKED_CONTENT = {'\n'};
 
   private final S3Repository bucket;
   private final String name;
@@ -37,7 +44,10 @@ final class RepositoryLock implements Closeable {
   private final Thread renewer =
       NodeThreads.platform().name("quorate-backup-marker").unstarted(this::renew);
 
-  /** When the last write of it began that ended in time. */
+  /**
+   * The start time of the last write of the lock object that completed before the lock could
+   * expire.
+   */
   private volatile long writtenNanos;
 
   private RepositoryLock(S3Repository bucket, String name, LongSupplier nanoTime) {
@@ -48,45 +58,50 @@ final class RepositoryLock implements Closeable {
   }
 
   /**
-   * Writes one, and renews it until it is closed.
+   * Acquires a lock, and renews it in the background until it is closed.
    *
-   * @throws RepositoryLockedException work of the other kind is under way
+   * @throws RepositoryLockedException if an operation of the other kind is in progress
    */
-  static RepositoryLock set(S3Repository bucket, Work work, LongSupplier nanoTime)
+  static RepositoryLock acquire(S3Repository bucket, Operation operation, LongSupplier nanoTime)
       throws IOException {
-    var marker = new RepositoryLock(bucket, start(work) + UUID.randomUUID(), nanoTime);
-    bucket.write(marker.name, AT_WORK);
+    var lock = new RepositoryLock(bucket, namePrefix(operation) + UUID.randomUUID(), nanoTime);
+    bucket.write(lock.name, LOCKED_CONTENT);
     try {
-      marker.requireNoOther(work);
+      lock.requireNoConflict(operation);
     } catch (IOException | RuntimeException e) {
-      marker.close();
+      lock.close();
       throw e;
     }
-    marker.renewer.start();
-    return marker;
+    lock.renewer.start();
+    return lock;
   }
 
-  private static String start(Work work) {
-    return FOLDER + (work == Work.BACKUP ? "backup-" : "prune-");
+  private static String namePrefix(Operation operation) {
+    return PREFIX + (operation == Operation.BACKUP ? "backup-" : "prune-");
   }
 
-  /** A prune also deletes the markers that have ended. */
-  private void requireNoOther(Work work) throws IOException {
-    List<S3Repository.Stored> all = bucket.stored(FOLDER);
+  /**
+   * Throws if an operation of the other kind holds a lock. A prune also deletes lock objects that
+   * were released or have expired.
+   */
+  private void requireNoConflict(Operation operation) throws IOException {
+    List<S3Repository.ListedObject> all = bucket.listObjects(PREFIX);
     Instant now =
         all.stream()
-            .filter(each -> each.name().equals(name))
+            .filter(object -> object.name().equals(name))
             .findAny()
             .orElseThrow(
-                () -> new IOException(bucket + " does not list " + name + ", just written"))
+                () ->
+                    new IOException(bucket + " does not list " + name + ", which was just written"))
             .written();
-    for (S3Repository.Stored other : all) {
-      Instant end = other.written().plus(LIFE);
-      if (other.sizeBytes() > 0 && end.isAfter(now)) {
-        if (!other.name().startsWith(start(work))) {
-          throw new RepositoryLockedException(bucket, other.name(), end);
+    for (S3Repository.ListedObject other : all) {
+      Instant expiry = other.written().plus(TTL);
+      if (other.sizeBytes() > 0 && expiry.isAfter(now)) {
+        if (!other.name().startsWith(namePrefix(operation))) {
+          throw new RepositoryLockedException(bucket, other.name(), expiry);
         }
-      } else if (work == Work.PRUNE && other.name().matches(FOLDER + "(backup|prune)-[^/]+")) {
+      } else if (operation == Operation.PRUNE
+          && other.name().matches(PREFIX + "(backup|prune)-[^/]+")) {
         bucket.delete(other.name());
       }
     }
@@ -95,15 +110,15 @@ final class RepositoryLock implements Closeable {
   private void renew() {
     try {
       while (isAlive()) {
-        Thread.sleep(RENEWAL);
+        Thread.sleep(RENEWAL_INTERVAL);
         long began = nanoTime.getAsLong();
         try {
-          bucket.write(name, AT_WORK);
-          if (isAlive()) { // else somebody may have passed it over meanwhile
+          bucket.write(name, LOCKED_CONTENT);
+          if (isAlive()) { // otherwise others may have seen it as expired
             writtenNanos = began;
           }
         } catch (IOException e) {
-          LOG.debug("{} was not renewed", name, e);
+          LOG.debug("failed to renew lock {}", name, e);
         }
       }
     } catch (InterruptedException e) {
@@ -112,15 +127,18 @@ final class RepositoryLock implements Closeable {
   }
 
   private boolean isAlive() {
-    return nanoTime.getAsLong() - writtenNanos < TRUSTED.toNanos();
+    return nanoTime.getAsLong() - writtenNanos < OWNER_TTL.toNanos();
   }
 
-  /** Fails when others may have taken it for ended. */
+  /**
+   * Throws an {@link IOException} if the lock was not renewed in time, so that other processes may
+   * consider it expired.
+   */
   void requireAlive() throws IOException {
     if (!isAlive()) {
       throw new IOException(
-          "%s in %s could not be renewed for %d minutes; try again"
-              .formatted(name, bucket, TRUSTED.toMinutes()));
+          "lock %s in %s could not be renewed for %d minutes; try again"
+              .formatted(name, bucket, OWNER_TTL.toMinutes()));
     }
   }
 
@@ -130,11 +148,15 @@ final class RepositoryLock implements Closeable {
     try {
       try {
         bucket.delete(name);
-      } catch (IOException withoutTheRight) {
+      } catch (IOException deleteDenied) {
         bucket.write(name, new byte[0]);
       }
     } catch (IOException e) {
-      LOG.warn("{} stays in {} until it runs out: {}", name, bucket, e.getMessage());
+      LOG.warn(
+          "failed to release lock {} in {}; it remains until it expires: {}",
+          name,
+          bucket,
+          e.getMessage());
     }
   }
 }

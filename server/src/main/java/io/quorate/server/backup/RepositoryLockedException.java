@@ -7,14 +7,17 @@ import java.time.Instant;
 public final class RepositoryLockedException extends IOException {
   private static final long serialVersionUID = 1;
 
-  RepositoryLockedException(Repository place) {
-    super("another backup or prune is at work in " + place + "; try again later");
+  RepositoryLockedException(Repository repository) {
+    super("another backup or prune is running in " + repository + "; try again later");
   }
 
-  /** In a bucket, where the marker of a killed process stays until its end. */
-  RepositoryLockedException(Repository place, String marker, Instant end) {
+  /**
+   * Creates an exception for an S3 repository, where the lock of a killed process remains until it
+   * expires.
+   */
+  RepositoryLockedException(Repository repository, String lockName, Instant expiry) {
     super(
-        "another backup or prune is at work in %s; try again later. If it was killed, its marker %s runs out at %s"
-            .formatted(place, marker, end));
+        "another backup or prune is running in %s; try again later. If it was killed, its lock %s expires at %s"
+            .formatted(repository, lockName, expiry));
   }
 }

@@ -27,33 +27,35 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Begins a new cluster with the state of a backup, in the empty data folders of its first voters;
- * or copies that state for a cluster that goes back to it. A new cluster's group is another one
- * than that of the backup, so whoever belongs to the former cluster is refused: nodes, clients,
- * tokens.
+ * Restores a backup, either into the empty data directories of a new cluster's initial voters, or
+ * into a staging directory for an in-place restore.
+ *
+ * <p>A new cluster gets a new group ID, so it rejects the nodes, clients and consistency tokens of
+ * the cluster that was backed up.
  */
 public final class RestoreJob {
   private static final int READERS = 4;
 
-  private final BackupStore backups;
+  private final BackupStore store;
   private final BackupManifest backup;
 
-  public RestoreJob(BackupStore backups, BackupManifest backup) {
-    this.backups = backups;
+  public RestoreJob(BackupStore store, BackupManifest backup) {
+    this.store = store;
     this.backup = backup;
   }
 
   /**
-   * Returns when all these nodes can be started; other members then join them with empty folders.
-   * When it fails the folders are as they were.
+   * Restores the backup into the data directories of a new cluster, and returns when the nodes can
+   * be started. Other members can then join with empty data directories. On failure the directories
+   * are left as they were.
    *
-   * @param voters the nodes that begin the cluster: all voters, or one that the others join
-   * @return UUID text of the new group
-   * @throws RequestException DATA_CORRUPT: the backup is damaged; REFUSED: a folder is not empty,
-   *     or the program is too old
+   * @param voters the initial nodes: either all voters, or one voter that the others will join
+   * @return the UUID of the new group
+   * @throws RequestException DATA_CORRUPT if the backup is corrupt; REFUSED if a directory is not
+   *     empty or the backup requires a newer version
    */
   public String into(List<NodeConfig> voters) throws IOException {
-    requireKnown();
+    requireSupportedVersion();
     List<DataDirectoryBuilder> directories = new ArrayList<>();
     try {
       for (NodeConfig voter : voters) {
@@ -70,40 +72,41 @@ public final class RestoreJob {
   }
 
   /**
-   * Proves the backup, and changes nothing.
+   * Performs a dry run, which checks the data directory and verifies the backup without changing
+   * anything.
    *
-   * @throws RequestException as {@link #into} would for this node
+   * @throws RequestException if {@link #into} would fail for this node
    */
-  public void plan(NodeConfig voter) throws IOException {
-    requireKnown();
-    Path there = voter.node().dataDir().toAbsolutePath();
-    if (Files.exists(there)) {
-      DataDirectoryBuilder.requireEmpty(there);
+  public void dryRun(NodeConfig voter) throws IOException {
+    requireSupportedVersion();
+    Path path = voter.node().dataDir().toAbsolutePath();
+    if (Files.exists(path)) {
+      DataDirectoryBuilder.requireEmpty(path);
     }
-    while (Files.notExists(there)) {
-      there = Objects.requireNonNull(there.getParent());
+    while (Files.notExists(path)) {
+      path = Objects.requireNonNull(path.getParent());
     }
-    BackupStore.requireSpace(there, backup.sizeBytes());
-    backups.verify(backup);
+    BackupStore.requireSpace(path, backup.sizeBytes());
+    store.verify(backup);
   }
 
   /**
-   * Makes the timeline of a cluster that {@link #into} has created the repository's current one.
-   * Writes nothing if the backup already is the latest, because the default choice then stays the
-   * same until the new cluster's first backup.
+   * Records a cluster created by {@link #into} in the catalog, which makes its timeline the current
+   * one. Writes nothing if the restored backup is already the latest, because the default backup to
+   * restore then stays the same until the new cluster's first backup.
    *
-   * @param groupId as returned by {@link #into}
+   * @param groupId the group ID returned by {@link #into}
    * @return whether the current timeline changed
    * @throws IOException if the repository is not writable; the new cluster's first backup then
    *     records the restore
    */
   public boolean recordNewCluster(String groupId) throws IOException {
-    Catalog catalog = backups.catalog();
+    Catalog catalog = store.catalog();
     CatalogEntry entry = entry(catalog);
     if (catalog.isOnlyLatest(entry)) {
       return false;
     }
-    backups.catalogStore().add(entry.restoredAs(groupId, 1, catalog.nextSequence()));
+    store.catalogStore().add(entry.restoredAs(groupId, 1, catalog.nextSequence()));
     return true;
   }
 
@@ -115,47 +118,50 @@ public final class RestoreJob {
    *     the restore
    */
   public void recordInPlace(long epoch) throws IOException {
-    Catalog catalog = backups.catalog();
-    backups
+    Catalog catalog = store.catalog();
+    store
         .catalogStore()
         .add(entry(catalog).restoredAs(backup.groupId(), epoch, catalog.nextSequence()));
   }
 
-  /** Falls back to the manifest if the backup was pruned during the restore. */
+  /**
+   * Returns the backup's catalog entry, or derives one from the manifest if the backup was pruned
+   * during the restore.
+   */
   private CatalogEntry entry(Catalog catalog) {
     return catalog.backups().stream()
         .filter(entry -> entry.id().equals(backup.id()) && entry.groupId().equals(backup.groupId()))
         .findAny()
-        .orElseGet(() -> CatalogEntry.derive(backup, "", backups.keyId()));
+        .orElseGet(() -> CatalogEntry.derive(backup, "", store.keyId()));
   }
 
-  private void requireKnown() {
+  private void requireSupportedVersion() {
     if (backup.stateFormat() > StateCheckpoints.FORMAT || backup.entryVersion() > Entry.VERSION) {
       throw RequestException.refused(
-          "backup %s is of a newer version of Quorate than this program: restore it with that"
+          "backup %s was created by a newer version of Quorate; use that version to restore it"
               .formatted(backup.id()));
     }
   }
 
   /**
-   * Puts the state into a folder, in place of what is there. Until it is whole and proved there is
-   * no such folder.
+   * Copies the backup's state to a directory, replacing any existing content. The directory does
+   * not appear until the copy is complete and verified.
    *
-   * @param spare bytes that stay free on the disk
-   * @throws RequestException as {@link #into}
+   * @param reserveBytes the number of bytes that must remain free on the disk
+   * @throws RequestException for the same reasons as {@link #into}
    */
-  public void copyTo(Path folder, long spare) throws IOException {
-    requireKnown();
-    DurableFiles.deleteTree(folder);
-    Path copy = folder.resolveSibling(folder.getFileName() + ".new");
+  public void copyTo(Path target, long reserveBytes) throws IOException {
+    requireSupportedVersion();
+    DurableFiles.deleteTree(target);
+    Path copy = target.resolveSibling(target.getFileName() + ".new");
     DurableFiles.deleteTree(copy);
     Files.createDirectories(copy);
     try {
-      BackupStore.requireSpace(copy, backup.sizeBytes() + spare);
-      backups.assemble(backup.files(), copy, true);
-      BackupStore.requireSame(backup, backups.prove(copy));
+      BackupStore.requireSpace(copy, backup.sizeBytes() + reserveBytes);
+      store.assemble(backup.files(), copy, true);
+      BackupStore.requireMatchesManifest(backup, store.verifyState(copy));
       DurableFiles.syncAll(copy);
-      DurableFiles.rename(copy, folder);
+      DurableFiles.rename(copy, target);
     } finally {
       DurableFiles.deleteTree(copy);
     }
@@ -165,49 +171,52 @@ public final class RestoreJob {
       throws IOException {
     String groupId = UUID.randomUUID().toString();
     List<NodeProfile> profiles =
-        voters.stream().map(voter -> NodeProfile.of(voter, voter.node().intended(), "")).toList();
+        voters.stream().map(voter -> NodeProfile.of(voter, voter.node().role(), "")).toList();
     List<GroupSpec.Member> members = new ArrayList<>();
     for (int i = 0; i < directories.size(); i++) {
       DataDirectoryBuilder directory = directories.get(i);
       BackupStore.requireSpace(directory.root(), backup.sizeBytes() * directories.size());
       members.add(GroupSpec.Member.of(profiles.get(i).address(directory.nodeId()), true));
     }
-    fill(directories.stream().map(directory -> directory.folder(groupId)).toList());
+    installAll(directories.stream().map(directory -> directory.groupDirectory(groupId)).toList());
     GroupSpec group = new GroupSpec(groupId, 1, members);
     for (int i = 0; i < directories.size(); i++) {
-      directories.get(i).enter(group, profiles.get(i).companions());
+      directories.get(i).enter(group, profiles.get(i).memberListWithoutOwnAddress());
     }
-    directories.forEach(DataDirectoryBuilder::keep);
+    directories.forEach(DataDirectoryBuilder::commit);
     return groupId;
   }
 
   /**
-   * Reads the backup once, and copies what the new cluster begins with to each folder while its
-   * records are counted together.
+   * Downloads the backup once, and installs the new cluster's initial state in each directory while
+   * its digest is verified concurrently.
    */
-  private void fill(List<GroupDirectory> folders) throws IOException {
-    Path read = folders.getFirst().root().resolve("restored");
-    Files.createDirectories(read);
-    readAll(read);
-    Checkpoint first = begin(read, read.resolveSibling("first"));
-    DurableFiles.deleteTree(read);
-    try (ExecutorService threads = Executors.newFixedThreadPool(folders.size())) {
-      List<Future<?>> filled = new ArrayList<>();
-      for (GroupDirectory folder : folders) {
-        filled.add(threads.submit(() -> install(first, folder, folder.equals(folders.getFirst()))));
+  private void installAll(List<GroupDirectory> targets) throws IOException {
+    Path downloaded = targets.getFirst().root().resolve("restored");
+    Files.createDirectories(downloaded);
+    readAll(downloaded);
+    Checkpoint initial = begin(downloaded, downloaded.resolveSibling("first"));
+    DurableFiles.deleteTree(downloaded);
+    try (ExecutorService threads = Executors.newFixedThreadPool(targets.size())) {
+      List<Future<?>> installs = new ArrayList<>();
+      for (GroupDirectory target : targets) {
+        installs.add(
+            threads.submit(() -> install(initial, target, target.equals(targets.getFirst()))));
       }
-      BackupStore.requireSame(backup, backups.prove(first.directory()));
-      for (Future<?> each : filled) {
-        await(each);
+      BackupStore.requireMatchesManifest(backup, store.verifyState(initial.directory()));
+      for (Future<?> task : installs) {
+        await(task);
       }
     }
-    DurableFiles.deleteTree(first.directory());
-    for (GroupDirectory folder : folders) {
-      folder.markInstalled(first.applied().index());
+    DurableFiles.deleteTree(initial.directory());
+    for (GroupDirectory target : targets) {
+      target.markInstalled(initial.applied().index());
     }
   }
 
-  /** A few files at a time: one waits for the place or the disk while another one is compared. */
+  /**
+   * Downloads several files in parallel, so that waiting for I/O overlaps with computing checksums.
+   */
   private void readAll(Path directory) throws IOException {
     try (ExecutorService threads = Executors.newFixedThreadPool(READERS)) {
       List<Future<?>> reads = new ArrayList<>();
@@ -222,7 +231,7 @@ public final class RestoreJob {
       try {
         long done = 0;
         for (int i = 0; i < reads.size(); i++) {
-          backups.progress().at("reading", done, backup.sizeBytes());
+          store.progress().onProgress("reading", done, backup.sizeBytes());
           await(reads.get(i));
           done += backup.files().get(i).sizeBytes();
         }
@@ -232,31 +241,35 @@ public final class RestoreJob {
     }
   }
 
-  /** What the new cluster drops is compared with its checksum where it lies, if it can be. */
+  /**
+   * Downloads and verifies one file. A file that the new cluster will discard is verified in place
+   * instead, if the repository is local.
+   */
   private void read(BackupManifest.Content file, Path directory) throws IOException {
-    boolean stays = backups.place().file(file.object()).filter(ClusterStateReset::drops).isEmpty();
-    backups.read(file, directory, stays);
-    if (stays) {
+    boolean needed =
+        store.repository().file(file.object()).filter(ClusterStateReset::drops).isEmpty();
+    store.read(file, directory, needed);
+    if (needed) {
       DurableFiles.sync(directory.resolve(file.name()));
     }
   }
 
-  private static void install(Checkpoint first, GroupDirectory folder, boolean isItsOwn) {
-    var state = new StateDirectory(folder.state());
-    if (isItsOwn) {
-      state.install(first);
+  private static void install(Checkpoint initial, GroupDirectory target, boolean sameDirectory) {
+    var state = new StateDirectory(target.state());
+    if (sameDirectory) {
+      state.install(initial);
     } else {
-      state.installCopy(first);
+      state.installCopy(initial);
     }
   }
 
-  private static void await(Future<?> work) throws IOException {
+  private static void await(Future<?> task) throws IOException {
     try {
-      work.get();
+      task.get();
     } catch (ExecutionException e) {
       switch (e.getCause()) {
-        case IOException failed -> throw failed;
-        case RuntimeException failed -> throw failed;
+        case IOException cause -> throw cause;
+        case RuntimeException cause -> throw cause;
         case null, default -> throw new IllegalStateException(e);
       }
     } catch (InterruptedException e) {
@@ -265,11 +278,11 @@ public final class RestoreJob {
     }
   }
 
-  private Checkpoint begin(Path copy, Path first) throws IOException {
-    Catalog catalog = backups.catalog();
+  private Checkpoint begin(Path copy, Path initial) throws IOException {
+    Catalog catalog = store.catalog();
     var origin = new Timeline(entry(catalog).timeline().segments(), catalog.nextSequence());
     try {
-      return ClusterStateReset.begin(copy, first, Bytes.wrap(BackupManifest.toJson(origin)));
+      return ClusterStateReset.begin(copy, initial, Bytes.wrap(BackupManifest.toJson(origin)));
     } catch (CorruptStateException e) {
       throw RequestException.corrupt(String.valueOf(e.getMessage()));
     }

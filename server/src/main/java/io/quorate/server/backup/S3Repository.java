@@ -55,22 +55,23 @@ final class S3Repository implements Repository {
   private final Uploads uploads;
   private final ScratchDirectory scratch = new ScratchDirectory();
 
-  /** The lock, while it is held. */
-  private volatile @Nullable RepositoryLock marker;
+  /** The repository lock, or null if it is not held. */
+  private volatile @Nullable RepositoryLock heldLock;
 
   /**
-   * A listed object.
+   * An object in a bucket listing.
    *
    * @param written its modification time, by the server's clock
    */
-  record Stored(String name, long sizeBytes, Instant written) {}
+  record ListedObject(String name, long sizeBytes, Instant written) {}
 
   /**
-   * How files are uploaded.
+   * Settings for uploads.
    *
-   * @param partBytes larger files are uploaded in parts of this size; S3 requires at least 5 MiB
-   * @param partTimeout limits one attempt to upload one part, because a blocked socket write has no
-   *     timeout of its own. The upload as a whole has no time limit.
+   * @param partBytes the part size for multipart uploads, which are used for larger files; S3
+   *     requires at least 5 MiB
+   * @param partTimeout the time limit for one attempt to upload one part, needed because a blocked
+   *     socket write has no timeout of its own. The upload as a whole has no time limit.
    */
   record Uploads(long partBytes, Duration partTimeout) {
     static final Uploads DEFAULT = new Uploads(8 << 20, Duration.ofMinutes(5));
@@ -199,7 +200,10 @@ final class S3Repository implements Repository {
     }
   }
 
-  /** Content-MD5 is the one checksum that every server knows; Object Lock requires a checksum. */
+  /**
+   * Computes the Content-MD5 header. S3 Object Lock requires a checksum, and this is the only one
+   * that every server supports.
+   */
   private static String md5(ByteSource content) throws IOException {
     try (InputStream in = content.openStream()) {
       return Md5Utils.md5AsBase64(in);
@@ -249,12 +253,12 @@ final class S3Repository implements Repository {
   @Override
   public SortedMap<String, Long> list(String start) throws IOException {
     SortedMap<String, Long> sizes = new TreeMap<>();
-    stored(start).forEach(object -> sizes.put(object.name(), object.sizeBytes()));
+    listObjects(start).forEach(object -> sizes.put(object.name(), object.sizeBytes()));
     return sizes;
   }
 
   /** Lists the objects whose names begin with {@code start}, in the server's order. */
-  List<Stored> stored(String start) throws IOException {
+  List<ListedObject> listObjects(String start) throws IOException {
     return call(
         "list objects",
         () ->
@@ -264,7 +268,7 @@ final class S3Repository implements Repository {
                 .stream()
                 .map(
                     object ->
-                        new Stored(
+                        new ListedObject(
                             object.key().substring(prefix.length()),
                             object.size(),
                             object.lastModified()))
@@ -292,17 +296,17 @@ final class S3Repository implements Repository {
 
   @Override
   public Path scratch() throws IOException {
-    return scratch.folder();
+    return scratch.directory();
   }
 
   /** Locks with a {@link RepositoryLock}, because S3 has no lock that is released by a crash. */
   @Override
-  public Closeable lock(Work work) throws IOException {
-    RepositoryLock set = RepositoryLock.set(this, work, System::nanoTime);
-    marker = set;
+  public Closeable lock(Operation operation) throws IOException {
+    RepositoryLock acquired = RepositoryLock.acquire(this, operation, System::nanoTime);
+    heldLock = acquired;
     return () -> {
-      marker = null;
-      try (set) {
+      heldLock = null;
+      try (acquired) {
         scratch.close();
       }
     };
@@ -316,7 +320,7 @@ final class S3Repository implements Repository {
   private void requireLock(AwsRequestOverrideConfiguration.Builder request) {
     Runnable check =
         () -> {
-          RepositoryLock held = marker;
+          RepositoryLock held = heldLock;
           try {
             if (held != null) {
               held.requireAlive();
@@ -361,13 +365,13 @@ final class S3Repository implements Repository {
     if (code == null) {
       return "HTTP status " + status;
     }
-    String said = "%d %s: %s".formatted(status, code, error.errorMessage());
+    String message = "%d %s: %s".formatted(status, code, error.errorMessage());
     return switch (code) {
       case "AuthorizationHeaderMalformed", "PermanentRedirect", "InvalidRegion" ->
           "%s; the request was signed for region %s, so set AWS_REGION to the bucket's region"
-              .formatted(said, client.serviceClientConfiguration().region());
-      case "NoSuchBucket" -> said + "; create the bucket first";
-      default -> said;
+              .formatted(message, client.serviceClientConfiguration().region());
+      case "NoSuchBucket" -> message + "; create the bucket first";
+      default -> message;
     };
   }
 

@@ -16,21 +16,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A folder on this machine that only its user can read, for what a place must not have as it is.
- * Beside it lies a file that is locked while the process lives: what one has left that was killed
- * is deleted by the next that needs such a folder.
+ * A private local temporary directory for files that must not be staged in the repository, such as
+ * unencrypted data.
+ *
+ * <p>The owning process holds a file lock next to the directory. If that process is killed, the
+ * next process that needs a scratch directory deletes the leftover files.
  */
 final class ScratchDirectory implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(ScratchDirectory.class);
   private static final String PREFIX = "quorate-backup-";
   private static final String LOCK = "lock";
 
-  /** Of this process. To open and close the lock of one of them would give it up. */
-  private static final Set<Path> OWN = ConcurrentHashMap.newKeySet();
+  /**
+   * The scratch directories of this process. Cleanup must skip them, because opening and closing
+   * one of their lock files would release the lock.
+   */
+  private static final Set<Path> OWNED = ConcurrentHashMap.newKeySet();
 
   private final Path parent;
 
-  /** What there is while the folder is needed. */
+  /** The directory and its lock file, which exist only while the directory is in use. */
   private record Open(Path root, FileChannel lock) {}
 
   @GuardedBy("this")
@@ -44,51 +49,52 @@ final class ScratchDirectory implements Closeable {
     this.parent = parent;
   }
 
-  synchronized Path folder() throws IOException {
+  synchronized Path directory() throws IOException {
     if (open == null) {
-      deleteLeft();
-      // Under its final name it is locked from the start.
+      deleteAbandoned();
+      // Lock the directory before giving it its final name, so that cleanup never sees it
+      // unlocked.
       Path root = Files.createTempDirectory(parent, "quorate-new-");
       FileChannel lock =
           FileChannel.open(
               root.resolve(LOCK), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
       var _ = lock.lock();
-      Path own = parent.resolve(root.getFileName().toString().replace("new", "backup"));
-      OWN.add(own);
-      Files.move(root, own, StandardCopyOption.ATOMIC_MOVE);
-      open = new Open(own, lock);
+      Path owned = parent.resolve(root.getFileName().toString().replace("new", "backup"));
+      OWNED.add(owned);
+      Files.move(root, owned, StandardCopyOption.ATOMIC_MOVE);
+      open = new Open(owned, lock);
     }
     return Files.createDirectories(open.root.resolve("files"));
   }
 
-  private void deleteLeft() throws IOException {
+  private void deleteAbandoned() throws IOException {
     try (var all = Files.newDirectoryStream(parent, PREFIX + "*")) {
-      for (Path each : all) {
-        if (!OWN.contains(each)) {
-          deleteIfLeft(each);
+      for (Path candidate : all) {
+        if (!OWNED.contains(candidate)) {
+          deleteIfAbandoned(candidate);
         }
       }
     }
   }
 
-  private static void deleteIfLeft(Path root) {
+  private static void deleteIfAbandoned(Path root) {
     try (FileChannel lock = FileChannel.open(root.resolve(LOCK), StandardOpenOption.WRITE)) {
       if (lock.tryLock() != null) {
-        DurableFiles.deleteTree(root.resolve("files")); // before the lock, or nobody could tell
+        DurableFiles.deleteTree(root.resolve("files")); // delete the lock file last
         DurableFiles.deleteTree(root);
       }
     } catch (IOException e) {
-      LOG.debug("{} stays", root, e); // another user's, or another process deletes it now
+      LOG.debug("could not delete {}", root, e); // another user's, or already being deleted
     }
   }
 
-  /** Deletes it; another one is made when it is needed. */
+  /** Deletes the directory. A new one is created on the next use. */
   @Override
   public synchronized void close() throws IOException {
     if (open != null) {
       DurableFiles.deleteTree(open.root);
       open.lock.close();
-      OWN.remove(open.root);
+      OWNED.remove(open.root);
       open = null;
     }
   }

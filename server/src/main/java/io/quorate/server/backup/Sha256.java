@@ -8,7 +8,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** SHA-256 in hexadecimal digits, as {@code sha256sum} prints it. */
+/** Computes SHA-256 hashes as hexadecimal strings, in the same format as {@code sha256sum}. */
 final class Sha256 {
   private static final int BUFFER_BYTES = 256 << 10;
 

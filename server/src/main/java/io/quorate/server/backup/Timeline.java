@@ -18,7 +18,9 @@ import java.util.List;
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record Timeline(List<Segment> segments, long startSequence) {
-  /** One cluster's entries with a term in the inclusive range, up to {@code lastIndex}. */
+  /**
+   * The log entries of one cluster whose terms are in the inclusive range, up to {@code lastIndex}.
+   */
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record Segment(String groupId, long firstTerm, long lastTerm, long lastIndex) {}
 

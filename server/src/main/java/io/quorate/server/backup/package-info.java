@@ -1,22 +1,26 @@
 /**
- * Backups that are proved to restore: made, listed, verified, pruned, and restored into a new
- * cluster, or into that which they are of.
+ * Creates, lists, verifies, prunes and restores backups. A backup can be restored into a new
+ * cluster, or in place into the cluster that it was taken from.
  *
- * <p>A {@link io.quorate.server.backup.Repository} holds
+ * <p>A {@link io.quorate.server.backup.Repository} contains:
  *
- * <pre>
- * objects/SHA-256             the files of all backups, each content once
- * backups/ID.HASH.json        one {@link io.quorate.server.backup.BackupManifest}: which files, and what they add up to
- * catalog/SEQ.HASH.json       one {@link io.quorate.server.backup.CatalogEntry} per backup or restore: timeline, key id, creator
- * running/KIND-UUID           in a bucket: the {@link io.quorate.server.backup.RepositoryLock} of a backup or prune at work
- * </pre>
+ * <ul>
+ *   <li>{@code objects/SHA-256}: the files of all backups, deduplicated by content.
+ *   <li>{@code backups/ID.HASH.json}: one {@link io.quorate.server.backup.BackupManifest} per
+ *       backup, with its file list and state digest.
+ *   <li>{@code catalog/SEQ.HASH.json}: one {@link io.quorate.server.backup.CatalogEntry} per backup
+ *       or restore, with its timeline, key ID and creator.
+ *   <li>{@code running/KIND-UUID}: in a bucket, the {@link io.quorate.server.backup.RepositoryLock}
+ *       of a running backup or prune.
+ * </ul>
  *
- * <p>A manifest is written last, after the state was opened from the place and its records counted
- * together: what has no manifest is no backup. HASH is that of the manifest's own content, so every
- * byte in the place is covered by some checksum.
+ * <p>The manifest is written last, after the state has been opened from the repository and its
+ * digest recomputed from its records. A backup does not exist until it has a manifest. {@code HASH}
+ * is the hash of the manifest's own content, so every byte in the repository is covered by a
+ * checksum.
  *
- * <p>{@link io.quorate.server.backup.BackupJob} copies from a node over the calls by which members
- * copy from each other, also where that node runs it.
+ * <p>{@link io.quorate.server.backup.BackupJob} downloads the state with the same RPCs that members
+ * use for a full sync, even when it runs on the node being backed up.
  */
 @NullMarked
 package io.quorate.server.backup;

@@ -6,16 +6,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The replicated records of nodes and elections, as this node has applied them. Throws
- * RequestException when it serves no data.
+ * A read-only view of the replicated node registrations and election records that this node has
+ * applied. All methods throw {@code RequestException} while the node is not serving data.
  */
 public interface ClusterRegistry {
-  /** Peer id → its entry. */
+  /** Returns the node registrations, keyed by peer ID. */
   Map<String, RegisterNode> nodes();
 
-  /** Whether this peer id was a member and was removed or replaced: it never becomes one again. */
+  /**
+   * Returns whether the peer is a former member that was removed or replaced. Such an ID can never
+   * rejoin the cluster.
+   */
   boolean isRemoved(String id);
 
-  /** The newest first. */
+  /** Returns up to {@code limit} election records, newest first. */
   List<RecordElection> elections(int limit);
 }

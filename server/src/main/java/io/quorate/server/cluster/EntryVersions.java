@@ -6,48 +6,54 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 
 /**
- * Which version of log entries this node may write when it leads. One that a member does not know
- * would stop that member: so it is version 1 until all were asked in this leadership, or until the
- * node has applied newer ones, which its members must then know. Any thread.
+ * Tracks the newest log entry format version that this node may write as the leader. Thread-safe.
+ *
+ * <p>A member stops if it receives an entry in a format that it does not support. The leader
+ * therefore writes version 1 until it has queried all members since its election, or until it has
+ * applied entries of a newer version, which implies that all members support that version.
  */
 public final class EntryVersions {
   private final IntSupplier applied;
-  private volatile int known = 1;
-  private volatile CompletableFuture<Void> asked = new CompletableFuture<>();
+  private volatile int commonVersion = 1;
+  private volatile CompletableFuture<Void> negotiation = new CompletableFuture<>();
 
   /**
-   * @param applied the newest version of the entries that this node has applied, 1 if there was
-   *     none
+   * Creates a tracker that starts at version 1.
+   *
+   * @param applied supplies the highest version among the entries that this node has applied, or 1
+   *     if it has applied none
    */
   public EntryVersions(IntSupplier applied) {
     this.applied = applied;
   }
 
   public int usable() {
-    return Math.max(known, applied.getAsInt());
+    return Math.max(commonVersion, applied.getAsInt());
   }
 
   /**
-   * Completes once {@link #usable} is the newest version that all members apply: at once where the
-   * log has such entries, else when all have answered, or a second later because one is silent.
+   * Returns a future that completes when {@link #usable} is the newest version that all members
+   * support. The future is already complete if the log contains entries of the current version.
+   * Otherwise it completes when all members have responded, or after one second if a member is
+   * unresponsive.
    */
-  public CompletableFuture<Void> asked() {
+  public CompletableFuture<Void> negotiated() {
     return usable() >= Entry.VERSION
         ? CompletableFuture.completedFuture(null)
-        : asked.completeOnTimeout(null, 1, TimeUnit.SECONDS);
+        : negotiation.completeOnTimeout(null, 1, TimeUnit.SECONDS);
   }
 
-  /** Every member applies entries of this version, and one of them perhaps no newer. */
-  public void allKnow(int version) {
-    known = Math.max(known, version);
-    asked.complete(null);
+  /** Records the highest entry version that all members support. */
+  public void setCommonVersion(int version) {
+    commonVersion = Math.max(commonVersion, version);
+    negotiation.complete(null);
   }
 
-  /** Nobody was asked: this node does not lead any more. */
-  public void forget() {
-    known = 1;
-    if (asked.isDone()) {
-      asked = new CompletableFuture<>();
+  /** Discards the negotiated version. Called when this node is no longer the leader. */
+  public void reset() {
+    commonVersion = 1;
+    if (negotiation.isDone()) {
+      negotiation = new CompletableFuture<>();
     }
   }
 }

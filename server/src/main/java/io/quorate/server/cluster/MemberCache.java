@@ -15,49 +15,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the replicated registry says of the members, as of the last {@link #refresh}. Any thread.
+ * Caches the members' intended roles from the replicated registry, as of the last {@link #refresh}.
+ * Thread-safe.
  *
- * <p>Only that one reads the state, which waits for an entry that is being applied: whoever asks
- * may be the one that applies it.
+ * <p>Only {@code refresh} reads the state machine. Such a read waits for the entry that is being
+ * applied, and the other methods may be called by the very thread that is applying it.
  */
 public final class MemberCache {
   private static final Logger LOG = LoggerFactory.getLogger(MemberCache.class);
 
   /**
-   * @param index {@link Engine#nodesIndex} at the time
-   * @param voters ids of those that are to vote and hold data
-   * @param witnesses ids of those that vote and hold none
-   * @param learners ids of those that hold data and are not to vote
+   * An immutable snapshot of the members' intended roles.
+   *
+   * @param index the value of {@link Engine#nodesIndex} when the snapshot was taken
+   * @param voters the IDs of the members that are intended to vote and store data
+   * @param witnesses the IDs of the members that vote but store no data
+   * @param learners the IDs of the members that store data but are not intended to vote
    */
-  private record Known(
+  private record Snapshot(
       long index, Set<String> voters, Set<String> witnesses, Set<String> learners) {}
 
   private final LocalState state;
   private final NodeRegistry registry;
-  private volatile Known known = new Known(-1, Set.of(), Set.of(), Set.of());
+  private volatile Snapshot snapshot = new Snapshot(-1, Set.of(), Set.of(), Set.of());
   private final Set<String> proposedWithData = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param registry is told, too
+   * Creates an empty cache.
+   *
+   * @param registry the address registry, which every refresh also updates
    */
   public MemberCache(LocalState state, NodeRegistry registry) {
     this.state = state;
     this.registry = registry;
   }
 
-  /** Whether it is to have a vote, and is joining while it has none. */
-  public boolean isToVote(String id) {
-    return known.voters.contains(id);
+  /**
+   * Returns whether the member is intended to be a voter. Until it is promoted, such a member
+   * counts as joining.
+   */
+  public boolean isIntendedVoter(String id) {
+    return snapshot.voters.contains(id);
   }
 
-  /** Whether it keeps the log and no data. */
+  /** Returns whether the member is a witness, which stores the log but no data. */
   public boolean isWitness(String id) {
-    return known.witnesses.contains(id);
+    return snapshot.witnesses.contains(id);
   }
 
   /** Returns whether the member is known to keep data; an unregistered one may be a witness. */
   public boolean hasData(String id) {
-    Known now = known;
+    Snapshot now = snapshot;
     return now.voters.contains(id)
         || now.learners.contains(id)
         || (proposedWithData.contains(id) && !now.witnesses.contains(id));
@@ -67,8 +75,8 @@ public final class MemberCache {
    * Notes a registration that this leader has proposed. It may not be applied until the new member
    * counts toward the sync quorum.
    */
-  public void proposed(RegisterNode node) {
-    if (node.intended().equals("witness")) {
+  public void onRegistrationProposed(RegisterNode node) {
+    if (node.intendedRole().equals("witness")) {
       proposedWithData.remove(node.id());
     } else {
       proposedWithData.add(node.id());
@@ -76,33 +84,36 @@ public final class MemberCache {
   }
 
   public Set<String> witnesses() {
-    return known.witnesses;
+    return snapshot.witnesses;
   }
 
-  /** Reads it again if it has changed. */
+  /** Reloads the cache from the state machine if the registry has changed. */
   public synchronized void refresh() {
-    if (state.ask(Engine::nodesIndex).orElse(known.index) == known.index) {
+    if (state.query(Engine::nodesIndex).orElse(snapshot.index) == snapshot.index) {
       return;
     }
     try (View view = state.view()) {
       List<RegisterNode> nodes = view.nodes();
       registry.update(nodes.stream().map(MemberCache::address).toList());
-      known =
-          new Known(
-              view.nodesIndex(), meant("voter", nodes), witnesses(nodes), meant("learner", nodes));
+      snapshot =
+          new Snapshot(
+              view.nodesIndex(),
+              idsWithRole("voter", nodes),
+              witnesses(nodes),
+              idsWithRole("learner", nodes));
     } catch (RequestException e) {
-      LOG.debug("the registry is read again later: {}", e.getMessage());
+      LOG.debug("cannot read the member registry; will retry: {}", e.getMessage());
     }
   }
 
-  /** Ids of those that vote and hold no data. */
+  /** Returns the IDs of the given nodes that are registered as witnesses. */
   public static Set<String> witnesses(List<RegisterNode> nodes) {
-    return meant("witness", nodes);
+    return idsWithRole("witness", nodes);
   }
 
-  private static Set<String> meant(String intended, List<RegisterNode> nodes) {
+  private static Set<String> idsWithRole(String intended, List<RegisterNode> nodes) {
     return nodes.stream()
-        .filter(node -> node.intended().equals(intended))
+        .filter(node -> node.intendedRole().equals(intended))
         .map(RegisterNode::id)
         .collect(Collectors.toUnmodifiableSet());
   }

@@ -12,14 +12,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the configuration says of this node and its cluster.
+ * The configured name, addresses and role of this node, and the initial members of its cluster.
  *
- * @param grpc advertised host:port; so are {@code raft} and {@code http}, which may be empty
- * @param initialMembers name → gRPC host:port of the nodes that found the cluster together; empty =
- *     this node founds none and waits to be added to one. One whose name is not known stands there
- *     by its address
- * @param intended {@code voter}, {@code learner} or {@code witness}
- * @param version of the software
+ * @param grpc the advertised gRPC address as host:port; {@code raft} and {@code http} have the same
+ *     form but may be empty
+ * @param initialMembers the gRPC addresses, keyed by name, of the nodes that bootstrap the cluster
+ *     together. If the map is empty, this node does not bootstrap a cluster and waits to be added
+ *     to one. A member whose name is unknown is keyed by its address
+ * @param intended the intended role: {@code voter}, {@code learner} or {@code witness}
+ * @param version the software version
  * @param allowBootstrap whether this node may bootstrap a new cluster
  */
 public record NodeProfile(
@@ -32,14 +33,14 @@ public record NodeProfile(
     String intended,
     String version,
     boolean allowBootstrap) {
-  /** The node-to-node wire protocol. */
+  /** The version of the node-to-node wire protocol. */
   public static final int PROTOCOL = 1;
 
   public NodeProfile {
     initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
     if (!Set.of("voter", "learner", "witness").contains(intended)) {
       throw new IllegalArgumentException(
-          "a node is intended as voter, learner or witness; found " + intended);
+          "the intended role must be voter, learner or witness; found " + intended);
     }
   }
 
@@ -58,7 +59,7 @@ public record NodeProfile(
 
   public static NodeProfile of(NodeConfig config, IntendedRole intended, String version) {
     SortedMap<String, String> members = new TreeMap<>();
-    config.members().forEach(each -> members.put(each.name(), each.address()));
+    config.members().forEach(member -> members.put(member.name(), member.address()));
     config.replication().primary().ifPresent(address -> members.put(address, address));
     return new NodeProfile(
         config.cluster(),
@@ -67,7 +68,7 @@ public record NodeProfile(
         config.raftAddress(),
         config.httpAddress(),
         members,
-        intended.word(),
+        intended.configName(),
         version,
         config.membership().allowBootstrap());
   }
@@ -76,25 +77,31 @@ public record NodeProfile(
     return initialMembers.containsKey(name);
   }
 
-  /** Whether it asks nobody before it founds a cluster. */
-  public boolean foundsAlone() {
+  /**
+   * Returns whether this node is the only initial member, so that it bootstraps a cluster without
+   * contacting other nodes.
+   */
+  public boolean bootstrapsAlone() {
     return initialMembers.keySet().equals(Set.of(name));
   }
 
-  /** Whether this initial member is one of which only the address is known. */
+  /** Returns whether this initial member is known only by its address. */
   public boolean isNameless(String member) {
     return member.equals(initialMembers.get(member));
   }
 
-  /** "name=host:port", sorted by name. */
+  /** Returns the initial members as {@code name=host:port} strings, sorted by name. */
   public List<String> memberList() {
     return initialMembers.entrySet().stream()
         .map(member -> member.getKey() + "=" + member.getValue())
         .toList();
   }
 
-  /** As {@link #memberList}, and this node without its address, which may change by itself. */
-  public List<String> companions() {
+  /**
+   * Returns the same list as {@link #memberList}, except that this node appears by name only,
+   * because its own address may change without a configuration change.
+   */
+  public List<String> memberListWithoutOwnAddress() {
     return initialMembers.entrySet().stream()
         .map(
             member ->
@@ -106,7 +113,7 @@ public record NodeProfile(
     return new PeerAddress(nodeId, name, grpc, raft, http);
   }
 
-  /** What this node says of itself to others, without its group. */
+  /** Returns the identity that this node presents to other nodes, with the group field unset. */
   public Identity identity(String nodeId, boolean rejoins) {
     return Identity.newBuilder()
         .setProtocol(PROTOCOL)

@@ -5,8 +5,8 @@ import io.quorate.command.Command;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The port by which the leader logs commands of its own. Fails with a RequestException, NOT_LEADER
- * where this node does not lead.
+ * Lets the leader append its own internal commands to the log. The returned future fails with a
+ * {@code RequestException}, whose code is {@code NOT_LEADER} if this node is not the leader.
  */
 public interface Proposals {
   CompletableFuture<AppliedCommand> propose(Command command);

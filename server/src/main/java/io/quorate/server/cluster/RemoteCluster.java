@@ -12,8 +12,8 @@ import io.quorate.server.api.Deadline;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The port to the Cluster service of another node, by gRPC address. Futures fail with the
- * RequestException that it answered.
+ * A client for the Cluster service of another node, identified by its gRPC address. If that node
+ * returns an error, the future fails with the corresponding {@code RequestException}.
  */
 public interface RemoteCluster {
   CompletableFuture<LeaderChange> transferLeadership(

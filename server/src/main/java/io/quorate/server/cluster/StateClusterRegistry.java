@@ -11,12 +11,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The registry as the local state has it. */
+/** A {@link ClusterRegistry} that reads from the local state machine. */
 public final class StateClusterRegistry implements ClusterRegistry {
   private final Supplier<View> views;
 
   /**
-   * @param views the state as of now; throws RequestException when there is none
+   * Creates a registry that opens a new view for every read.
+   *
+   * @param views supplies a view of the current local state, or throws {@code RequestException} if
+   *     the state is unavailable
    */
   public StateClusterRegistry(Supplier<View> views) {
     this.views = views;
@@ -38,12 +41,15 @@ public final class StateClusterRegistry implements ClusterRegistry {
     return read(view -> view.elections(limit));
   }
 
-  /** A full sync may close the state at any moment: the same as if it had done so before. */
-  private <T> T read(Function<View, T> question) {
+  /**
+   * Runs a query against a new view. A full sync may close the state during the query; this is
+   * reported as {@code UNAVAILABLE}, as if the state had been closed beforehand.
+   */
+  private <T> T read(Function<View, T> query) {
     try (View view = views.get()) {
-      return question.apply(view);
+      return query.apply(view);
     } catch (StateReplacedException e) {
-      throw RequestException.unavailable("this node's state was replaced just now; try again");
+      throw RequestException.unavailable("this node's state was just replaced; try again");
     }
   }
 }

@@ -1,22 +1,25 @@
 /**
- * Which nodes belong to the cluster and which of them leads. This package holds the ports; the
- * parts are below it:
+ * Cluster membership and leadership. This package holds the shared interfaces, and the subpackages
+ * implement the features:
  *
  * <ul>
- *   <li>{@code identity}: the data directory and the UUID that lives and dies with it
- *   <li>{@code bootstrap}: which group a starting node belongs to
- *   <li>{@code membership}: admitting, promoting, replacing, removing
- *   <li>{@code leadership}: handing leadership over, and why it changed
- *   <li>{@code status}: what the cluster looks like, and what stopping a node would do
- *   <li>{@code operation}: the operators' calls over all of these
+ *   <li>{@code bootstrap}: finding or creating the group that a starting node belongs to
+ *   <li>{@code membership}: admitting, promoting, replacing and removing members
+ *   <li>{@code election}: leadership transfers and the election history
+ *   <li>{@code failover}: detecting a leader failure before the election timeout
+ *   <li>{@code stall}: diagnosing why this node lost leadership
+ *   <li>{@code warmup}: warming up the failover code path after startup
+ *   <li>{@code status}: cluster status and the ok-to-stop check
+ *   <li>{@code admin}: the administration API on top of these
  * </ul>
  *
- * <p>Nothing here imports Ratis or gRPC: consensus is {@link io.quorate.server.raft.Replicator},
- * other nodes are {@code HelloClient}, {@code StatusProbe}, {@code Announcer} and {@link
- * io.quorate.server.cluster.RemoteCluster}.
+ * <p>The membership, election and status code imports neither Ratis nor gRPC. It accesses Raft
+ * through {@link io.quorate.server.raft.Replicator}, and other nodes through {@code HelloClient},
+ * {@code StatusProbe}, {@code IntentPublisher} and {@link io.quorate.server.cluster.RemoteCluster}.
  *
- * <p>Calls and duties are blocking code on virtual threads: they are rare, and a straight sequence
- * of "check, change, wait" is what a reader must be able to follow here. Every wait has a deadline.
+ * <p>Requests and background tasks are written as blocking code on virtual threads. They are rare,
+ * and a sequential "check, change, wait" is easier to follow than callbacks. Every wait has a
+ * deadline.
  */
 @NullMarked
 package io.quorate.server.cluster;

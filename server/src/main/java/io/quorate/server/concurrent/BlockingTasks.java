@@ -7,13 +7,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Runs each task on a virtual thread of its own, where it may block. Once closed, running tasks are
- * interrupted and further ones refused with UNAVAILABLE: peers go on asking a node that stops.
+ * An executor that runs each task on its own virtual thread, so tasks may block. Closing it
+ * interrupts the running tasks. Later tasks are rejected with {@code UNAVAILABLE}, because peers
+ * keep sending requests to a node that is shutting down.
  */
 public final class BlockingTasks implements Executor, AutoCloseable {
   private final ExecutorService threads;
 
-  /** {@code name} begins the names of the threads. */
+  /** Creates an executor whose thread names start with {@code name}. */
   public BlockingTasks(String name) {
     threads = Executors.newThreadPerTaskExecutor(NodeThreads.virtual().name(name, 0).factory());
   }
@@ -22,7 +23,7 @@ public final class BlockingTasks implements Executor, AutoCloseable {
   public void execute(Runnable task) {
     try {
       threads.execute(task);
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException e) {
       throw RequestException.unavailable("this node is stopping");
     }
   }

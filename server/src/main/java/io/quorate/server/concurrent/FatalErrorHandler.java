@@ -17,7 +17,10 @@ import org.slf4j.LoggerFactory;
 public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FatalErrorHandler.class);
 
-  /** Stands in on threads that belong to no node, such as event loops that nodes share. */
+  /**
+   * The placeholder handler for threads that belong to no node, such as event loops shared between
+   * nodes.
+   */
   private static final FatalErrorHandler UNOWNED = new FatalErrorHandler(_ -> {});
 
   private final Consumer<String> halt;
@@ -32,7 +35,9 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
     this.halt = halt;
   }
 
-  /** Returns the handler of the node that owns the calling thread, or a stand-in if none does. */
+  /**
+   * Returns the handler of the node that owns the calling thread, or a placeholder if no node does.
+   */
   public static FatalErrorHandler current() {
     return Thread.currentThread().getUncaughtExceptionHandler() instanceof FatalErrorHandler owner
         ? owner
@@ -92,7 +97,10 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
     }
   }
 
-  /** Resolves the stand-in. A standalone server makes its node's handler the JVM's default. */
+  /**
+   * Returns the handler that should halt its node, resolving the placeholder if possible. A
+   * standalone server installs its node's handler as the JVM's default.
+   */
   @SuppressWarnings("ReferenceEquality")
   private FatalErrorHandler owner() {
     FatalErrorHandler owner = this == UNOWNED ? current() : this;

@@ -7,22 +7,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a thread have what others leave of the processors. Java's own priorities do nothing on
- * Linux.
+ * Lowers a thread's scheduling priority, so that it uses mostly idle CPU time. Java's own thread
+ * priorities have no effect on Linux.
  */
 public final class Niceness {
   private static final Logger LOG = LoggerFactory.getLogger(Niceness.class);
 
-  /** About a tenth of what another thread gets. */
+  /** The nice value, which gives a thread about a tenth of the CPU share of a normal thread. */
   private static final int NICE = 10;
 
   private Niceness() {}
 
-  /** The calling thread; on Linux, and elsewhere not at all. */
+  /** Lowers the priority of the calling thread on Linux. Does nothing on other systems. */
   @SuppressWarnings("restricted") // nodes run with --enable-native-access
   public static void lower() {
     if (!System.getProperty("os.name").equals("Linux")) {
-      return; // where this would be about the whole process
+      return; // elsewhere it affects the whole process
     }
     try {
       Linker linker = Linker.nativeLinker();
@@ -39,10 +39,10 @@ public final class Niceness {
                           ValueLayout.JAVA_INT))
                   .invokeExact(0, 0, NICE);
       if (failure != 0) {
-        LOG.debug("{} keeps its priority", Thread.currentThread().getName());
+        LOG.debug("cannot lower the priority of thread {}", Thread.currentThread().getName());
       }
     } catch (Throwable e) {
-      LOG.debug("{} keeps its priority", Thread.currentThread().getName(), e);
+      LOG.debug("cannot lower the priority of thread {}", Thread.currentThread().getName(), e);
     }
   }
 }

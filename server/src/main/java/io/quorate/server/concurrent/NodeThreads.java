@@ -31,7 +31,10 @@ public final class NodeThreads {
         : builder;
   }
 
-  /** Returns a single-threaded scheduler that reports what its tasks throw. */
+  /**
+   * Returns a single-threaded scheduler that reports exceptions from its tasks to the node's
+   * handler.
+   */
   public static ScheduledThreadPoolExecutor scheduler(String name) {
     return new ScheduledThreadPoolExecutor(1, platform().name(name).factory()) {
       @Override

@@ -5,13 +5,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A named daemon thread that does one thing every so often, or at once when woken. An exception is
- * logged and the task runs again; an error halts the node.
+ * A named daemon thread that runs a task periodically, or immediately when woken. If the task
+ * throws an exception, the exception is logged and the task keeps running on schedule. An {@link
+ * Error} halts the node.
  */
 public final class PeriodicTask implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
 
-  /** Exceptions are logged. */
+  /** The work to run periodically. Any exception that it throws is logged. */
   public interface Task {
     void run() throws Exception;
   }
@@ -58,7 +59,7 @@ public final class PeriodicTask implements AutoCloseable {
     }
   }
 
-  /** Waits until a turn that is running has ended. */
+  /** Stops the thread, and waits up to 10 seconds for a running task to finish. */
   @Override
   public void close() {
     closed = true;

@@ -5,14 +5,20 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What was opened, to be closed in reverse. One failure does not keep the rest open. */
+/**
+ * A collection of resources that are closed in reverse order of addition. If one fails to close,
+ * the rest are still closed. Thread-safe.
+ */
 public final class Resources implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Resources.class);
 
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private boolean closed;
 
-  /** What comes after {@link #close} is closed at once. */
+  /**
+   * Adds a resource and returns it. A resource that is added after {@link #close} is closed
+   * immediately.
+   */
   public synchronized <T extends AutoCloseable> T add(T resource) {
     opened.push(resource);
     if (closed) {

@@ -9,30 +9,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at everything that must be looked at every few milliseconds, on one thread: for an idle
- * node waking up costs more than looking. What is looked at must not block: it would hold the
- * others up.
+ * Runs all tasks that must be polled every few milliseconds on one shared thread, because on an
+ * idle node waking a thread costs more than the polling itself. Tasks must not block, or they would
+ * delay the others.
  */
 public final class Ticker implements AutoCloseable {
   public static final Duration TICK = Duration.ofMillis(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(Ticker.class);
 
-  private final List<Look> looks = new CopyOnWriteArrayList<>();
+  private final List<Registration> registrations = new CopyOnWriteArrayList<>();
   private final PeriodicTask thread = new PeriodicTask("quorate-ticker", TICK, this::tick);
 
-  /** Something that is looked at until it is closed, which waits for a look that is under way. */
-  public final class Look implements AutoCloseable {
+  /**
+   * A task that runs on every tick until it is closed. Closing waits for a run that is in progress.
+   */
+  public final class Registration implements AutoCloseable {
     private final PeriodicTask.Task task;
 
     @GuardedBy("this")
     private boolean closed;
 
-    private Look(PeriodicTask.Task task) {
+    private Registration(PeriodicTask.Task task) {
       this.task = task;
     }
 
-    private synchronized void look() {
+    private synchronized void runOnce() {
       if (closed) {
         return;
       }
@@ -42,29 +44,29 @@ public final class Ticker implements AutoCloseable {
         Thread.currentThread().interrupt();
       } catch (Exception e) {
         FatalErrorHandler.current().check(e);
-        LOG.warn("a regular look failed: {}", e.toString(), e);
+        LOG.warn("a periodic task failed: {}", e.toString(), e);
       }
     }
 
     @Override
     public void close() {
-      looks.remove(this);
+      registrations.remove(this);
       synchronized (this) {
         closed = true;
       }
     }
   }
 
-  /** Every {@link #TICK} from now on; what it throws is logged. */
+  /** Runs the task once every {@link #TICK} from now on. Exceptions from the task are logged. */
   @CanIgnoreReturnValue
-  public Look each(PeriodicTask.Task task) {
-    Look look = new Look(task);
-    looks.add(look);
-    return look;
+  public Registration register(PeriodicTask.Task task) {
+    Registration registration = new Registration(task);
+    registrations.add(registration);
+    return registration;
   }
 
   private void tick() {
-    looks.forEach(Look::look);
+    registrations.forEach(Registration::runOnce);
   }
 
   @Override

@@ -9,30 +9,38 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/** Waits of a virtual thread, each bounded by a deadline. */
+/** Blocking waits that are bounded by a deadline, for use on virtual threads. */
 public final class Waits {
   private static final long POLL_MS = 20;
 
   private Waits() {}
 
-  /** The future's result. {@code late} is the outcome to report when the deadline passes first. */
+  /**
+   * Waits for the future and returns its result.
+   *
+   * @param timeoutOutcome the outcome to report if the deadline passes first
+   * @param operation the name of the operation, for error messages
+   */
   public static <T> T result(
-      CompletableFuture<T> future, Deadline deadline, Outcome late, String what) {
+      CompletableFuture<T> future, Deadline deadline, Outcome timeoutOutcome, String operation) {
     try {
       return future.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      throw RequestException.timeout(late, what + " did not finish in time");
+      throw RequestException.timeout(timeoutOutcome, operation + " did not finish in time");
     } catch (InterruptedException e) {
-      throw interrupted(what);
+      throw interrupted(operation);
     } catch (ExecutionException e) {
       FatalErrorHandler.current().check(e);
       throw e.getCause() instanceof RequestException failure
           ? failure
-          : RequestException.unavailable(what + " failed: " + e.getCause());
+          : RequestException.unavailable(operation + " failed: " + e.getCause());
     }
   }
 
-  /** Whether the condition came true before the deadline. */
+  /**
+   * Polls the condition until it is true or the deadline passes, and returns whether it became
+   * true.
+   */
   public static boolean until(BooleanSupplier condition, Deadline deadline) {
     while (!condition.getAsBoolean()) {
       if (deadline.isPast()) {
@@ -47,8 +55,8 @@ public final class Waits {
     return true;
   }
 
-  private static RequestException interrupted(String what) {
+  private static RequestException interrupted(String operation) {
     Thread.currentThread().interrupt();
-    return RequestException.unavailable(what + " was interrupted: the node is stopping");
+    return RequestException.unavailable(operation + " was interrupted: the node is stopping");
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Threads and waiting: duties that run at intervals, blocking calls that are bounded, and what is
- * closed in reverse order at the end.
+ * Concurrency utilities: periodic tasks, deadline-bounded waits, fatal error handling, and closing
+ * resources in reverse order on shutdown.
  */
 @NullMarked
 package io.quorate.server.concurrent;

@@ -1,18 +1,18 @@
 package io.quorate.server.config;
 
-/** Where something listens. */
+/** A network address, consisting of a host and a port. */
 record Address(String host, int port) {
-  /** From {@code host:port}; an IPv6 address stands in brackets. */
+  /** Parses {@code host:port}. An IPv6 address must be enclosed in brackets. */
   static Address parse(String text) {
     int colon = text.lastIndexOf(':');
     if (colon < 1) {
-      throw new IllegalArgumentException("not host:port");
+      throw new IllegalArgumentException("expected host:port");
     }
     String host = text.substring(0, colon).strip();
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);
     } else if (host.indexOf(':') >= 0) {
-      throw new IllegalArgumentException("an IPv6 address without brackets");
+      throw new IllegalArgumentException("an IPv6 address must be enclosed in brackets");
     }
     return new Address(
         SettingTypes.HOST.parse().apply(host),

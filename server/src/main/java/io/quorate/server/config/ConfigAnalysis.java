@@ -5,9 +5,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 
 /**
- * What the settings amount to when something fails.
+ * Derives the failure behavior and memory use that a configuration implies, for {@code quorate
+ * config explain}.
  *
- * @param writeBytesPerSecond how fast the log is assumed to grow; at least 1
+ * @param writeBytesPerSecond the assumed growth rate of the Raft log; at least 1
  */
 record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
   ConfigAnalysis {
@@ -17,16 +18,19 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     }
   }
 
-  /** A leader that dies just before its next heartbeat is due is missed soonest. */
-  Duration detectedAfterMin() {
+  /**
+   * Returns the shortest time to detect a leader failure, which applies if the leader fails just
+   * before its next heartbeat.
+   */
+  Duration minDetectionTime() {
     return config.raft().electionTimeoutMin().minus(config.raft().heartbeatInterval());
   }
 
   /**
-   * Ratis sleeps a random time-out; when the leader was heard during it, it sleeps a full one
-   * again.
+   * Returns the longest time to detect a leader failure. A Ratis follower sleeps for a random
+   * election timeout, and sleeps for another full one if the leader contacted it meanwhile.
    */
-  Duration detectedAfterMax() {
+  Duration maxDetectionTime() {
     return config.raft().electionTimeoutMax().multipliedBy(2);
   }
 
@@ -38,14 +42,17 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     return Math.max(0, (voters() - 1) / 2);
   }
 
-  /** How long a node may be away and still catch up from the log. */
-  Duration outageCovered() {
-    Duration bySize = Duration.ofSeconds(config.raft().logKeepBytes() / writeBytesPerSecond);
-    Duration byTime = config.raft().logKeepTime();
+  /** Returns how long a node can be offline and still catch up from the log. */
+  Duration maxOutageCoveredByLog() {
+    Duration bySize = Duration.ofSeconds(config.raft().logRetentionBytes() / writeBytesPerSecond);
+    Duration byTime = config.raft().logRetentionTime();
     return bySize.compareTo(byTime) < 0 ? bySize : byTime;
   }
 
-  /** Of what these settings bound; the JVM's own heap and threads come on top. */
+  /**
+   * Returns the memory that these settings bound. It excludes the rest of the JVM's heap and its
+   * threads.
+   */
   long memoryBytes() {
     return config.state().memtable()
         + config.state().blockCache()
@@ -58,87 +65,88 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
   String text() {
     return """
     %s
-    Disk       A leader whose disk takes no writes for %s gives leadership up, and comes back when it does.
+    Disk       A leader steps down if its disk accepts no writes for %s, and the node resumes when the disk recovers.
     Failures   %s
-    Outage     The log keeps %s, at most %s old: at %s of writes per second a node may be away for %s and catch up from
-               the log. Longer: it fetches a checkpoint.
-    Memory     Up to %s by these settings (memtables, block and record cache, log cache, write queue, transfers),
-               beside the heap that the rest of the JVM needs.
+    Outage     The log retains %s for up to %s: at %s of writes per second, a node can be offline for %s and still
+               catch up from the log. After a longer outage, it downloads a checkpoint.
+    Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers),
+               in addition to the heap that the rest of the JVM needs.
     """
         .formatted(
             config.replication().hasPrimary() ? replicas() : detection(),
             Units.print(config.disk().stallTimeout()),
             config.replication().hasPrimary() ? failuresWithPrimary() : failures(),
-            Units.print(config.raft().logKeepBytes()),
-            Units.print(config.raft().logKeepTime()),
+            Units.print(config.raft().logRetentionBytes()),
+            Units.print(config.raft().logRetentionTime()),
             Units.print(writeBytesPerSecond),
-            rounded(outageCovered()),
+            rounded(maxOutageCoveredByLog()),
             Units.print(memoryBytes()));
   }
 
   private String detection() {
     return """
-    Detection  A leader that dies is missed after %s to %s; then one election follows. A leader cut off from the majority
+    Detection  A leader failure is detected after %s to %s, followed by one election. A leader cut off from the majority
                steps down after %s. %s\
     """
         .formatted(
-            Units.print(detectedAfterMin()),
-            Units.print(detectedAfterMax()),
+            Units.print(minDetectionTime()),
+            Units.print(maxDetectionTime()),
             Units.print(config.raft().electionTimeoutMax()),
             config.election().fastFailover()
-                ? "One whose process dies is missed as soon as its sockets close."
+                ? "A crashed leader process is detected as soon as its sockets close."
                 : "election.fast_failover is off.");
   }
 
   private String replicas() {
     NodeConfig.Replication replication = config.replication();
     return """
-    Replicas   One that is more than %s behind is called lagging, and gets no reads while it is more than %s behind. One
-               that is silent for %s is called disconnected.\
+    Replicas   A replica is reported as lagging when it is more than %s behind, and receives no reads when more than %s
+               behind. It is reported as disconnected after %s without a response.\
     """
         .formatted(
-            Units.print(replication.laggingAfter()),
+            Units.print(replication.lagThreshold()),
             Units.print(replication.maxLag()),
             Units.print(replication.replicaTimeout()));
   }
 
   private String failuresWithPrimary() {
-    int awaited = config.replication().members() - 1;
+    int requiredReplicas = config.replication().writeQuorumSize() - 1;
     String writes =
-        awaited == 0
+        requiredReplicas == 0
             ? """
-            Mode async: a write waits for no replica. What none has yet is lost with the primary's disk. Writes go on with
-                       all replicas away.\
+            Mode async: writes do not wait for replicas. Unreplicated writes are lost if the primary's disk fails.
+                       Writes continue while all replicas are offline.\
             """
             : """
-            Mode %s: a write is on the disks of the primary and %d replica%s before it is answered. With fewer in reach
-                       writes are refused%s.\
+            Mode %s: a write is acknowledged once the primary and %d replica%s have it on disk. With fewer replicas
+                       reachable, writes are rejected%s.\
             """
                 .formatted(
-                    config.replication().mode().word(),
-                    awaited,
-                    awaited == 1 ? "" : "s",
+                    config.replication().mode().configName(),
+                    requiredReplicas,
+                    requiredReplicas == 1 ? "" : "s",
                     config.replication().mode() == ReplicationMode.SEMI_SYNC
-                        ? "; until the first replica has caught up, the primary takes them alone"
-                        : ", from the first start on");
+                        ? "; until the first replica has caught up, the primary accepts them alone"
+                        : ", even right after the first start");
     return """
     %s
-               When the primary is gone nobody can write until it is back: no replica takes over by itself. Replicas
-               still answer reads of consistency eventual.\
+               If the primary fails, writes are unavailable until it returns: no replica is promoted automatically. Replicas
+               still serve reads with eventual consistency.\
     """
         .formatted(writes);
   }
 
   private String failures() {
-    if (config.node().intended() == IntendedRole.WITNESS) {
-      return "This node votes and keeps no data: with it, one of two nodes with data may fail.";
+    if (config.node().role() == IntendedRole.WITNESS) {
+      return "This node is a witness: it votes but stores no data, so that one of two data nodes"
+                 + " may fail.";
     }
     ReplicationRole role = config.replication().role();
     if (role != ReplicationRole.NONE) {
       return """
       %s
                  With automatic failover, the primary and its replicas elect a new primary by majority:
-                 of three nodes, one may fail.\
+                 one of three nodes may fail.\
       """
           .formatted(
               role == ReplicationRole.PRIMARY
@@ -147,21 +155,25 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     }
     int voters = voters();
     if (voters == 0) {
-      return "No members are named: the node waits until it is added to a cluster, which then"
-          + " decides.";
+      return "No members are configured: the node waits until it is added to a cluster, whose size"
+                 + " determines the fault tolerance.";
     }
-    String odd =
-        voters % 2 == 0 ? " An even number tolerates no more than " + (voters - 1) + " would." : "";
+    String evenCountNote =
+        voters % 2 == 0
+            ? " An even number of voters tolerates no more failures than "
+                + (voters - 1)
+                + " would."
+            : "";
     return "%d initial voter%s, a majority is %d: %s may fail.%s"
         .formatted(
             voters,
             voters == 1 ? "" : "s",
             voters / 2 + 1,
             failuresTolerated() == 0 ? "none" : failuresTolerated(),
-            odd);
+            evenCountNote);
   }
 
-  /** Two digits are plenty for an estimate. */
+  /** Formats an estimated duration in whole seconds, minutes or hours. */
   private static String rounded(Duration duration) {
     long minutes = duration.toMinutes();
     if (minutes < 2) {
@@ -173,16 +185,16 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
   ObjectNode json() {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     if (config.replication().hasPrimary()) {
-      json.put("replicas_awaited", config.replication().members() - 1);
+      json.put("replicas_awaited", config.replication().writeQuorumSize() - 1);
     }
-    return json.put("detected_min_ms", detectedAfterMin().toMillis())
-        .put("detected_max_ms", detectedAfterMax().toMillis())
+    return json.put("detected_min_ms", minDetectionTime().toMillis())
+        .put("detected_max_ms", maxDetectionTime().toMillis())
         .put("step_down_ms", config.raft().electionTimeoutMax().toMillis())
         .put("stall_timeout_ms", config.disk().stallTimeout().toMillis())
         .put("voters", voters())
         .put("failures_tolerated", failuresTolerated())
         .put("write_bytes_per_second", writeBytesPerSecond)
-        .put("outage_covered_seconds", outageCovered().toSeconds())
+        .put("outage_covered_seconds", maxOutageCoveredByLog().toSeconds())
         .put("memory_bytes", memoryBytes());
   }
 }

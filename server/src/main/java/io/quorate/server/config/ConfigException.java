@@ -3,8 +3,8 @@ package io.quorate.server.config;
 import java.util.List;
 
 /**
- * The settings cannot be used. Its message has one line per problem; each says key, expected, found
- * and where it came from.
+ * Thrown if the configuration is invalid. The message has one line per problem, with the key, the
+ * expected and actual values, and the source of the value.
  */
 public final class ConfigException extends RuntimeException {
   private static final long serialVersionUID = 1;

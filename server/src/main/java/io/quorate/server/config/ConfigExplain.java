@@ -8,29 +8,35 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effective settings, where each came from, and what they mean together: {@code quorate config
- * explain}.
+ * Implements {@code quorate config explain}, which shows the effective settings, the source of each
+ * value and their combined effect.
  */
 public final class ConfigExplain {
   /**
-   * Assumed for the outage that the log covers, when the caller gives no rate: one MiB of writes
-   * per second.
+   * The default write rate, 1 MiB per second, for estimating how long an outage the retained log
+   * covers.
    */
   public static final long ASSUMED_WRITE_BYTES_PER_SECOND = 1 << 20;
 
   private ConfigExplain() {}
 
-  /** With this process's environment and the assumed write rate. Throws ConfigException. */
+  /**
+   * Returns the text report for this process's environment and the default write rate. Throws
+   * {@link ConfigException} if the configuration is invalid.
+   */
   public static String explain(@Nullable Path file, Map<String, String> overrides) {
     return explain(file, System.getenv(), overrides, ASSUMED_WRITE_BYTES_PER_SECOND);
   }
 
-  /** With this process's environment and the assumed write rate. Throws ConfigException. */
+  /**
+   * Returns the JSON report for this process's environment and the default write rate. Throws
+   * {@link ConfigException} if the configuration is invalid.
+   */
   public static String explainJson(@Nullable Path file, Map<String, String> overrides) {
     return explainJson(file, System.getenv(), overrides, ASSUMED_WRITE_BYTES_PER_SECOND);
   }
 
-  /** A table and what it means, for people. */
+  /** Returns a human-readable table of all settings, followed by an analysis of their effect. */
   public static String explain(
       @Nullable Path file,
       Map<String, String> environment,
@@ -50,14 +56,14 @@ public final class ConfigExplain {
     for (Setting<?> key : SettingCatalog.ALL) {
       row(text, keyWidth, valueWidth, key.name(), settings.print(key), settings.source(key).text());
     }
-    settings.ineffective().forEach(each -> text.append('\n').append(each));
-    return text.append(settings.ineffective().isEmpty() ? "\n" : "\n\n")
+    settings.warnings().forEach(warning -> text.append('\n').append(warning));
+    return text.append(settings.warnings().isEmpty() ? "\n" : "\n\n")
         .append(new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).text())
         .toString();
   }
 
   /**
-   * One document: {@code
+   * Returns the report as a JSON document of the form {@code
    * {"settings":[{"key","value","source","environment","meaning"}],"obsolete":[…],"meaning":{…}}}.
    */
   public static String explainJson(
@@ -75,9 +81,9 @@ public final class ConfigExplain {
           .put("value", settings.print(key))
           .put("source", settings.source(key).text())
           .put("environment", key.environmentName())
-          .put("meaning", key.meaning());
+          .put("meaning", key.description());
     }
-    settings.ineffective().forEach(document.putArray("obsolete")::add);
+    settings.warnings().forEach(document.putArray("obsolete")::add);
     document.set(
         "meaning",
         new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).json());

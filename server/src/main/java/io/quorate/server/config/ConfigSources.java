@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node's settings come from, besides its data folder. Every two are equal: where settings
- * come from is no part of what they say.
+ * The sources of a node's settings other than its data directory: the file, the environment and the
+ * flags. All instances are equal, so that sources do not affect the equality of configurations.
  */
 public final class ConfigSources {
   private final @Nullable Path file;
@@ -15,9 +15,12 @@ public final class ConfigSources {
   private final Map<String, String> overrides;
 
   /**
-   * @param file YAML, or null for none
-   * @param environment all variables; those that begin with QUORATE_ must be known
-   * @param overrides by name, from --set
+   * Creates the sources from copies of the given maps.
+   *
+   * @param file the YAML configuration file, or null if there is none
+   * @param environment all environment variables; unknown ones that start with {@code QUORATE_} are
+   *     errors
+   * @param overrides the values of {@code --set} flags, by key
    */
   ConfigSources(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {

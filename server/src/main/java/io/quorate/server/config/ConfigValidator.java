@@ -11,8 +11,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * What must hold between settings, each rule with its reason. A rule whose settings are not all
- * known is skipped: that is a problem already.
+ * Checks the constraints between settings. A constraint is skipped if one of its settings could not
+ * be resolved, because that error is already reported.
  */
 final class ConfigValidator {
   private final ResolvedSettings settings;
@@ -23,46 +23,48 @@ final class ConfigValidator {
     this.problems = problems;
   }
 
-  /** */
+  /** Adds a message to {@code problems} for each violated constraint. */
   static void check(ResolvedSettings settings, List<String> problems) {
-    ConfigValidator relations = new ConfigValidator(settings, problems);
-    relations.addresses();
-    relations.members();
-    relations.role();
-    relations.replicas();
-    relations.raft();
-    relations.sizes();
+    ConfigValidator validator = new ConfigValidator(settings, problems);
+    validator.checkAddresses();
+    validator.checkMembers();
+    validator.checkRole();
+    validator.checkReplicas();
+    validator.checkRaft();
+    validator.checkSizes();
   }
 
-  private void addresses() {
-    if (known(LISTEN_HOST, INSECURE) && !get(INSECURE) && !Hosts.isLoopback(get(LISTEN_HOST))) {
-      problem(
+  private void checkAddresses() {
+    if (areResolved(LISTEN_HOST, INSECURE)
+        && !get(INSECURE)
+        && !Hosts.isLoopback(get(LISTEN_HOST))) {
+      addProblem(
           LISTEN_HOST,
           "other machines can reach this address, and TLS is not available in this version: listen"
-              + " on 127.0.0.1, or accept plain text with insecure: true (QUORATE_INSECURE=true)");
+              + " on 127.0.0.1, or allow plaintext with insecure: true (QUORATE_INSECURE=true)");
     }
-    if (known(ADVERTISE_HOST) && Hosts.isWildcard(get(ADVERTISE_HOST))) {
-      problem(
+    if (areResolved(ADVERTISE_HOST) && Hosts.isWildcard(get(ADVERTISE_HOST))) {
+      addProblem(
           ADVERTISE_HOST,
-          "nobody can call a wildcard address: set advertise_host to a name or address that the"
-              + " other nodes can reach");
+          "a wildcard address cannot be connected to: set advertise_host to a name or address that"
+              + " the other nodes can reach");
     }
     Map<Integer, Setting<?>> ports = new HashMap<>();
     for (Setting<Integer> key : PORTS) {
-      Setting<?> other = known(key) ? ports.putIfAbsent(get(key), key) : null;
+      Setting<?> other = areResolved(key) ? ports.putIfAbsent(get(key), key) : null;
       if (other != null) {
-        problem(key, other.name() + " is the same port (" + settings.source(other) + ")");
+        addProblem(key, other.name() + " uses the same port (" + settings.source(other) + ")");
       }
     }
   }
 
-  private void members() {
-    if (!known(MEMBERS)) {
+  private void checkMembers() {
+    if (!areResolved(MEMBERS)) {
       return;
     }
-    unique("name", InitialMember::name);
-    unique("address", InitialMember::address);
-    if (!known(NODE_NAME, ADVERTISE_HOST, LISTEN_GRPC_PORT, NODE_INTENDED)) {
+    checkUnique("name", InitialMember::name);
+    checkUnique("address", InitialMember::address);
+    if (!areResolved(NODE_NAME, ADVERTISE_HOST, LISTEN_GRPC_PORT, NODE_ROLE)) {
       return;
     }
     InitialMember self =
@@ -75,145 +77,146 @@ final class ConfigValidator {
     }
     String address = Hosts.address(get(ADVERTISE_HOST), get(LISTEN_GRPC_PORT));
     if (!self.address().equals(address)) {
-      problem(
+      addProblem(
           MEMBERS,
-          "names this node at "
+          "lists this node at "
               + self.address()
-              + ", but it advertises "
+              + ", but the node advertises "
               + address
               + " (advertise_host, listen.grpc_port)");
     }
-    if (get(NODE_INTENDED) != IntendedRole.VOTER) {
-      problem(NODE_INTENDED, "members names this node, and members are the initial voters");
+    if (get(NODE_ROLE) != IntendedRole.VOTER) {
+      addProblem(
+          NODE_ROLE, "must be voter, because this node is listed in members, the initial voters");
     }
   }
 
-  private void role() {
-    if (!known(
-        REPLICATION_ROLE,
-        PRIMARY_ADDRESS,
-        REPLICATION_MODE,
-        MEMBERS,
-        NODE_INTENDED,
-        AUTO_FAILOVER)) {
+  private void checkRole() {
+    if (!areResolved(
+        REPLICATION_ROLE, PRIMARY_ADDRESS, REPLICATION_MODE, MEMBERS, NODE_ROLE, AUTO_FAILOVER)) {
       return;
     }
-    boolean knowsPrimary = get(PRIMARY_ADDRESS).isPresent();
+    boolean hasPrimaryAddress = get(PRIMARY_ADDRESS).isPresent();
     switch (get(REPLICATION_ROLE)) {
       case NONE -> {
-        if (knowsPrimary) {
-          problem(
+        if (hasPrimaryAddress) {
+          addProblem(
               PRIMARY_ADDRESS,
-              "only a replica or a witness has one: set replication.role to replica or witness");
+              "applies only to a replica or a witness: set replication.role to replica or witness");
         }
         return;
       }
       case PRIMARY -> {
-        if (knowsPrimary) {
-          problem(
+        if (hasPrimaryAddress) {
+          addProblem(
               PRIMARY_ADDRESS,
-              "this node is to be the primary, and there is only one: remove the address, or set"
+              "must not be set on the primary: remove the address, or set"
                   + " replication.role to replica");
         }
         if (get(MEMBERS).size() > 1) {
-          problem(
+          addProblem(
               MEMBERS,
-              "there is only one primary, and replicas join it without being named: remove members;"
-                  + " or, for voters that elect a leader, replication.role");
+              "there is only one primary, and replicas join it without being listed: remove"
+                  + " members, or remove replication.role to use voters that elect a leader");
         }
       }
       case REPLICA, WITNESS -> {
         String role = print(REPLICATION_ROLE);
-        if (!knowsPrimary) {
-          problem(
+        if (!hasPrimaryAddress) {
+          addProblem(
               PRIMARY_ADDRESS, "a %s needs the address of its primary, host:port".formatted(role));
         }
         if (!get(MEMBERS).isEmpty()) {
-          problem(
+          addProblem(
               MEMBERS,
-              "a %s learns them from replication.primary_address: remove them".formatted(role));
+              "a %s discovers the members through replication.primary_address: remove members"
+                  .formatted(role));
         }
         if ((get(REPLICATION_ROLE) == ReplicationRole.WITNESS)
-            != (get(NODE_INTENDED) == IntendedRole.WITNESS)) {
-          problem(
-              NODE_INTENDED,
-              "it must say the same as replication.role %s: remove it".formatted(role));
+            != (get(NODE_ROLE) == IntendedRole.WITNESS)) {
+          addProblem(
+              NODE_ROLE, "conflicts with replication.role %s: remove this setting".formatted(role));
         }
-        if (get(NODE_INTENDED) == IntendedRole.VOTER && !get(AUTO_FAILOVER)) {
-          problem(
-              NODE_INTENDED,
-              "a replica is a learner: remove it, or set replication.auto_failover to true");
+        if (get(NODE_ROLE) == IntendedRole.VOTER && !get(AUTO_FAILOVER)) {
+          addProblem(
+              NODE_ROLE,
+              "a replica does not vote: remove this setting, or set replication.auto_failover to"
+                  + " true");
         }
       }
     }
     if (get(REPLICATION_MODE) == ReplicationMode.CONSENSUS) {
-      problem(
+      addProblem(
           REPLICATION_MODE,
-          "a primary and its replicas have mode async, semi-sync or sync; for consensus remove"
-              + " replication.role and name the voters in members");
+          "must be async, semi-sync or sync for a primary and its replicas; for consensus remove"
+              + " replication.role and list the voters in members");
     }
   }
 
-  private void replicas() {
-    if (known(REPLICATION_MODE, SYNC_QUORUM)
+  private void checkReplicas() {
+    if (areResolved(REPLICATION_MODE, SYNC_QUORUM)
         && get(REPLICATION_MODE) != ReplicationMode.SYNC
         && get(SYNC_QUORUM) > 1) {
-      problem(
+      addProblem(
           SYNC_QUORUM,
-          "it counts in mode sync only, and replication.mode is "
+          "applies only in sync mode, but replication.mode is "
               + print(REPLICATION_MODE)
-              + ": set that to sync, or remove the quorum");
+              + ": set the mode to sync, or remove this setting");
     }
-    if (known(REPLICA_HEARTBEAT, REPLICA_TIMEOUT)
+    if (areResolved(REPLICA_HEARTBEAT, REPLICA_TIMEOUT)
         && get(REPLICA_HEARTBEAT).multipliedBy(2).compareTo(get(REPLICA_TIMEOUT)) > 0) {
-      problem(
+      addProblem(
           REPLICA_HEARTBEAT,
           "must be at most half of replication.replica_timeout "
               + print(REPLICA_TIMEOUT)
-              + ": one late sign of life must not make a replica look disconnected");
+              + ", so that one late heartbeat does not mark a replica as disconnected");
     }
   }
 
-  private void unique(String what, Function<InitialMember, String> part) {
+  private void checkUnique(String attribute, Function<InitialMember, String> part) {
     Set<String> seen = new HashSet<>();
     for (InitialMember member : get(MEMBERS)) {
       if (!seen.add(part.apply(member))) {
-        problem(MEMBERS, "the " + what + " " + part.apply(member) + " is there twice");
+        addProblem(MEMBERS, "the " + attribute + " " + part.apply(member) + " is listed twice");
       }
     }
   }
 
-  private void raft() {
-    if (known(ELECTION_TIMEOUT_MIN, ELECTION_TIMEOUT_MAX)
+  private void checkRaft() {
+    if (areResolved(ELECTION_TIMEOUT_MIN, ELECTION_TIMEOUT_MAX)
         && get(ELECTION_TIMEOUT_MAX).compareTo(get(ELECTION_TIMEOUT_MIN)) <= 0) {
-      problem(
+      addProblem(
           ELECTION_TIMEOUT_MAX,
           "must be above raft.election_timeout_min "
               + print(ELECTION_TIMEOUT_MIN)
-              + ": nodes that wait equally long split the vote again and again");
+              + ", because identical timeouts cause repeated split votes");
     }
-    if (known(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT_MIN)
+    if (areResolved(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT_MIN)
         && get(HEARTBEAT_INTERVAL).multipliedBy(2).compareTo(get(ELECTION_TIMEOUT_MIN)) >= 0) {
-      problem(
+      addProblem(
           HEARTBEAT_INTERVAL,
           "must be below half of raft.election_timeout_min "
               + print(ELECTION_TIMEOUT_MIN)
-              + ": one late heartbeat must not cost an election");
+              + ", so that one late heartbeat does not trigger an election");
     }
   }
 
-  private void sizes() {
-    atMost(
+  private void checkSizes() {
+    checkAtMost(
         LOG_SEGMENT_SIZE,
-        LOG_KEEP_BYTES,
+        LOG_RETENTION_BYTES,
         2,
-        "the log is purged by whole files, so it keeps at least two");
-    atMost(FLUSH_BYTES, LOG_KEEP_BYTES, 1, "the log must hold what is not durable yet");
+        "the log is purged one segment at a time and retains at least two segments");
+    checkAtMost(
+        FLUSH_BYTES,
+        LOG_RETENTION_BYTES,
+        1,
+        "the log must retain all entries that have not been flushed");
   }
 
-  private void atMost(Setting<Long> small, Setting<Long> large, int times, String reason) {
-    if (known(small, large) && get(small) * times > get(large)) {
-      problem(
+  private void checkAtMost(Setting<Long> small, Setting<Long> large, int times, String reason) {
+    if (areResolved(small, large) && get(small) * times > get(large)) {
+      addProblem(
           small,
           "must be at most "
               + (times == 2 ? "half of " : "")
@@ -225,7 +228,7 @@ final class ConfigValidator {
     }
   }
 
-  private boolean known(Setting<?>... keys) {
+  private boolean areResolved(Setting<?>... keys) {
     return Stream.of(keys).allMatch(settings::has);
   }
 
@@ -237,7 +240,7 @@ final class ConfigValidator {
     return settings.print(key);
   }
 
-  private void problem(Setting<?> key, String expectation) {
+  private void addProblem(Setting<?> key, String expectation) {
     problems.add(
         "%s: %s; found %s (%s)"
             .formatted(key.name(), expectation, print(key), settings.source(key)));

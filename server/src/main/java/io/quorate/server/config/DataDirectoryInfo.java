@@ -10,11 +10,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a node's data folder says of its configuration. The folder may be missing. */
+/**
+ * Reads and writes the configuration stored in a node's data directory, which may not exist yet.
+ */
 record DataDirectoryInfo(Path path) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** The name that the node has kept since its first start here. */
+  /** Returns the node name recorded at the first start, or empty if it is missing or unreadable. */
   Optional<String> nodeName() {
     Path file = path.resolve("node.json");
     if (!Files.exists(file)) {
@@ -24,30 +26,30 @@ record DataDirectoryInfo(Path path) {
       return Optional.of(JSON.readTree(file.toFile()).path("name").asText())
           .filter(name -> !name.isEmpty());
     } catch (IOException e) {
-      return Optional.empty(); // the start reads it again, and says what is wrong
+      return Optional.empty(); // reported later, during startup
     }
   }
 
-  /** What {@link #configure} has kept. */
-  List<RawValue> configured(List<String> problems) {
-    return Files.exists(configuration())
-        ? List.copyOf(YamlFile.read(configuration(), problems).values())
+  /** Returns the settings that {@link #saveSettings} has saved. */
+  List<RawValue> savedSettings(List<String> problems) {
+    return Files.exists(settingsFile())
+        ? List.copyOf(YamlFile.read(settingsFile(), problems).values())
         : List.of();
   }
 
-  /** Keeps these settings instead of those before; durable on return. */
-  void configure(Map<String, RawValue> settings) throws IOException {
+  /** Durably saves these settings, replacing any that were saved before. */
+  void saveSettings(Map<String, RawValue> settings) throws IOException {
     StringBuilder yaml =
-        new StringBuilder("# Kept for the next start by POST /replication/configure\n");
+        new StringBuilder("# Saved for the next start by POST /replication/configure\n");
     for (Map.Entry<String, RawValue> setting : settings.entrySet()) {
       // A JSON string is a YAML string.
       String value = JSON.writeValueAsString(setting.getValue().text());
       yaml.append(setting.getKey()).append(": ").append(value).append('\n');
     }
-    DurableFiles.replace(configuration(), yaml.toString().getBytes(StandardCharsets.UTF_8));
+    DurableFiles.replace(settingsFile(), yaml.toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  private Path configuration() {
+  private Path settingsFile() {
     return path.resolve("configured.yaml");
   }
 }

@@ -3,7 +3,7 @@ package io.quorate.server.config;
 import java.util.List;
 import java.util.function.Function;
 
-/** What a key is when nobody sets it. */
+/** Determines the value of a setting that is not set explicitly. */
 sealed interface DefaultValue<T> {
 
   record Required<T>() implements DefaultValue<T> {}
@@ -20,25 +20,27 @@ sealed interface DefaultValue<T> {
     }
   }
 
-  /** One thing for a node whose replication.role is given, another for any other. */
-  record ByRole<T>(DefaultValue<T> without, DefaultValue<T> with) implements DefaultValue<T> {
+  /** A default that depends on whether {@code replication.role} is set. */
+  record ByRole<T>(DefaultValue<T> withoutRole, DefaultValue<T> withRole)
+      implements DefaultValue<T> {
     DefaultValue<T> of(ReplicationRole role) {
-      return role == ReplicationRole.NONE ? without : with;
+      return role == ReplicationRole.NONE ? withoutRole : withRole;
     }
   }
 
   /**
-   * Computed from other keys, which stand earlier in {@link SettingCatalog#ALL}; {@code how} names
-   * them to people, such as "listen.base_port + 1".
+   * A default computed from other settings, which must come earlier in {@link SettingCatalog#ALL}.
+   * {@code description} describes the derivation to users, for example "listen.base_port + 1".
    */
-  record Derived<T>(List<Setting<?>> from, String how, Function<ResolvedSettings, T> compute)
+  record Derived<T>(
+      List<Setting<?>> dependencies, String description, Function<ResolvedSettings, T> compute)
       implements DefaultValue<T> {
     public Derived {
-      from = List.copyOf(from);
+      dependencies = List.copyOf(dependencies);
     }
 
-    /** As the one key is. */
-    static <T> Derived<T> as(Setting<T> key) {
+    /** Returns a default that equals the value of another setting. */
+    static <T> Derived<T> sameAs(Setting<T> key) {
       return new Derived<>(List.of(key), key.name(), settings -> settings.get(key));
     }
   }

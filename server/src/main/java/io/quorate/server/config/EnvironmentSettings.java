@@ -8,17 +8,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** The settings among the environment variables. */
+/** Extracts settings from environment variables. */
 final class EnvironmentSettings {
   /**
-   * Variables of ours that are no settings of a node: the command line's, the launcher's and the
-   * test suite's.
+   * The {@code QUORATE_} variables that configure the CLI, the launcher or the tests rather than a
+   * node.
    */
   static final Set<String> NOT_SETTINGS = Set.of("QUORATE_ENDPOINTS", "QUORATE_JVM_OPTS");
 
   /**
-   * What Kubernetes and container links add for a service that is called quorate…; nobody typed
-   * those.
+   * Matches the variables that Kubernetes and container links inject for a service whose name
+   * starts with "quorate". These are ignored.
    */
   private static final Pattern SERVICE_LINK =
       Pattern.compile(
@@ -26,7 +26,10 @@ final class EnvironmentSettings {
 
   private EnvironmentSettings() {}
 
-  /** Those that set something. A QUORATE_ variable that is none of ours is a problem. */
+  /**
+   * Returns the settings in the environment. Adds a problem for each unknown {@code QUORATE_}
+   * variable.
+   */
   static List<RawValue> read(Map<String, String> environment, List<String> problems) {
     Map<String, String> names = new HashMap<>();
     GuideAliases.names().forEach(name -> names.put(Setting.environmentName(name), name));

@@ -9,30 +9,31 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The names that the replication guides of Nexus, Synap and Vectorizer have for our settings.
- * Nothing else knows them. Each can stand where a key can: in the file, after {@code --set} and, in
- * capitals behind {@code QUORATE_}, as a variable.
+ * Translates the setting names used in the replication guides of Nexus, Synap and Vectorizer to
+ * Quorate's keys. No other class knows these aliases. An alias is accepted wherever a key is: in
+ * the file, after {@code --set}, and in uppercase with the {@code QUORATE_} prefix as an
+ * environment variable.
  */
 final class GuideAliases {
   /**
-   * Another name for something that can be set.
+   * An alternative name for one or more settings.
    *
-   * @param translate the text as written → texts by our keys. Throws IllegalArgumentException that
-   *     says what was expected.
+   * @param translate a function from the alias's value to values by Quorate key; it throws {@link
+   *     IllegalArgumentException} with the expected format if the value is invalid
    */
   private record Alias(Function<String, Map<String, String>> translate) {}
 
   private static final Alias LISTEN_ADDRESS = new Alias(GuideAliases::listenAddress);
-  private static final Alias PRIMARY_ADDRESS = as("replication.primary_address");
+  private static final Alias PRIMARY_ADDRESS = aliasOf("replication.primary_address");
   private static final Alias HEARTBEAT_MS = number("replication.heartbeat_interval", "ms");
-  private static final Alias STORED =
-      always("every write is synced to disk before it is acknowledged");
+  private static final Alias ALWAYS_DURABLE =
+      alwaysEnabled("every write is synced to disk before it is acknowledged");
 
   private static final Map<String, Alias> ALL =
       Map.ofEntries(
-          entry("server.host", as("listen.host")),
-          entry("server.port", as("listen.http_port")),
-          entry("replication.enabled", always("a node takes replicas as soon as they join")),
+          entry("server.host", aliasOf("listen.host")),
+          entry("server.port", aliasOf("listen.http_port")),
+          entry("replication.enabled", alwaysEnabled("a node always accepts replicas that join")),
           entry("replication.role", new Alias(GuideAliases::role)),
           entry("replication.bind_addr", LISTEN_ADDRESS),
           entry("replication.bind_address", LISTEN_ADDRESS),
@@ -45,16 +46,17 @@ final class GuideAliases {
               "replication.heartbeat_interval_secs", number("replication.heartbeat_interval", "s")),
           entry("replication.max_lag_ms", number("replication.max_lag", "ms")),
           entry("replication.replica_timeout_secs", number("replication.replica_timeout", "s")),
-          entry("replication.auto_reconnect", always("nodes reconnect by themselves")),
+          entry("replication.auto_reconnect", alwaysEnabled("nodes reconnect automatically")),
           entry("replication.reconnect_delay_ms", number("replication.reconnect_delay", "ms")),
           entry("replication.reconnect_interval_secs", number("replication.reconnect_delay", "s")),
-          entry("persistence.enabled", STORED),
-          entry("persistence.wal.enabled", STORED),
-          entry("persistence.snapshot.enabled", STORED));
+          entry("persistence.enabled", ALWAYS_DURABLE),
+          entry("persistence.wal.enabled", ALWAYS_DURABLE),
+          entry("persistence.snapshot.enabled", ALWAYS_DURABLE));
 
   /**
-   * The fields of {@code POST /replication/configure}. In capitals behind {@code REPLICATION_} they
-   * are variables that need no prefix of ours.
+   * Maps the fields of {@code POST /replication/configure} to setting names. Each field is also
+   * accepted as an uppercase environment variable with the prefix {@code REPLICATION_} instead of
+   * {@code QUORATE_}.
    */
   static final Map<String, String> FIELDS =
       Map.of(
@@ -72,8 +74,8 @@ final class GuideAliases {
   }
 
   /**
-   * What one source sets, by our keys. The same thing under two names is a problem, unless both are
-   * names of guides and agree.
+   * Returns the values of one source by Quorate key. Adds a problem if two names set the same key,
+   * unless both are aliases with the same value.
    */
   static Map<String, RawValue> resolve(Collection<RawValue> source, List<String> problems) {
     Map<String, RawValue> byKey = new LinkedHashMap<>();
@@ -81,13 +83,13 @@ final class GuideAliases {
       translated(given, problems)
           .forEach(
               (key, text) -> {
-                RawValue ours = new RawValue(given.name(), text, given.source());
-                RawValue other = byKey.putIfAbsent(key, ours);
-                if (other != null && !agree(key, ours, other)) {
+                RawValue value = new RawValue(given.name(), text, given.source());
+                RawValue other = byKey.putIfAbsent(key, value);
+                if (other != null && !agree(key, value, other)) {
                   problems.add(
                       "%s (%s) and %s (%s) both set %s: keep one of them"
                           .formatted(
-                              other.name(), other.source(), ours.name(), ours.source(), key));
+                              other.name(), other.source(), value.name(), value.source(), key));
                 }
               });
     }
@@ -113,7 +115,7 @@ final class GuideAliases {
     return one.text().equals(other.text()) && !one.name().equals(key) && !other.name().equals(key);
   }
 
-  private static Alias as(String key) {
+  private static Alias aliasOf(String key) {
     return new Alias(text -> Map.of(key, text));
   }
 
@@ -121,17 +123,17 @@ final class GuideAliases {
     return new Alias(
         text -> {
           if (!text.matches("\\d{1,15}")) {
-            throw new IllegalArgumentException("expected a whole number, of the unit " + unit);
+            throw new IllegalArgumentException("expected an integer in the unit " + unit);
           }
           return Map.of(key, text + unit);
         });
   }
 
-  private static Alias always(String reason) {
+  private static Alias alwaysEnabled(String reason) {
     return new Alias(
         text -> {
           if (!text.equals("true")) {
-            throw new IllegalArgumentException("cannot be switched off: " + reason + ". Remove it");
+            throw new IllegalArgumentException("cannot be disabled: " + reason + ". Remove it");
           }
           return Map.of();
         });

@@ -10,53 +10,67 @@ import java.net.URISyntaxException;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What a host text says, without asking any name server unless said otherwise. */
+/**
+ * Classifies and formats host names and IP addresses. Methods do not use DNS unless they say so.
+ */
 final class Hosts {
   static final String LOOPBACK = "127.0.0.1";
   private static final String WILDCARD = "0.0.0.0";
 
-  /** Reserved for documents: nobody is there, but the way to it is the way to other machines. */
-  private static final Address ELSEWHERE = new Address("192.0.2.1", 9);
+  /**
+   * An address reserved for documentation, used only to find the local address of the default
+   * route.
+   */
+  private static final Address ROUTE_PROBE_ADDRESS = new Address("192.0.2.1", 9);
 
   private Hosts() {}
 
-  /** What a node listens on whom a primary on another machine, or on this one, must reach. */
-  static String listenFor(Optional<Address> primary) {
+  /**
+   * Returns the default listen host: the wildcard address if the primary is on another machine,
+   * otherwise loopback.
+   */
+  static String defaultListenHost(Optional<Address> primary) {
     return primary.map(Address::host).filter(host -> !isLoopback(host)).isPresent()
         ? WILDCARD
         : LOOPBACK;
   }
 
   /**
-   * The host by which others reach a node that listens on {@code host}: for a wildcard the address
-   * of this machine on its way to {@code primary}, or to other machines. Asks a name server if the
-   * primary has a name; sends nothing to the primary.
+   * Returns the host to advertise for a node that listens on {@code host}. For a wildcard, this is
+   * the local address of the route to {@code primary}, or else of the default route. May resolve
+   * the primary's name through DNS, but sends no packets to the primary.
    */
-  static String callable(String host, Optional<Address> primary) {
+  static String advertisedHost(String host, Optional<Address> primary) {
     return isWildcard(host)
-        ? primary.flatMap(Hosts::towards).or(() -> towards(ELSEWHERE)).orElse(LOOPBACK)
+        ? primary
+            .flatMap(Hosts::localAddressTo)
+            .or(() -> localAddressTo(ROUTE_PROBE_ADDRESS))
+            .orElse(LOOPBACK)
         : host;
   }
 
-  private static Optional<String> towards(Address other) {
+  private static Optional<String> localAddressTo(Address other) {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(new InetSocketAddress(other.host(), other.port()));
       return Optional.of(socket.getLocalAddress().getHostAddress());
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
-      return Optional.empty(); // no way there, or no such name
+      return Optional.empty(); // no route, or an unknown host
     }
   }
 
   /**
-   * Reachable from this machine only. A name other than localhost counts as reachable from
-   * elsewhere.
+   * Returns whether the host is reachable only from this machine. Every name except {@code
+   * localhost} is assumed to be reachable from other machines.
    */
   static boolean isLoopback(String host) {
     return host.toLowerCase(Locale.ROOT).equals("localhost")
         || literal(host).map(InetAddress::isLoopbackAddress).orElse(false);
   }
 
-  /** 0.0.0.0 or ::, which can be listened on but not called. */
+  /**
+   * Returns whether the host is 0.0.0.0 or ::, which a server can bind to but a client cannot
+   * connect to.
+   */
   static boolean isWildcard(String host) {
     return literal(host).map(InetAddress::isAnyLocalAddress).orElse(false);
   }
@@ -65,8 +79,11 @@ final class Hosts {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }
 
-  /** Whether gRPC takes it: it reads a target as a URI, which knows no names such as my_host. */
-  static boolean isCallable(String host) {
+  /**
+   * Returns whether gRPC accepts the host. gRPC parses targets as URIs, which do not allow names
+   * such as {@code my_host}.
+   */
+  static boolean isValidHost(String host) {
     if (!host.matches("[A-Za-z0-9.:%-]{1,253}") || host.matches("[^:]*:[^:]*")) {
       return false;
     }
@@ -81,7 +98,7 @@ final class Hosts {
     try {
       return Optional.of(InetAddress.ofLiteral(host));
     } catch (IllegalArgumentException e) {
-      return Optional.empty(); // a name
+      return Optional.empty(); // a host name, not an IP address
     }
   }
 }

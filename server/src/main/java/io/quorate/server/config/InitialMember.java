@@ -1,12 +1,12 @@
 package io.quorate.server.config;
 
-/** An initial voter: its name and the gRPC address at which the others reach it. */
+/** An initial voter, with its name and the gRPC address at which other nodes reach it. */
 public record InitialMember(String name, String host, int port) {
-  /** From {@code name=host:port}; an IPv6 address stands in brackets. */
+  /** Parses {@code name=host:port}. An IPv6 address must be enclosed in brackets. */
   static InitialMember parse(String text) {
     int equals = text.indexOf('=');
     if (equals < 1) {
-      throw new IllegalArgumentException("not name=host:port");
+      throw new IllegalArgumentException("expected name=host:port");
     }
     Address address = Address.parse(text.substring(equals + 1));
     return new InitialMember(
@@ -15,7 +15,7 @@ public record InitialMember(String name, String host, int port) {
         address.port());
   }
 
-  /** host:port. */
+  /** Returns the gRPC address as {@code host:port}. */
   public String address() {
     return Hosts.address(host, port);
   }

@@ -2,14 +2,14 @@ package io.quorate.server.config;
 
 import java.util.Locale;
 
-/** What the node shall become in its group once it has caught up. */
+/** The role that a node is configured to take in its group once it has caught up. */
 public enum IntendedRole {
   VOTER,
   LEARNER,
-  /** A voter that keeps the log and no data. */
+  /** A voter that stores the log but no user data. */
   WITNESS;
 
-  public String word() {
+  public String configName() {
     return name().toLowerCase(Locale.ROOT);
   }
 }

@@ -9,17 +9,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that can be set about a node, checked and complete: one record per feature. What each
- * key means stands in {@link SettingCatalog} and is printed by {@link ConfigExplain}. Sizes are
- * bytes.
+ * The complete, validated configuration of a node, with one nested record per feature. {@link
+ * SettingCatalog} describes each setting, and {@link ConfigExplain} prints those descriptions.
+ * Sizes are in bytes.
  *
- * @param cluster name of the cluster
- * @param advertiseHost the host by which others reach this node
- * @param members the initial voters; empty = wait to be added to a cluster that exists
- * @param insecure plain text is accepted on addresses that other machines can reach
+ * @param cluster the name of the cluster
+ * @param advertiseHost the host at which clients and other nodes reach this node
+ * @param members the initial voters; if empty, the node waits to be added to an existing cluster
+ * @param insecure whether plaintext is allowed on addresses that other machines can reach
  * @param explicitKeys the keys that the operator has set, as opposed to defaults and presets
- * @param ineffective what was set and has no effect in this version, in words
- * @param sources where all this came from
+ * @param warnings warnings about settings that were given but have no effect in this version
+ * @param sources the sources from which this configuration was loaded
  */
 public record NodeConfig(
     String cluster,
@@ -38,45 +38,49 @@ public record NodeConfig(
     Proposals proposals,
     Reads reads,
     Scrub scrub,
-    Transfer transfer,
+    Snapshot snapshot,
     Disk disk,
     ChangeLog changeLog,
     Session session,
     Backup backup,
     Election election,
-    List<String> ineffective,
+    List<String> warnings,
     Set<String> explicitKeys,
     ConfigSources sources) {
 
   /**
-   * This node.
+   * The name, data directory, role and region of this node.
    *
-   * @param region where it is; empty = not said
+   * @param region the region in which the node runs, or an empty string if unspecified
    */
-  public record Node(String name, Path dataDir, IntendedRole intended, String region) {}
+  public record Node(String name, Path dataDir, IntendedRole role, String region) {}
 
   public record Listen(String host, int grpcPort, int raftPort, int httpPort) {}
 
   /**
-   * The HTTP port.
+   * The settings of the HTTP API.
    *
-   * @param token that calls which change something must bring; empty = none
+   * @param token the bearer token required for modifying requests, or an empty string for none
    */
   public record Http(String token) {}
 
   /**
-   * How members replicate, and what replicas are called.
+   * The replication mode, and the thresholds by which the health of replicas is reported.
    *
-   * @param role of the node at its first start
-   * @param primary host:port of the member from which a replica learns all else
-   * @param autoFailover replicas vote, and elect another primary by themselves
-   * @param onPromotion command for a node that begins to lead; empty = none
-   * @param onDemotion command for a node that stops leading; empty = none
-   * @param syncQuorum replicas that a write waits for in mode {@link ReplicationMode#SYNC}
-   * @param heartbeatInterval how often a replica tells the primary where it is when nothing moves
-   * @param reconnectDelay between attempts to reach a node that does not answer
-   * @param logSize operations, the most that are kept for members that are away or behind
-   * @param compareInterval between comparisons of the members' digests
+   * @param role the role of the node at its first start
+   * @param primary the {@code host:port} of the member through which a replica discovers the
+   *     cluster
+   * @param autoFailover whether replicas vote and elect a new primary automatically
+   * @param onPromotion the shell command to run when this node becomes leader, or an empty string
+   * @param onDemotion the shell command to run when this node stops being leader, or an empty
+   *     string
+   * @param syncQuorum the number of replicas that a write waits for in {@link ReplicationMode#SYNC}
+   *     mode
+   * @param heartbeatInterval the interval at which an idle replica reports its position to the
+   *     primary
+   * @param reconnectDelay the delay between attempts to connect to an unreachable node
+   * @param logSize the maximum number of operations retained for offline or lagging members
+   * @param corruptCheckInterval the interval between comparisons of the members' digests
    */
   public record Replication(
       ReplicationRole role,
@@ -87,21 +91,24 @@ public record NodeConfig(
       String onDemotion,
       int syncQuorum,
       boolean forwardWrites,
-      Duration laggingAfter,
+      Duration lagThreshold,
       Duration maxLag,
       boolean compression,
       Duration replicaTimeout,
       Duration heartbeatInterval,
       Duration reconnectDelay,
       long logSize,
-      Duration compareInterval) {
-    /** One primary with replicas that nobody elects, not consensus. */
+      Duration corruptCheckInterval) {
+    /** Returns whether the node uses primary-replica mode with a primary that is not elected. */
     public boolean hasPrimary() {
       return mode != ReplicationMode.CONSENSUS && !autoFailover && role != ReplicationRole.WITNESS;
     }
 
-    /** How many members, the primary included, a write waits for in these modes. */
-    public int members() {
+    /**
+     * Returns the number of members, including the primary, that must store a write in a
+     * primary-replica mode.
+     */
+    public int writeQuorumSize() {
       return switch (mode) {
         case CONSENSUS, ASYNC -> 1;
         case SEMI_SYNC -> 2;
@@ -111,10 +118,12 @@ public record NodeConfig(
   }
 
   /**
-   * Consensus and its log.
+   * The Raft timeouts and log retention settings.
    *
-   * @param electionTimeoutMin always above twice {@code heartbeatInterval}
-   * @param electionTimeoutMax always above {@code electionTimeoutMin}
+   * @param electionTimeoutMin the minimum election timeout; always more than twice {@code
+   *     heartbeatInterval}
+   * @param electionTimeoutMax the maximum election timeout; always more than {@code
+   *     electionTimeoutMin}
    */
   public record Raft(
       Duration electionTimeoutMin,
@@ -122,19 +131,20 @@ public record NodeConfig(
       Duration heartbeatInterval,
       Duration requestTimeout,
       long logSegmentSize,
-      long logKeepBytes,
-      Duration logKeepTime) {}
+      long logRetentionBytes,
+      Duration logRetentionTime) {}
 
   /**
-   * When members are replaced.
+   * The settings for bootstrapping a cluster and replacing members.
    *
-   * @param replaceAfter silence after which a member gives its place to a new node of its name at
-   *     another address
-   * @param foundAfter how long a first node listens for members that know it before it founds a
-   *     cluster alone
+   * @param replaceAfter how long a member must be unresponsive before a new node with the same name
+   *     at another address replaces it
+   * @param bootstrapDelay how long a new node waits to be contacted by existing members before it
+   *     bootstraps a single-node cluster
    * @param allowBootstrap whether a node without data may bootstrap a new cluster
    */
-  public record Membership(Duration replaceAfter, Duration foundAfter, boolean allowBootstrap) {}
+  public record Membership(
+      Duration replaceAfter, Duration bootstrapDelay, boolean allowBootstrap) {}
 
   public record State(
       long memtable, long blockCache, long recordCache, long flushBytes, Duration flushInterval) {}
@@ -144,25 +154,25 @@ public record NodeConfig(
   public record Proposals(int maxQueueOperations, long maxQueueBytes) {}
 
   /**
-   * Bounds of scans, and this node's share of reads.
+   * This node's share of load-balanced reads, and the limits on scan cursors.
    *
-   * @param weight 0 = clients read elsewhere
+   * @param weight the relative share of reads; 0 directs clients to other nodes
    */
-  public record Reads(int weight, int maxPinnedPages, Duration pinnedRest) {}
+  public record Reads(int weight, int maxCursors, Duration cursorTimeout) {}
 
   /**
-   * Comparing all data.
+   * The schedule of scrubs, which compare all data between members.
    *
-   * @param interval zero = only when asked to
+   * @param interval the time between scrubs; zero disables scheduled scrubs
    */
   public record Scrub(Duration interval) {}
 
   /**
-   * Sending checkpoints.
+   * The settings for sending snapshots (checkpoints) to other nodes.
    *
-   * @param rateBytesPerSecond 0 = no limit
+   * @param rateBytesPerSecond the rate limit; 0 means no limit
    */
-  public record Transfer(long rateBytesPerSecond) {}
+  public record Snapshot(long rateBytesPerSecond) {}
 
   public record Disk(long ballastBytes, long minFreeBytes, Duration stallTimeout) {}
 
@@ -171,41 +181,48 @@ public record NodeConfig(
   public record Session(Duration ttl) {}
 
   /**
-   * Backups that nodes make by themselves.
+   * The settings of scheduled backups.
    *
-   * @param to the place; empty = none are made
-   * @param keep 0 = nothing is deleted
-   * @param bytesPerSecond 0 for no rate limit
-   * @param keyFile empty = they are not encrypted
-   * @param reportUrl empty = nobody is told
+   * @param repository the backup repository; an empty string disables scheduled backups
+   * @param retention the number of scheduled backups to retain; 0 disables pruning
+   * @param bytesPerSecond the rate limit; 0 means no limit
+   * @param keyFile the file with the encryption key; an empty string disables encryption
+   * @param pingUrl the URL to request after each successful backup, or an empty string
    */
   public record Backup(
-      String to, Duration every, int keep, long bytesPerSecond, String keyFile, String reportUrl) {
+      String repository,
+      Duration interval,
+      int retention,
+      long bytesPerSecond,
+      String keyFile,
+      String pingUrl) {
     /** The default rate limit of manual and scheduled backups. */
     public static final int DEFAULT_MIB_PER_SECOND = 64;
   }
 
   /**
-   * Who leads next, and how fast.
+   * The settings for leader election and leadership transfer.
    *
-   * @param succession this node's place: of nodes with the same log the lowest takes over
+   * @param priority this node's election priority; among nodes with equal logs, the lowest value
+   *     wins
    */
   public record Election(
-      Duration handoverTimeout, boolean fastFailover, int succession, boolean warmUp) {}
+      Duration transferTimeout, boolean fastFailover, int priority, boolean warmUp) {}
 
   public NodeConfig {
     members = List.copyOf(members);
-    ineffective = List.copyOf(ineffective);
+    warnings = List.copyOf(warnings);
   }
 
   /**
-   * Resolves every key: an override wins over the environment, that over what was configured while
-   * the node ran, that over the file, that over the preset and the defaults.
+   * Loads and validates the configuration. In order of precedence, values come from the overrides,
+   * the environment, the settings saved at run time, the file, the preset and the defaults.
    *
-   * @param file YAML, or null for none
-   * @param environment all variables; those that begin with QUORATE_ must be known
-   * @param overrides by key name, from --set
-   * @throws ConfigException with every problem found
+   * @param file the YAML configuration file, or null if there is none
+   * @param environment all environment variables; unknown ones that start with {@code QUORATE_} are
+   *     errors
+   * @param overrides the values of {@code --set} flags, by key
+   * @throws ConfigException if the configuration is invalid; it lists all problems
    */
   public static NodeConfig load(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
@@ -213,22 +230,25 @@ public record NodeConfig(
     return of(SettingResolver.resolve(sources), sources);
   }
 
-  /** No other machine can reach this node. */
+  /** Returns whether the node listens only on loopback, so that other machines cannot reach it. */
   public boolean isLocal() {
     return Hosts.isLoopback(listen.host);
   }
 
-  /** It listens to other machines, and tells them to call an address that only this one has. */
-  public boolean isAdvertisedInVain() {
+  /**
+   * Returns whether the node listens for other machines but advertises a loopback address, which
+   * they cannot use.
+   */
+  public boolean advertisesUnreachableAddress() {
     return !isLocal() && Hosts.isLoopback(advertiseHost);
   }
 
-  /** host:port for clients and nodes. */
+  /** Returns the advertised gRPC address for clients and other nodes, as {@code host:port}. */
   public String grpcAddress() {
     return Hosts.address(advertiseHost, listen.grpcPort);
   }
 
-  /** host:port on which the node listens for clients and nodes. */
+  /** Returns the address that the gRPC server binds to, as {@code host:port}. */
   public String bindAddress() {
     return Hosts.address(listen.host, listen.grpcPort);
   }
@@ -241,99 +261,101 @@ public record NodeConfig(
     return Hosts.address(advertiseHost, listen.httpPort);
   }
 
-  static NodeConfig of(ResolvedSettings from, ConfigSources sources) {
+  static NodeConfig of(ResolvedSettings settings, ConfigSources sources) {
     return new NodeConfig(
-        from.get(SettingCatalog.CLUSTER),
+        settings.get(SettingCatalog.CLUSTER),
         new Node(
-            from.get(SettingCatalog.NODE_NAME),
-            from.get(SettingCatalog.NODE_DATA_DIR),
-            from.get(SettingCatalog.NODE_INTENDED),
-            from.get(SettingCatalog.REGION)),
+            settings.get(SettingCatalog.NODE_NAME),
+            settings.get(SettingCatalog.NODE_DATA_DIR),
+            settings.get(SettingCatalog.NODE_ROLE),
+            settings.get(SettingCatalog.REGION)),
         new Listen(
-            from.get(SettingCatalog.LISTEN_HOST),
-            from.get(SettingCatalog.LISTEN_GRPC_PORT),
-            from.get(SettingCatalog.LISTEN_RAFT_PORT),
-            from.get(SettingCatalog.LISTEN_HTTP_PORT)),
-        new Http(from.get(SettingCatalog.HTTP_TOKEN)),
-        from.get(SettingCatalog.ADVERTISE_HOST),
-        from.get(SettingCatalog.MEMBERS),
-        from.get(SettingCatalog.PRESET),
-        from.get(SettingCatalog.INSECURE),
-        replication(from),
-        raft(from),
+            settings.get(SettingCatalog.LISTEN_HOST),
+            settings.get(SettingCatalog.LISTEN_GRPC_PORT),
+            settings.get(SettingCatalog.LISTEN_RAFT_PORT),
+            settings.get(SettingCatalog.LISTEN_HTTP_PORT)),
+        new Http(settings.get(SettingCatalog.HTTP_TOKEN)),
+        settings.get(SettingCatalog.ADVERTISE_HOST),
+        settings.get(SettingCatalog.MEMBERS),
+        settings.get(SettingCatalog.PRESET),
+        settings.get(SettingCatalog.INSECURE),
+        replication(settings),
+        raft(settings),
         new Membership(
-            from.get(SettingCatalog.REPLACE_AFTER),
-            from.get(SettingCatalog.FOUND_AFTER),
-            from.get(SettingCatalog.ALLOW_BOOTSTRAP)),
+            settings.get(SettingCatalog.REPLACE_AFTER),
+            settings.get(SettingCatalog.BOOTSTRAP_DELAY),
+            settings.get(SettingCatalog.ALLOW_BOOTSTRAP)),
         new State(
-            from.get(SettingCatalog.MEMTABLE),
-            from.get(SettingCatalog.BLOCK_CACHE),
-            from.get(SettingCatalog.RECORD_CACHE),
-            from.get(SettingCatalog.FLUSH_BYTES),
-            from.get(SettingCatalog.FLUSH_INTERVAL)),
-        new Limits(from.get(SettingCatalog.VALUE_BYTES), from.get(SettingCatalog.MESSAGE_BYTES)),
+            settings.get(SettingCatalog.MEMTABLE),
+            settings.get(SettingCatalog.BLOCK_CACHE),
+            settings.get(SettingCatalog.RECORD_CACHE),
+            settings.get(SettingCatalog.FLUSH_BYTES),
+            settings.get(SettingCatalog.FLUSH_INTERVAL)),
+        new Limits(
+            settings.get(SettingCatalog.VALUE_BYTES), settings.get(SettingCatalog.MESSAGE_BYTES)),
         new Proposals(
-            from.get(SettingCatalog.QUEUE_OPERATIONS), from.get(SettingCatalog.QUEUE_BYTES)),
+            settings.get(SettingCatalog.QUEUE_OPERATIONS),
+            settings.get(SettingCatalog.QUEUE_BYTES)),
         new Reads(
-            from.get(SettingCatalog.READ_WEIGHT),
-            from.get(SettingCatalog.PINNED_PAGES),
-            from.get(SettingCatalog.PINNED_REST)),
-        new Scrub(from.get(SettingCatalog.SCRUB_INTERVAL)),
-        new Transfer(from.get(SettingCatalog.TRANSFER_RATE)),
+            settings.get(SettingCatalog.READ_WEIGHT),
+            settings.get(SettingCatalog.MAX_CURSORS),
+            settings.get(SettingCatalog.CURSOR_TIMEOUT)),
+        new Scrub(settings.get(SettingCatalog.SCRUB_INTERVAL)),
+        new Snapshot(settings.get(SettingCatalog.SNAPSHOT_RATE)),
         new Disk(
-            from.get(SettingCatalog.BALLAST_BYTES),
-            from.get(SettingCatalog.MIN_FREE_BYTES),
-            from.get(SettingCatalog.STALL_TIMEOUT)),
+            settings.get(SettingCatalog.BALLAST_BYTES),
+            settings.get(SettingCatalog.MIN_FREE_BYTES),
+            settings.get(SettingCatalog.STALL_TIMEOUT)),
         new ChangeLog(
-            from.get(SettingCatalog.CHANGES_OPERATIONS),
-            from.get(SettingCatalog.CHANGES_BYTES),
-            from.get(SettingCatalog.CHANGES_AGE)),
-        new Session(from.get(SettingCatalog.SESSION_TTL)),
+            settings.get(SettingCatalog.CHANGE_LOG_OPERATIONS),
+            settings.get(SettingCatalog.CHANGE_LOG_BYTES),
+            settings.get(SettingCatalog.CHANGE_LOG_AGE)),
+        new Session(settings.get(SettingCatalog.SESSION_TTL)),
         new Backup(
-            from.get(SettingCatalog.BACKUP_TO),
-            from.get(SettingCatalog.BACKUP_EVERY),
-            from.get(SettingCatalog.BACKUP_KEEP),
-            from.get(SettingCatalog.BACKUP_RATE),
-            from.get(SettingCatalog.BACKUP_KEY_FILE),
-            from.get(SettingCatalog.BACKUP_REPORT_URL)),
+            settings.get(SettingCatalog.BACKUP_REPOSITORY),
+            settings.get(SettingCatalog.BACKUP_INTERVAL),
+            settings.get(SettingCatalog.BACKUP_RETENTION),
+            settings.get(SettingCatalog.BACKUP_RATE),
+            settings.get(SettingCatalog.BACKUP_KEY_FILE),
+            settings.get(SettingCatalog.BACKUP_PING_URL)),
         new Election(
-            from.get(SettingCatalog.HANDOVER_TIMEOUT),
-            from.get(SettingCatalog.FAST_FAILOVER),
-            from.get(SettingCatalog.SUCCESSION),
-            from.get(SettingCatalog.WARM_UP)),
-        from.ineffective(),
-        from.explicit(),
+            settings.get(SettingCatalog.LEADER_TRANSFER_TIMEOUT),
+            settings.get(SettingCatalog.FAST_FAILOVER),
+            settings.get(SettingCatalog.ELECTION_PRIORITY),
+            settings.get(SettingCatalog.WARM_UP)),
+        settings.warnings(),
+        settings.explicit(),
         sources);
   }
 
-  private static Replication replication(ResolvedSettings from) {
+  private static Replication replication(ResolvedSettings settings) {
     return new Replication(
-        from.get(SettingCatalog.REPLICATION_ROLE),
-        from.get(SettingCatalog.PRIMARY_ADDRESS).map(Address::toString),
-        from.get(SettingCatalog.REPLICATION_MODE),
-        from.get(SettingCatalog.AUTO_FAILOVER),
-        from.get(SettingCatalog.ON_PROMOTION),
-        from.get(SettingCatalog.ON_DEMOTION),
-        from.get(SettingCatalog.SYNC_QUORUM),
-        from.get(SettingCatalog.FORWARD_WRITES),
-        from.get(SettingCatalog.LAGGING_AFTER),
-        from.get(SettingCatalog.MAX_LAG),
-        from.get(SettingCatalog.COMPRESSION),
-        from.get(SettingCatalog.REPLICA_TIMEOUT),
-        from.get(SettingCatalog.REPLICA_HEARTBEAT),
-        from.get(SettingCatalog.RECONNECT_DELAY),
-        from.get(SettingCatalog.REPLICATION_LOG_SIZE),
-        from.get(SettingCatalog.COMPARE_INTERVAL));
+        settings.get(SettingCatalog.REPLICATION_ROLE),
+        settings.get(SettingCatalog.PRIMARY_ADDRESS).map(Address::toString),
+        settings.get(SettingCatalog.REPLICATION_MODE),
+        settings.get(SettingCatalog.AUTO_FAILOVER),
+        settings.get(SettingCatalog.ON_PROMOTION),
+        settings.get(SettingCatalog.ON_DEMOTION),
+        settings.get(SettingCatalog.SYNC_QUORUM),
+        settings.get(SettingCatalog.FORWARD_WRITES),
+        settings.get(SettingCatalog.LAG_THRESHOLD),
+        settings.get(SettingCatalog.MAX_LAG),
+        settings.get(SettingCatalog.COMPRESSION),
+        settings.get(SettingCatalog.REPLICA_TIMEOUT),
+        settings.get(SettingCatalog.REPLICA_HEARTBEAT),
+        settings.get(SettingCatalog.RECONNECT_DELAY),
+        settings.get(SettingCatalog.REPLICATION_LOG_SIZE),
+        settings.get(SettingCatalog.CORRUPT_CHECK_INTERVAL));
   }
 
-  private static Raft raft(ResolvedSettings from) {
+  private static Raft raft(ResolvedSettings settings) {
     return new Raft(
-        from.get(SettingCatalog.ELECTION_TIMEOUT_MIN),
-        from.get(SettingCatalog.ELECTION_TIMEOUT_MAX),
-        from.get(SettingCatalog.HEARTBEAT_INTERVAL),
-        from.get(SettingCatalog.REQUEST_TIMEOUT),
-        from.get(SettingCatalog.LOG_SEGMENT_SIZE),
-        from.get(SettingCatalog.LOG_KEEP_BYTES),
-        from.get(SettingCatalog.LOG_KEEP_TIME));
+        settings.get(SettingCatalog.ELECTION_TIMEOUT_MIN),
+        settings.get(SettingCatalog.ELECTION_TIMEOUT_MAX),
+        settings.get(SettingCatalog.HEARTBEAT_INTERVAL),
+        settings.get(SettingCatalog.REQUEST_TIMEOUT),
+        settings.get(SettingCatalog.LOG_SEGMENT_SIZE),
+        settings.get(SettingCatalog.LOG_RETENTION_BYTES),
+        settings.get(SettingCatalog.LOG_RETENTION_TIME));
   }
 }

@@ -4,33 +4,40 @@ import static java.util.Map.entry;
 
 import java.util.Map;
 
-/** Keys of earlier versions. A node starts with them all the same, and says what became of them. */
+/**
+ * Lists the settings of earlier versions. A node still starts if they are set, but warns that they
+ * have no effect.
+ */
 final class ObsoleteSettings {
-  private static final String TUNED = "the preset decides";
+  private static final String SET_BY_PRESET = "the preset determines this value";
 
-  /** By name: why it has no effect any more. */
+  /** Maps each obsolete key to the reason why it no longer has an effect. */
   static final Map<String, String> REASONS =
       Map.ofEntries(
-          entry("listen.link_port", "nodes watch one another at the port of gRPC"),
-          entry("listen.ratis_client_port", "Ratis' client service is closed"),
-          entry("listen.ratis_admin_port", "Ratis' admin service is closed"),
-          entry("raft.staging_timeout", "new members are learners, for which no change waits"),
-          entry("raft.staging_catchup_gap", "new members are learners, for which no change waits"),
-          entry("raft.slowness_timeout", TUNED),
-          entry("raft.step_down_wait", TUNED),
-          entry("raft.appender_buffer_bytes", TUNED),
-          entry("raft.log_preallocated_size", TUNED),
-          entry("raft.log_cache_bytes", TUNED),
-          entry("raft.log_cache_segments", TUNED),
-          entry("proposals.max_entry_operations", "a log entry takes up to 512 writes"),
-          entry("proposals.max_entry_bytes", "a log entry takes up to 1 MiB of writes"),
-          entry("proposals.max_entries_in_flight", "two log entries are under way at most"),
-          entry("transfer.chunk_bytes", "checkpoints are sent in pieces of 1 MiB"),
-          entry("transfer.memory_bytes", "transfers of checkpoints share 16 MiB"));
+          entry("listen.link_port", "nodes monitor each other through the gRPC port"),
+          entry("listen.ratis_client_port", "the Ratis client service is disabled"),
+          entry("listen.ratis_admin_port", "the Ratis admin service is disabled"),
+          entry(
+              "raft.staging_timeout",
+              "new members join as learners, which do not delay membership changes"),
+          entry(
+              "raft.staging_catchup_gap",
+              "new members join as learners, which do not delay membership changes"),
+          entry("raft.slowness_timeout", SET_BY_PRESET),
+          entry("raft.step_down_wait", SET_BY_PRESET),
+          entry("raft.appender_buffer_bytes", SET_BY_PRESET),
+          entry("raft.log_preallocated_size", SET_BY_PRESET),
+          entry("raft.log_cache_bytes", SET_BY_PRESET),
+          entry("raft.log_cache_segments", SET_BY_PRESET),
+          entry("proposals.max_entry_operations", "a log entry holds up to 512 writes"),
+          entry("proposals.max_entry_bytes", "a log entry holds up to 1 MiB of writes"),
+          entry("proposals.max_entries_in_flight", "at most two log entries are in flight"),
+          entry("transfer.chunk_bytes", "checkpoints are sent in chunks of 1 MiB"),
+          entry("transfer.memory_bytes", "checkpoint transfers share 16 MiB of memory"));
 
   private ObsoleteSettings() {}
 
-  static String told(String key, SettingSource source) {
+  static String warning(String key, SettingSource source) {
     return "%s (%s) has no effect since 0.2.0 and may be removed: %s"
         .formatted(key, source, REASONS.get(key));
   }

@@ -1,14 +1,14 @@
 package io.quorate.server.config;
 
 /**
- * A set of time-outs and sizes that fit together. Those that are {@link SettingCatalog} can be
- * overridden; the others are {@link Tuning}.
+ * A consistent set of default timeouts and sizes for one kind of deployment. The values in {@link
+ * SettingCatalog} can be overridden; those in {@link Tuning} cannot.
  */
 public enum Preset {
-  /** One data centre, round trips below a millisecond or two. */
+  /** A single data center, with round-trip times of up to one or two milliseconds. */
   LAN,
-  /** Several regions, round trips up to some hundred milliseconds. */
+  /** Multiple regions, with round-trip times of up to a few hundred milliseconds. */
   WAN,
-  /** Few, shared, slow cores: test machines. Patient time-outs, small files. */
+  /** Test machines with a few slow, shared CPUs. Uses long timeouts and small files. */
   CI
 }

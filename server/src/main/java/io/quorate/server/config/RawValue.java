@@ -1,8 +1,8 @@
 package io.quorate.server.config;
 
 /**
- * A value as somebody wrote it.
+ * The unparsed value of a setting, with its source.
  *
- * @param name that stands there, which may be one of {@link GuideAliases}
+ * @param name the setting name as the user wrote it, which may be one of the {@link GuideAliases}
  */
 record RawValue(String name, String text, SettingSource source) {}

@@ -14,52 +14,57 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Takes replication settings while the node runs, for its next start: {@code POST
- * /replication/configure}. They are kept in the data folder instead of those that were taken
- * before, and win over the file, not over variables and flags. Thread-safe.
+ * Implements {@code POST /replication/configure}, which saves replication settings in the data
+ * directory for the next start. Each call replaces the previously saved settings. They take
+ * precedence over the configuration file, but not over environment variables or flags. Thread-safe.
  */
 public final class ReplicationConfigurator {
   private static final SettingSource SOURCE = new SettingSource("POST /replication/configure");
-  private static final Set<String> TEXTS = Set.of("role", "bind_address", "master_address");
+  private static final Set<String> STRING_FIELDS = Set.of("role", "bind_address", "master_address");
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** What the caller is told, as JSON with these fields. */
+  /** The response body. The component names are the JSON field names. */
   public record Reply(boolean success, String role, String message) {}
 
   private final NodeConfig config;
-  private final Supplier<Optional<ReplicationRole>> present;
+  private final Supplier<Optional<ReplicationRole>> currentRole;
 
   /**
-   * @param config with which the node runs
-   * @param present what the node is by its data; empty = it belongs to no cluster yet
+   * Creates the configurator of a running node.
+   *
+   * @param config the configuration that the node is running with
+   * @param currentRole the supplier of the node's actual role, which is empty if the node has not
+   *     joined a cluster
    */
-  public ReplicationConfigurator(NodeConfig config, Supplier<Optional<ReplicationRole>> present) {
+  public ReplicationConfigurator(
+      NodeConfig config, Supplier<Optional<ReplicationRole>> currentRole) {
     this.config = config;
-    this.present = present;
+    this.currentRole = currentRole;
   }
 
   /**
-   * Checks what the next start would say, and keeps the settings; durable on return.
+   * Validates the configuration that the next start would use, and durably saves the settings.
    *
-   * @param json an object with {@code role}, and others of {@link GuideAliases#FIELDS}
-   * @throws ConfigException with every problem; nothing has changed then
-   * @throws UncheckedIOException when the data folder cannot be written
+   * @param json a JSON object with {@code role} and optionally other {@link GuideAliases#FIELDS}
+   * @throws ConfigException if the settings are invalid; it lists all problems, and nothing is
+   *     saved
+   * @throws UncheckedIOException if the data directory cannot be written
    */
   public synchronized Reply configure(String json) {
     List<String> problems = new ArrayList<>();
-    List<RawValue> fields = fields(json, problems);
-    refuse(problems);
+    List<RawValue> fields = parseFields(json, problems);
+    throwIfAny(problems);
     ResolvedSettings next = SettingResolver.resolve(config.sources(), fields);
     Map<String, RawValue> configured = GuideAliases.resolve(fields, problems);
     for (Setting<?> key : SettingCatalog.ALL) {
       RawValue given = configured.get(key.name());
       if (given != null) {
-        checkWins(key, given.text(), next, problems);
+        checkNotOverridden(key, given.text(), next, problems);
       }
     }
-    refuse(problems);
+    throwIfAny(problems);
     try {
-      new DataDirectoryInfo(config.node().dataDir()).configure(configured);
+      new DataDirectoryInfo(config.node().dataDir()).saveSettings(configured);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -69,7 +74,7 @@ public final class ReplicationConfigurator {
         "Replication configured successfully. Server restart required.");
   }
 
-  private List<RawValue> fields(String json, List<String> problems) {
+  private List<RawValue> parseFields(String json, List<String> problems) {
     JsonNode body;
     try {
       body = JSON.readTree(json);
@@ -82,25 +87,25 @@ public final class ReplicationConfigurator {
       return List.of();
     }
     switch (body.path("role").asText()) {
-      case "master", "primary" -> checkData(ReplicationRole.PRIMARY, problems);
-      case "replica" -> checkData(ReplicationRole.REPLICA, problems);
+      case "master", "primary" -> checkRoleUnchanged(ReplicationRole.PRIMARY, problems);
+      case "replica" -> checkRoleUnchanged(ReplicationRole.REPLICA, problems);
       default ->
           problems.add("role: expected \"master\" or \"replica\", found " + body.path("role"));
     }
     List<RawValue> fields = new ArrayList<>();
     for (Map.Entry<String, JsonNode> field : body.properties()) {
       String name = GuideAliases.FIELDS.get(field.getKey());
-      boolean isText = TEXTS.contains(field.getKey());
+      boolean isText = STRING_FIELDS.contains(field.getKey());
       if (name == null) {
         problems.add(
-            "%s: unknown field; there are %s"
+            "%s: unknown field; valid fields are %s"
                 .formatted(
                     field.getKey(),
                     String.join(", ", new TreeSet<>(GuideAliases.FIELDS.keySet()))));
       } else if (isText ? !field.getValue().isTextual() : !field.getValue().isIntegralNumber()) {
         problems.add(
-            "%s: expected a %s, found %s"
-                .formatted(field.getKey(), isText ? "text" : "whole number", field.getValue()));
+            "%s: expected %s, found %s"
+                .formatted(field.getKey(), isText ? "a string" : "an integer", field.getValue()));
       } else {
         fields.add(new RawValue(name, field.getValue().asText(), SOURCE));
       }
@@ -108,21 +113,21 @@ public final class ReplicationConfigurator {
     return fields;
   }
 
-  private static <T> void checkWins(
-      Setting<T> key, String wanted, ResolvedSettings next, List<String> problems) {
-    if (!key.type().parse().apply(wanted).equals(next.get(key))) {
+  private static <T> void checkNotOverridden(
+      Setting<T> key, String requested, ResolvedSettings next, List<String> problems) {
+    if (!key.type().parse().apply(requested).equals(next.get(key))) {
       problems.add(
-          "%s: it is %s by %s, which wins over what is configured here: change it there; found %s"
-              .formatted(key.name(), next.print(key), next.source(key), wanted));
+          "%s: the value %s from %s takes precedence over this request; change it there; found %s"
+              .formatted(key.name(), next.print(key), next.source(key), requested));
     }
   }
 
-  private void checkData(ReplicationRole role, List<String> problems) {
-    Optional<ReplicationRole> now = present.get();
-    if (now.isPresent() && now.get() != role) {
+  private void checkRoleUnchanged(ReplicationRole role, List<String> problems) {
+    Optional<ReplicationRole> current = currentRole.get();
+    if (current.isPresent() && current.get() != role) {
       problems.add(
           "role: this node is a %s, and its configuration cannot make it a %s. %s"
-              .formatted(word(now.get()), word(role), howToChange(now.get())));
+              .formatted(roleName(current.get()), roleName(role), howToChange(current.get())));
     }
   }
 
@@ -138,11 +143,11 @@ public final class ReplicationConfigurator {
     };
   }
 
-  private static String word(ReplicationRole role) {
+  private static String roleName(ReplicationRole role) {
     return SettingCatalog.REPLICATION_ROLE.type().print().apply(role);
   }
 
-  private static void refuse(List<String> problems) {
+  private static void throwIfAny(List<String> problems) {
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
     }

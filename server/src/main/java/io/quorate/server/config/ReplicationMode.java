@@ -2,18 +2,22 @@ package io.quorate.server.config;
 
 import java.util.Locale;
 
-/** How the members of a cluster replicate. */
+/** Determines how the members of a cluster replicate writes. */
 public enum ReplicationMode {
-  /** Voters decide by majority, and elect their leader. */
+  /**
+   * Raft consensus: the voters elect a leader, and a write commits once a majority has stored it.
+   */
   CONSENSUS,
-  /** One primary with replicas: a write waits for no replica. */
+  /** Primary-replica mode in which writes do not wait for any replica. */
   ASYNC,
-  /** A write waits for one replica. */
+  /** Primary-replica mode in which each write waits for one replica. */
   SEMI_SYNC,
-  /** A write waits for {@code replication.sync_quorum} replicas. */
+  /**
+   * Primary-replica mode in which each write waits for {@code replication.sync_quorum} replicas.
+   */
   SYNC;
 
-  public String word() {
+  public String configName() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

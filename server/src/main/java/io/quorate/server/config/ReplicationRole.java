@@ -1,16 +1,19 @@
 package io.quorate.server.config;
 
 /**
- * What a node is when it starts with an empty data folder. Later that folder decides: a restart
- * never makes a second primary.
+ * The role of a node that starts with an empty data directory. On later starts the stored data
+ * determines the role, so a restart never creates a second primary.
  */
 public enum ReplicationRole {
-  /** No role: {@code members} and {@code node.intended} say what the node becomes. */
+  /** No role is set; {@code members} and {@code node.intended} determine the node's role. */
   NONE,
-  /** It founds a cluster of itself, which replicas join. */
+  /** The node bootstraps a single-node cluster, which replicas then join. */
   PRIMARY,
-  /** It joins the cluster that {@code replication.primary_address} leads to. */
+  /** The node joins the cluster at {@code replication.primary_address} as a replica. */
   REPLICA,
-  /** It joins in the same way, votes, and keeps no data: {@link IntendedRole#WITNESS}. */
+  /**
+   * The node joins like a replica, but as an {@link IntendedRole#WITNESS}, which votes and stores
+   * no user data.
+   */
   WITNESS
 }

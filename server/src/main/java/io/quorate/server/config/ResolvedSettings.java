@@ -8,26 +8,28 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * The value of every key and where it came from. Filled by {@link SettingResolver}, not changed
- * afterwards.
+ * Holds the value and source of every setting. {@link SettingResolver} populates it, and it is not
+ * modified afterward.
  */
 final class ResolvedSettings {
-  // By name: a record's own hash costs the start 7 ms, in which the JVM makes it.
+  // Keyed by name, because bootstrapping a record's generated hashCode adds 7 ms to startup.
   private final Map<String, Object> values = new HashMap<>();
   private final Map<String, SettingSource> sources = new HashMap<>();
   private final Set<String> explicit = new HashSet<>();
 
-  private final List<String> ineffective;
+  private final List<String> warnings;
 
   /**
-   * @param ineffective what was set and has no effect in this version, in words
+   * Creates an empty set of values.
+   *
+   * @param warnings warnings about settings that were given but have no effect in this version
    */
-  ResolvedSettings(List<String> ineffective) {
-    this.ineffective = ineffective;
+  ResolvedSettings(List<String> warnings) {
+    this.warnings = warnings;
   }
 
-  List<String> ineffective() {
-    return ineffective;
+  List<String> warnings() {
+    return warnings;
   }
 
   <T> void put(Setting<T> key, T value, SettingSource source) {
@@ -58,7 +60,7 @@ final class ResolvedSettings {
     return Objects.requireNonNull(sources.get(key.name()));
   }
 
-  /** As one would write it into a file. */
+  /** Formats the value of a setting as it would be written in the configuration file. */
   <T> String print(Setting<T> key) {
     return key.type().print().apply(get(key));
   }

@@ -3,18 +3,19 @@ package io.quorate.server.config;
 import java.util.Locale;
 
 /**
- * One thing that can be set.
+ * The definition of one configuration setting.
  *
- * @param name dotted, as in the file and for --set
- * @param meaning one sentence for people
+ * @param name the dotted key, as used in the file and with {@code --set}
+ * @param description the description shown in the configuration reference and by {@code quorate
+ *     config explain}
  */
 public record Setting<T>(
-    String name, SettingType<T> type, DefaultValue<T> fallback, String meaning) {
+    String name, SettingType<T> type, DefaultValue<T> defaultValue, String description) {
   static final String ENVIRONMENT_PREFIX = "QUORATE_";
 
   /**
-   * The same name as an environment variable: {@code node.data_dir} is {@code
-   * QUORATE_NODE_DATA_DIR}.
+   * Returns the name of the setting's environment variable, such as {@code QUORATE_NODE_DATA_DIR}
+   * for {@code node.data_dir}.
    */
   public String environmentName() {
     return environmentName(name);

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Every key, in the order in which they are resolved and shown. A key that is derived from another
- * stands after it. Adding a setting means one constant here, one component of {@link NodeConfig}
- * and one line of docs/configuration.md.
+ * Defines all settings, in the order in which they are resolved and displayed. A setting whose
+ * default is derived from another must come after it. To add a setting, add a constant here, a
+ * component to {@link NodeConfig} and a row to docs/configuration.md.
  */
 final class SettingCatalog {
   private static final List<Setting<?>> DECLARED = new ArrayList<>();
@@ -24,57 +24,58 @@ final class SettingCatalog {
   private static final long MIB = 1L << 20;
   private static final long GIB = 1L << 30;
 
-  // ---- who and where ----
+  // ---- identity and addresses ----
 
   static final Setting<String> CLUSTER =
       constant(
           "cluster",
           SettingTypes.NAME,
           "quorate",
-          "name of the cluster; nodes of another name are refused");
+          "The name of the cluster. Nodes with a different cluster name are rejected.");
   static final Setting<ReplicationRole> REPLICATION_ROLE =
       constant(
           "replication.role",
           SettingTypes.oneOf(ReplicationRole.class),
           ReplicationRole.NONE,
-          "what the node is at its first start: a primary, which founds a cluster of its own, a"
-              + " replica, which joins one, or a witness, which joins one to vote and keeps no"
-              + " data; later its folder decides");
+          "The role of the node at its first start. A primary bootstraps a new cluster, a replica"
+              + " joins one, and a witness joins one to vote without storing data. On later starts,"
+              + " the data directory determines the role.");
   static final Setting<Optional<Address>> PRIMARY_ADDRESS =
       constant(
           "replication.primary_address",
           SettingTypes.ADDRESS,
           Optional.empty(),
-          "gRPC address of the primary, or of any other member, from which a replica learns all"
-              + " else");
+          "The gRPC address (host:port) of the primary or any other member, through which a replica"
+              + " or witness discovers the cluster.");
   static final Setting<Boolean> AUTO_FAILOVER =
       constant(
           "replication.auto_failover",
           SettingTypes.BOOLEAN,
           false,
-          "replicas vote, and one of them takes over by itself; counts at the first start, later"
-              + " quorate replication auto-failover changes it");
+          "Whether replicas vote and elect a new primary automatically. Applies at the first start;"
+              + " afterward, change it with `quorate replication auto-failover`.");
   static final Setting<String> ON_PROMOTION =
       constant(
           "replication.on_promotion",
           SettingTypes.LINE,
           "",
-          "shell command that a node runs when it leads and can commit writes, with QUORATE_NODE,"
-              + " QUORATE_ADDRESS, QUORATE_EPOCH and QUORATE_TERM in its environment; it may run"
-              + " repeatedly, and is killed after 30 s or when the node stops leading");
+          "A shell command that the node runs once it is the leader and can commit writes, with"
+              + " QUORATE_NODE, QUORATE_ADDRESS, QUORATE_EPOCH and QUORATE_TERM in its environment."
+              + " The command may run more than once, and is killed after 30 s or when the node"
+              + " loses leadership.");
   static final Setting<String> ON_DEMOTION =
       constant(
           "replication.on_demotion",
           SettingTypes.LINE,
           "",
-          "shell command that a node runs when it stops leading, with the same environment and"
-              + " timeout as replication.on_promotion");
+          "A shell command that the node runs when it loses leadership, with the same environment"
+              + " and timeout as replication.on_promotion.");
   static final Setting<Boolean> INSECURE =
       constant(
           "insecure",
           SettingTypes.BOOLEAN,
           false,
-          "accept plain text on addresses that other machines can reach");
+          "Whether to allow unencrypted connections on addresses that other machines can reach.");
   static final Setting<String> LISTEN_HOST =
       byRole(
           "listen.host",
@@ -83,31 +84,39 @@ final class SettingCatalog {
           new DefaultValue.Derived<>(
               List.of(PRIMARY_ADDRESS),
               PRIMARY_ADDRESS.name(),
-              settings -> Hosts.listenFor(settings.get(PRIMARY_ADDRESS))),
-          "address that gRPC, Raft and HTTP listen on");
+              settings -> Hosts.defaultListenHost(settings.get(PRIMARY_ADDRESS))),
+          "The address on which the gRPC, Raft and HTTP servers listen.");
   static final Setting<Integer> LISTEN_BASE_PORT =
-      constant("listen.base_port", integer(1, 65_533), 7400, "first of the node's three ports");
-  static final Setting<Integer> LISTEN_GRPC_PORT = port("grpc", 0, "clients and nodes");
-  static final Setting<Integer> LISTEN_RAFT_PORT = port("raft", 1, "Raft between nodes");
+      constant(
+          "listen.base_port",
+          integer(1, 65_533),
+          7400,
+          "The first of three consecutive ports, which are the defaults for gRPC, Raft and HTTP.");
+  static final Setting<Integer> LISTEN_GRPC_PORT =
+      port("grpc", 0, "The port for gRPC requests from clients and other nodes.");
+  static final Setting<Integer> LISTEN_RAFT_PORT =
+      port("raft", 1, "The port for Raft traffic between nodes.");
   static final Setting<Integer> LISTEN_HTTP_PORT =
-      port("http", 2, "keys, health, metrics, status by HTTP");
+      port("http", 2, "The port of the HTTP API for keys, health checks, metrics and status.");
   static final Setting<String> HTTP_TOKEN =
       constant(
           "http.token",
           SettingTypes.SECRET,
           "",
-          "what HTTP calls that change something must bring as Authorization: Bearer TOKEN; empty ="
-              + " nothing, where only this machine can reach the port or with insecure: true");
+          "The token that modifying HTTP requests must send as `Authorization: Bearer TOKEN`. If"
+              + " empty, such requests are allowed only if the port is local to this machine or"
+              + " insecure is true.");
   static final Setting<String> ADVERTISE_HOST =
       byRole(
           "advertise_host",
           SettingTypes.HOST,
-          DefaultValue.Derived.as(LISTEN_HOST),
+          DefaultValue.Derived.sameAs(LISTEN_HOST),
           new DefaultValue.Derived<>(
               List.of(LISTEN_HOST, PRIMARY_ADDRESS),
               LISTEN_HOST.name(),
-              settings -> Hosts.callable(settings.get(LISTEN_HOST), settings.get(PRIMARY_ADDRESS))),
-          "host by which clients and other nodes reach this one");
+              settings ->
+                  Hosts.advertisedHost(settings.get(LISTEN_HOST), settings.get(PRIMARY_ADDRESS))),
+          "The host name or IP address at which clients and other nodes reach this node.");
   static final Setting<Path> NODE_DATA_DIR =
       byRole(
           "node.data_dir",
@@ -117,7 +126,8 @@ final class SettingCatalog {
               List.of(LISTEN_BASE_PORT),
               LISTEN_BASE_PORT.name(),
               settings -> Path.of("quorate-" + settings.get(LISTEN_BASE_PORT)).toAbsolutePath()),
-          "folder of everything this node must not lose; empty = a new peer");
+          "The directory for the node's identity, log and data. A node that starts with an empty"
+              + " directory is a new peer.");
   static final Setting<String> NODE_NAME =
       byRole(
           "node.name",
@@ -127,8 +137,8 @@ final class SettingCatalog {
               List.of(NODE_DATA_DIR, ADVERTISE_HOST, LISTEN_GRPC_PORT),
               "address at the first start",
               SettingCatalog::nodeName),
-          "label of this node, unique in the cluster");
-  static final Setting<IntendedRole> NODE_INTENDED =
+          "The name of this node, which must be unique in the cluster.");
+  static final Setting<IntendedRole> NODE_ROLE =
       byRole(
           "node.intended",
           SettingTypes.oneOf(IntendedRole.class),
@@ -143,13 +153,15 @@ final class SettingCatalog {
                     case REPLICA, NONE ->
                         settings.get(AUTO_FAILOVER) ? IntendedRole.VOTER : IntendedRole.LEARNER;
                   }),
-          "what the node becomes once it has caught up; a witness votes, and keeps the log only");
+          "The role that the node takes once it has caught up: voter, learner or witness. A witness"
+              + " votes and stores the log, but no data.");
   static final Setting<String> REGION =
       constant(
           "node.region",
-          SettingTypes.PLACE,
+          SettingTypes.REGION,
           "",
-          "where the node is, as us-east-1: clients that name their region read there");
+          "The region of the node, such as us-east-1. Clients that specify the same region prefer"
+              + " this node for reads.");
   static final Setting<List<InitialMember>> MEMBERS =
       byRole(
           "members",
@@ -159,8 +171,9 @@ final class SettingCatalog {
               List.of(NODE_NAME, ADVERTISE_HOST, LISTEN_GRPC_PORT),
               REPLICATION_ROLE.name(),
               settings -> isPrimary(settings) ? List.of(self(settings)) : List.of()),
-          "the initial voters, this node alone for a cluster of one; a node that is not named joins"
-              + " them, and one without members waits for quorate node add");
+          "The initial voters, as a list of name=host:port. List only this node for a single-node"
+              + " cluster. A node that is not listed joins the listed members; if the list is"
+              + " empty, the node waits for `quorate node add`.");
 
   // ---- replication ----
 
@@ -170,83 +183,88 @@ final class SettingCatalog {
           SettingTypes.oneOf(ReplicationMode.class),
           new DefaultValue.Constant<>(ReplicationMode.CONSENSUS),
           new DefaultValue.Constant<>(ReplicationMode.SEMI_SYNC),
-          "consensus: voters decide by majority; else one primary with replicas, of which a write"
-              + " waits for none (async), one (semi-sync) or replication.sync_quorum (sync); after"
-              + " the first epoch only quorate replication mode changes it");
+          "How writes are replicated. In consensus mode, a write needs a majority of the voters. In"
+              + " the other modes, a primary waits for no replica (async), one replica (semi-sync)"
+              + " or replication.sync_quorum replicas (sync). After the first epoch, only `quorate"
+              + " replication mode` changes the mode.");
   static final Setting<Integer> SYNC_QUORUM =
       constant(
           "replication.sync_quorum",
           integer(1, 30),
           1,
-          "replicas that must hold a write in mode sync");
+          "The number of replicas that must store a write before it is acknowledged in sync mode.");
   static final Setting<Boolean> FORWARD_WRITES =
       constant(
           "replication.forward_writes",
           SettingTypes.BOOLEAN,
           false,
-          "a replica passes writes on to its primary; else it refuses them and names the primary");
-  static final Setting<Duration> LAGGING_AFTER =
+          "Whether a replica forwards writes to the primary. If false, it rejects them with an"
+              + " error that identifies the primary.");
+  static final Setting<Duration> LAG_THRESHOLD =
       constant(
           "replication.lagging_after",
           duration(ms(10), hours(24)),
           seconds(1),
-          "a replica that is further behind is called lagging");
+          "The replication lag, as a duration, above which a replica is reported as lagging.");
   static final Setting<Duration> MAX_LAG =
       constant(
           "replication.max_lag",
           duration(ms(10), days(365)),
           seconds(10),
-          "a replica that is further behind gets no reads until it has caught up");
+          "The replication lag, as a duration, above which a replica receives no reads until it has"
+              + " caught up.");
   static final Setting<Boolean> COMPRESSION =
       constant(
           "replication.compression",
           SettingTypes.BOOLEAN,
           false,
-          "compress the log on its way to replicas: for slow networks, it takes processor time");
+          "Whether to compress log entries sent to replicas. This saves bandwidth on slow networks"
+              + " at the cost of CPU time.");
   static final Setting<Duration> REPLICA_TIMEOUT =
       constant(
           "replication.replica_timeout",
           duration(ms(100), days(365)),
           seconds(60),
-          "a replica whose connection is open but silent for longer is disconnected; a broken"
-              + " connection counts at once");
+          "How long a replica with an open connection may be unresponsive before it is reported as"
+              + " disconnected. A broken connection is reported immediately.");
   static final Setting<Duration> REPLICA_HEARTBEAT =
       constant(
           "replication.heartbeat_interval",
           duration(ms(10), hours(1)),
           seconds(1),
-          "how often a replica tells the primary where it is while nothing is written; elections go"
-              + " by raft.heartbeat_interval");
+          "How often a replica reports its position to the primary while there are no writes."
+              + " Elections use raft.heartbeat_interval instead.");
   static final Setting<Duration> RECONNECT_DELAY =
       constant(
           "replication.reconnect_delay",
           duration(ms(10), hours(1)),
           ms(300),
-          "pause between attempts to reach a node that does not answer; whoever needs it now waits"
-              + " for no pause");
+          "The delay between attempts to connect to an unreachable node. A request that needs the"
+              + " connection skips the delay.");
   static final Setting<Long> REPLICATION_LOG_SIZE =
       byRole(
           "replication.log_size",
           count(1_000, 1_000_000_000),
           new DefaultValue.Constant<>(1_000_000_000L),
           new DefaultValue.Constant<>(1_000_000L),
-          "operations kept for nodes that are away or behind, as far as raft.log_keep_bytes and"
-              + " raft.log_keep_time allow; one that needs more fetches a checkpoint");
-  static final Setting<Duration> COMPARE_INTERVAL =
+          "The maximum number of operations retained in the log for offline or lagging nodes,"
+              + " within the limits of raft.log_keep_bytes and raft.log_keep_time. A node that is"
+              + " further behind downloads a checkpoint.");
+  static final Setting<Duration> CORRUPT_CHECK_INTERVAL =
       constant(
           "replication.compare_interval",
           duration(seconds(1), days(1)),
           minutes(1),
-          "how often the members compare the digests of their data while anything changes; one that"
-              + " differs from most halts");
+          "How often members compare the digests of their data while it is changing. A member whose"
+              + " digest differs from the majority halts.");
 
   static final Setting<Duration> SCRUB_INTERVAL =
       constant(
           "scrub.interval",
           duration(Duration.ZERO, days(365)),
           days(7),
-          "how often all data on the members' disks is compared, as by quorate scrub; 0s = only by"
-              + " that");
+          "How often all data on the members' disks is compared, as by `quorate scrub`. 0s disables"
+              + " scheduled scrubs.");
 
   // ---- Raft ----
 
@@ -255,89 +273,98 @@ final class SettingCatalog {
           "preset",
           SettingTypes.oneOf(Preset.class),
           Preset.LAN,
-          "time-outs and sizes that fit together");
+          "The set of default timeouts and sizes: lan for one data center, wan for multiple"
+              + " regions, or ci for slow test machines.");
   static final Setting<Duration> ELECTION_TIMEOUT_MIN =
-      time(
+      presetDuration(
           "raft.election_timeout_min",
           ms(50),
           minutes(5),
           ms(150),
           seconds(1),
           seconds(1),
-          "shortest silence of the leader after which a follower may stand for election");
+          "The minimum time that a follower waits without hearing from the leader before it starts"
+              + " an election.");
   static final Setting<Duration> ELECTION_TIMEOUT_MAX =
-      time(
+      presetDuration(
           "raft.election_timeout_max",
           ms(50),
           minutes(10),
           ms(300),
           seconds(2),
           seconds(2),
-          "longest; each wait is drawn at random between the two");
+          "The maximum election timeout. Each timeout is chosen at random between the minimum and"
+              + " this value.");
   static final Setting<Duration> HEARTBEAT_INTERVAL =
-      time(
+      presetDuration(
           "raft.heartbeat_interval",
           ms(5),
           minutes(1),
           ms(50),
           ms(250),
           ms(250),
-          "how often the leader calls each member when there is nothing to replicate");
+          "How often the leader sends a heartbeat to each member when there are no entries to"
+              + " replicate.");
   static final Setting<Duration> REQUEST_TIMEOUT =
-      time(
+      presetDuration(
           "raft.request_timeout",
           ms(100),
           minutes(5),
           seconds(1),
           seconds(3),
           seconds(5),
-          "how long one Raft message between nodes may take");
+          "The timeout for a single Raft request between nodes.");
   static final Setting<Duration> REPLACE_AFTER =
-      time(
+      presetDuration(
           "membership.replace_after",
           seconds(1),
           days(365),
           minutes(5),
           minutes(10),
           minutes(1),
-          "silence after which a member gives its place to a new node of its name at another"
-              + " address; at once with quorate node remove");
+          "How long a member must be unresponsive before a new node with the same name at another"
+              + " address replaces it. To replace it immediately, run `quorate node remove`.");
   static final Setting<Boolean> ALLOW_BOOTSTRAP =
       constant(
           "membership.allow_bootstrap",
           SettingTypes.BOOLEAN,
           true,
-          "whether a node with an empty data directory may bootstrap a new cluster; set it to false"
-              + " after the first start, so that a node that has lost its disk can only rejoin");
-  static final Setting<Duration> FOUND_AFTER =
+          "Whether a node with an empty data directory may bootstrap a new cluster. Set this to"
+              + " false after the first start, so that a node that has lost its disk can only"
+              + " rejoin.");
+  static final Setting<Duration> BOOTSTRAP_DELAY =
       constant(
           "membership.found_after",
           duration(Duration.ZERO, minutes(5)),
           ms(500),
-          "how long a node with an empty folder listens before it founds a cluster alone: members"
-              + " that know its address call it meanwhile, and it joins them again");
+          "How long a node with an empty data directory waits before it bootstraps a single-node"
+              + " cluster. If members of an existing cluster contact it during this time, it"
+              + " rejoins them instead.");
   static final Setting<Long> LOG_SEGMENT_SIZE =
       preset(
           "raft.log_segment_size",
-          bytes(4 * MIB, 128 * MIB), // LogVerifier holds a whole file in memory
-          4 * MIB, // what is cached must die young: the collection of an old heap is an election
+          bytes(4 * MIB, 128 * MIB), // LogVerifier loads whole segments
+          4 * MIB, // cached segments must die young: a full GC can cause an election
           64 * MIB,
           4 * MIB,
-          "size at which a log file is closed and the next begun; each is read whole at the start");
-  static final Setting<Long> LOG_KEEP_BYTES =
+          "The size at which a Raft log segment is closed and a new one is started. Each segment is"
+              + " read into memory in full at startup.");
+  static final Setting<Long> LOG_RETENTION_BYTES =
       preset(
           "raft.log_keep_bytes",
           bytes(8 * MIB, 1024 * GIB),
           512 * MIB,
           512 * MIB,
           32 * MIB,
-          "log kept for nodes that are away or behind; one that needs more fetches a checkpoint");
-  static final Setting<Duration> LOG_KEEP_TIME =
+          "The maximum size of the log retained for offline or lagging nodes. A node that is"
+              + " further behind downloads a checkpoint.");
+  static final Setting<Duration> LOG_RETENTION_TIME =
       constant(
           "raft.log_keep_time",
           duration(minutes(1), days(365)),
           hours(24),
-          "age after which kept log may go even when it would fit");
+          "The age after which retained log entries may be purged, even if the log is below"
+              + " raft.log_keep_bytes.");
 
   // ---- state ----
 
@@ -348,8 +375,8 @@ final class SettingCatalog {
           64 * MIB,
           64 * MIB,
           16 * MIB,
-          "native memory for the newest writes, all kinds of data together; twice flush_bytes or"
-              + " more, or the store flushes by itself as well");
+          "The total size of the RocksDB memtables, which buffer recent writes in native memory."
+              + " Set it to at least twice state.flush_bytes to avoid additional flushes.");
   static final Setting<Long> BLOCK_CACHE =
       preset(
           "state.block_cache",
@@ -357,7 +384,7 @@ final class SettingCatalog {
           64 * MIB,
           64 * MIB,
           16 * MIB,
-          "native memory for blocks that were read");
+          "The size of the RocksDB block cache, in native memory.");
   static final Setting<Long> RECORD_CACHE =
       preset(
           "state.record_cache",
@@ -365,8 +392,8 @@ final class SettingCatalog {
           40 * MIB,
           40 * MIB,
           4 * MIB,
-          "native memory for the records of keys that were read, found without looking for blocks;"
-              + " taken when reads come; 0 = none");
+          "The maximum size of the cache of recently read keys, which avoids block lookups. It uses"
+              + " native memory, allocated on demand. 0 disables the cache.");
   static final Setting<Long> FLUSH_BYTES =
       preset(
           "state.flush_bytes",
@@ -374,13 +401,15 @@ final class SettingCatalog {
           32 * MIB,
           32 * MIB,
           4 * MIB,
-          "applied bytes after which the state is made durable, and the log before it may go");
+          "The size of applied writes that triggers a flush of the state to disk. Log entries can"
+              + " be purged only after they are flushed.");
   static final Setting<Duration> FLUSH_INTERVAL =
       constant(
           "state.flush_interval",
           duration(ms(100), hours(24)),
           seconds(30),
-          "the same after this time, when anything was applied");
+          "The time after which applied writes are flushed to disk, even if state.flush_bytes has"
+              + " not been reached.");
 
   // ---- limits ----
 
@@ -389,57 +418,65 @@ final class SettingCatalog {
           "limits.value_bytes",
           size(1, Limits.VALUE_BYTES),
           Limits.VALUE_BYTES,
-          "largest value that this node accepts");
+          "The maximum size of a value that this node accepts.");
   static final Setting<Integer> MESSAGE_BYTES =
       constant(
           "limits.message_bytes",
           size(4 * MIB, 64 * MIB),
           (int) (8 * MIB),
-          "largest message that a client may send");
+          "The maximum size of a message that a client may send.");
   static final Setting<Integer> QUEUE_OPERATIONS =
       constant(
           "proposals.max_queue_operations",
           integer(1, 10_000_000),
           20_000,
-          "writes that may wait on the leader; more are answered OVERLOADED");
+          "The maximum number of writes queued on the leader. Further writes are rejected with"
+              + " OVERLOADED.");
   static final Setting<Long> QUEUE_BYTES =
       constant(
-          "proposals.max_queue_bytes", bytes(4 * MIB, 16 * GIB), 64 * MIB, "the same in bytes");
+          "proposals.max_queue_bytes",
+          bytes(4 * MIB, 16 * GIB),
+          64 * MIB,
+          "The maximum total size of the writes queued on the leader. Further writes are rejected"
+              + " with OVERLOADED.");
   static final Setting<Integer> READ_WEIGHT =
       constant(
           "reads.weight",
           integer(0, 1000),
           1,
-          "share of the reads that clients spread over nodes: one of weight 2 gets twice those of"
-              + " weight 1, one of 0 none, as a standby");
-  static final Setting<Integer> PINNED_PAGES =
+          "This node's relative share of load-balanced reads. A node with weight 2 receives twice"
+              + " as many reads as a node with weight 1. 0 makes the node a standby that receives"
+              + " none.");
+  static final Setting<Integer> MAX_CURSORS =
       constant(
           "reads.max_pinned_pages",
           integer(1, 10_000),
           64,
-          "scans that may hold the state of an instant at the same time; of more, the one that"
-              + " rested longest gives way");
-  static final Setting<Duration> PINNED_REST =
+          "The maximum number of open scan cursors, each of which pins a snapshot of the state. At"
+              + " the limit, the cursor that has been idle longest is closed.");
+  static final Setting<Duration> CURSOR_TIMEOUT =
       constant(
           "reads.pinned_rest",
           duration(seconds(1), hours(24)),
           seconds(60),
-          "time after its last page in which a scan keeps hold of it");
+          "How long a scan cursor keeps its snapshot after its last page was read.");
 
   // ---- transfer, disk, housekeeping ----
 
-  static final Setting<Long> TRANSFER_RATE =
+  static final Setting<Long> SNAPSHOT_RATE =
       constant(
           "transfer.rate_bytes_per_second",
           bytes(0, 1024 * GIB),
           0L,
-          "speed limit of sending checkpoints; 0 = none");
+          "The rate limit for sending checkpoints to other nodes, in bytes per second. 0 means no"
+              + " limit.");
   static final Setting<Long> BALLAST_BYTES =
       constant(
           "disk.ballast_bytes",
           bytes(0, 64 * GIB),
           64 * MIB,
-          "file that is given up when the disk is full, so that the node can still act");
+          "The size of the ballast file, which reserves space and is deleted when the disk is full"
+              + " so that the node can keep operating.");
   static final Setting<Long> MIN_FREE_BYTES =
       preset(
           "disk.min_free_bytes",
@@ -447,95 +484,109 @@ final class SettingCatalog {
           256 * MIB,
           256 * MIB,
           16 * MIB,
-          "free space below which the disk counts as full: when most voters' disks are, only what"
-              + " frees space is taken");
+          "The free space below which the disk is considered full. While the disks of a majority of"
+              + " voters are full, only writes that free space are accepted.");
   static final Setting<Duration> STALL_TIMEOUT =
-      time(
+      presetDuration(
           "disk.stall_timeout",
           ms(100),
           minutes(5),
           seconds(1),
           seconds(1),
           seconds(5),
-          "how long a small write to the disk may take; then the node leads no more until it takes"
-              + " writes again");
-  static final Setting<Long> CHANGES_OPERATIONS =
+          "How long a small write may take before the disk is considered stalled. A node with a"
+              + " stalled disk gives up leadership and cannot be elected until the disk recovers.");
+  static final Setting<Long> CHANGE_LOG_OPERATIONS =
       constant(
           "change_log.operations",
           count(1_000, 1_000_000_000),
           1_000_000L,
-          "changes kept for feeds");
-  static final Setting<Long> CHANGES_BYTES =
-      constant("change_log.bytes", bytes(MIB, 1024 * GIB), GIB, "the same in bytes");
-  static final Setting<Duration> CHANGES_AGE =
-      constant("change_log.age", duration(minutes(1), days(365)), days(7), "the same in time");
+          "The maximum number of changes retained for change feeds.");
+  static final Setting<Long> CHANGE_LOG_BYTES =
+      constant(
+          "change_log.bytes",
+          bytes(MIB, 1024 * GIB),
+          GIB,
+          "The maximum total size of the changes retained for change feeds.");
+  static final Setting<Duration> CHANGE_LOG_AGE =
+      constant(
+          "change_log.age",
+          duration(minutes(1), days(365)),
+          days(7),
+          "The maximum age of the changes retained for change feeds.");
   static final Setting<Duration> SESSION_TTL =
       constant(
           "session.ttl",
           duration(Duration.ofSeconds(1), days(31)),
           hours(24),
-          "how long the results of a silent client are remembered, for exactly-once");
-  static final Setting<String> BACKUP_TO =
+          "How long the results of an inactive client's writes are retained, so that retries are"
+              + " applied exactly once.");
+  static final Setting<String> BACKUP_REPOSITORY =
       constant(
           "backup.to",
           SettingTypes.LINE,
           "",
-          "folder or s3://BUCKET/PREFIX where the nodes make backups by themselves once there is"
-              + " one; one of them does each, so all need the place");
-  static final Setting<Duration> BACKUP_EVERY =
+          "The repository for scheduled backups: a directory or s3://BUCKET/PREFIX. Scheduled"
+              + " backups start once the repository exists. Any node may create a backup, so all"
+              + " nodes need access to it.");
+  static final Setting<Duration> BACKUP_INTERVAL =
       constant(
           "backup.every",
           duration(minutes(1), days(365)),
           hours(24),
-          "age of the newest backup at which the next one is made");
-  static final Setting<Integer> BACKUP_KEEP =
+          "The interval between scheduled backups. A backup starts when the newest one reaches this"
+              + " age.");
+  static final Setting<Integer> BACKUP_RETENTION =
       constant(
           "backup.keep",
           integer(0, 1_000_000),
           7,
-          "number of scheduled backups to keep; manual backups are never deleted; 0 disables"
-              + " pruning");
+          "The number of scheduled backups to retain. Manual backups are never deleted. 0 disables"
+              + " pruning.");
   static final Setting<Long> BACKUP_RATE =
       constant(
           "backup.rate_bytes_per_second",
           bytes(0, 1024 * GIB)
               .where("0, or a size from 1MiB to 1TiB", rate -> rate == 0 || rate >= MIB),
           NodeConfig.Backup.DEFAULT_MIB_PER_SECOND * MIB,
-          "rate limit for copying, storing and verifying a scheduled backup; 0 = no limit");
+          "The rate limit for copying, storing and verifying a scheduled backup, in bytes per"
+              + " second. 0 means no limit.");
   static final Setting<String> BACKUP_KEY_FILE =
       constant(
           "backup.key_file",
           SettingTypes.LINE,
           "",
-          "file with the 64 hexadecimal digits of the key that encrypts backups");
-  static final Setting<String> BACKUP_REPORT_URL =
+          "The file that contains the backup encryption key as 64 hexadecimal digits. If empty,"
+              + " backups are not encrypted.");
+  static final Setting<String> BACKUP_PING_URL =
       constant(
           "backup.report_url",
           SettingTypes.HTTP_URL,
           "",
-          "http address that is called after each good backup, for a monitor that notices when the"
-              + " calls stop");
-  static final Setting<Duration> HANDOVER_TIMEOUT =
+          "An HTTP or HTTPS URL that is requested after each successful backup, so that a monitor"
+              + " can raise an alert when the requests stop.");
+  static final Setting<Duration> LEADER_TRANSFER_TIMEOUT =
       constant(
           "election.handover_timeout",
           duration(ms(100), minutes(5)),
           seconds(5),
-          "how long a node that stops tries to hand leadership over");
+          "How long a leader that is shutting down tries to transfer leadership.");
 
   static final Setting<Boolean> FAST_FAILOVER =
       constant(
           "election.fast_failover",
           SettingTypes.BOOLEAN,
           true,
-          "elect at once when a majority sees that the leader's process is gone");
+          "Whether to start an election immediately, without waiting for the election timeout, once"
+              + " a majority sees that the leader's process has exited.");
 
-  static final Setting<Integer> SUCCESSION =
+  static final Setting<Integer> ELECTION_PRIORITY =
       constant(
           "election.succession",
           integer(1, 1000),
           100,
-          "place of this node among those that may lead next: of nodes with the same log the lowest"
-              + " takes over");
+          "The election priority of this node. Among nodes with equally complete logs, the node"
+              + " with the lowest value becomes the next leader.");
 
   static final Setting<Boolean> WARM_UP =
       preset(
@@ -544,8 +595,8 @@ final class SettingCatalog {
           true,
           true,
           false,
-          "play a fail-over inside the process soon after its start, so that the first real one is"
-              + " as fast as later ones");
+          "Whether to simulate a failover inside the process shortly after startup, which warms up"
+              + " the JVM so that the first real failover is as fast as later ones.");
 
   static final List<Setting<?>> ALL = List.copyOf(DECLARED);
 
@@ -555,8 +606,8 @@ final class SettingCatalog {
   private SettingCatalog() {}
 
   private static <T> Setting<T> declare(
-      String name, SettingType<T> type, DefaultValue<T> fallback, String meaning) {
-    Setting<T> key = new Setting<>(name, type, fallback, meaning);
+      String name, SettingType<T> type, DefaultValue<T> defaultValue, String description) {
+    Setting<T> key = new Setting<>(name, type, defaultValue, description);
     DECLARED.add(key);
     return key;
   }
@@ -564,34 +615,34 @@ final class SettingCatalog {
   private static <T> Setting<T> byRole(
       String name,
       SettingType<T> type,
-      DefaultValue<T> without,
-      DefaultValue<T> with,
-      String meaning) {
-    return declare(name, type, new DefaultValue.ByRole<>(without, with), meaning);
+      DefaultValue<T> withoutRole,
+      DefaultValue<T> withRole,
+      String description) {
+    return declare(name, type, new DefaultValue.ByRole<>(withoutRole, withRole), description);
   }
 
   private static <T> Setting<T> constant(
-      String name, SettingType<T> type, T value, String meaning) {
-    return declare(name, type, new DefaultValue.Constant<>(value), meaning);
+      String name, SettingType<T> type, T value, String description) {
+    return declare(name, type, new DefaultValue.Constant<>(value), description);
   }
 
   private static <T> Setting<T> preset(
-      String name, SettingType<T> type, T lan, T wan, T ci, String meaning) {
-    return declare(name, type, new DefaultValue.ByPreset<>(lan, wan, ci), meaning);
+      String name, SettingType<T> type, T lan, T wan, T ci, String description) {
+    return declare(name, type, new DefaultValue.ByPreset<>(lan, wan, ci), description);
   }
 
-  private static Setting<Duration> time(
+  private static Setting<Duration> presetDuration(
       String name,
       Duration min,
       Duration max,
       Duration lan,
       Duration wan,
       Duration ci,
-      String meaning) {
-    return preset(name, duration(min, max), lan, wan, ci, meaning);
+      String description) {
+    return preset(name, duration(min, max), lan, wan, ci, description);
   }
 
-  private static Setting<Integer> port(String name, int offset, String meaning) {
+  private static Setting<Integer> port(String name, int offset, String description) {
     return declare(
         "listen." + name + "_port",
         SettingTypes.PORT,
@@ -599,7 +650,7 @@ final class SettingCatalog {
             List.of(LISTEN_BASE_PORT),
             LISTEN_BASE_PORT.name() + " + " + offset,
             settings -> settings.get(LISTEN_BASE_PORT) + offset),
-        meaning);
+        description);
   }
 
   private static boolean isPrimary(ResolvedSettings settings) {
@@ -611,7 +662,10 @@ final class SettingCatalog {
         settings.get(NODE_NAME), settings.get(ADVERTISE_HOST), settings.get(LISTEN_GRPC_PORT));
   }
 
-  /** The name stays when the address changes: other members know the node by it. */
+  /**
+   * Returns the stored node name, or derives one from the address at the first start. The name
+   * survives address changes because other members identify the node by it.
+   */
   private static String nodeName(ResolvedSettings settings) {
     return new DataDirectoryInfo(settings.get(NODE_DATA_DIR))
         .nodeName()
@@ -624,7 +678,7 @@ final class SettingCatalog {
             });
   }
 
-  /** A size that fits an int. */
+  /** Returns a type for sizes in bytes that fit in an {@code int}. */
   private static SettingType<Integer> size(long min, long max) {
     SettingType<Long> bytes = bytes(min, max);
     return new SettingType<>(

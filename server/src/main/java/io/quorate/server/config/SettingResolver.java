@@ -12,8 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the value of every key: flag before environment before what was configured while the node
- * ran before file before fallback. Collects problems instead of stopping at one.
+ * Resolves the value of every setting. In order of precedence, the sources are flags, environment
+ * variables, settings saved at run time, the file and the defaults. Collects all problems instead
+ * of stopping at the first.
  */
 final class SettingResolver {
   private final Map<String, RawValue> flags;
@@ -21,7 +22,7 @@ final class SettingResolver {
   private final Map<String, RawValue> file;
   private final Map<String, RawValue> withoutPrefix;
   private final List<String> problems = new ArrayList<>();
-  private final List<String> ineffective = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
   private Map<String, RawValue> configured = Map.of();
 
   private SettingResolver(ConfigSources sources) {
@@ -41,15 +42,19 @@ final class SettingResolver {
           .values()
           .forEach(
               given ->
-                  ineffective.add(
-                      given.source() + " has no effect: members says whom this node belongs to"));
+                  warnings.add(
+                      given.source()
+                          + " has no effect: the members setting determines this node's cluster"));
     }
   }
 
-  /** Variables with our prefix, or those of other products, which may not be meant for us. */
-  private Map<String, RawValue> environment(ConfigSources sources, boolean ours) {
+  /**
+   * Reads either the {@code QUORATE_} variables or the unprefixed ones, which may be intended for
+   * another product.
+   */
+  private Map<String, RawValue> environment(ConfigSources sources, boolean prefixed) {
     Map<String, String> variables = new HashMap<>(sources.environment());
-    variables.keySet().removeIf(name -> name.startsWith(Setting.ENVIRONMENT_PREFIX) != ours);
+    variables.keySet().removeIf(name -> name.startsWith(Setting.ENVIRONMENT_PREFIX) != prefixed);
     return GuideAliases.resolve(EnvironmentSettings.read(variables, problems), problems);
   }
 
@@ -57,26 +62,31 @@ final class SettingResolver {
     return Stream.of(flags, environment, file).anyMatch(layer -> layer.containsKey(key.name()));
   }
 
-  /** Throws ConfigException with all problems. */
+  /**
+   * Resolves all settings. Throws a {@link ConfigException} that lists all problems if any is
+   * invalid.
+   */
   static ResolvedSettings resolve(ConfigSources sources) {
     SettingResolver resolver = new SettingResolver(sources);
-    return resolver.settings(folder -> folder.configured(resolver.problems));
+    return resolver.settings(dataDirectory -> dataDirectory.savedSettings(resolver.problems));
   }
 
-  /** The same as if this had been configured while the node ran, and nothing else. */
+  /**
+   * Resolves all settings, using {@code configured} in place of those saved in the data directory.
+   */
   static ResolvedSettings resolve(ConfigSources sources, List<RawValue> configured) {
-    return new SettingResolver(sources).settings(folder -> configured);
+    return new SettingResolver(sources).settings(dataDirectory -> configured);
   }
 
   private ResolvedSettings settings(Function<DataDirectoryInfo, List<RawValue>> configured) {
-    ResolvedSettings others = withDataFolder();
+    ResolvedSettings others = resolveUpToDataDir();
     if (others.has(SettingCatalog.NODE_DATA_DIR)) {
-      configure(
+      addSavedSettings(
           others,
           configured.apply(new DataDirectoryInfo(others.get(SettingCatalog.NODE_DATA_DIR))));
     }
     checkNames();
-    ResolvedSettings settings = new ResolvedSettings(ineffective);
+    ResolvedSettings settings = new ResolvedSettings(warnings);
     SettingCatalog.ALL.forEach(key -> resolve(key, settings));
     ConfigValidator.check(settings, problems);
     if (!problems.isEmpty()) {
@@ -85,26 +95,32 @@ final class SettingResolver {
     return settings;
   }
 
-  /** Up to the data folder, by which what was configured is found. */
-  private ResolvedSettings withDataFolder() {
+  /**
+   * Resolves only the settings up to {@code node.data_dir}, which is needed to find the saved
+   * settings.
+   */
+  private ResolvedSettings resolveUpToDataDir() {
     int before = problems.size();
     ResolvedSettings settings = new ResolvedSettings(List.of());
     SettingCatalog.ALL
         .subList(0, SettingCatalog.ALL.indexOf(SettingCatalog.NODE_DATA_DIR) + 1)
         .forEach(key -> resolve(key, settings));
-    problems.subList(before, problems.size()).clear(); // they are found again
+    problems.subList(before, problems.size()).clear(); // the full pass reports them
     return settings;
   }
 
-  /** The data folder stays, though its name may come from a port that is configured now. */
-  private void configure(ResolvedSettings others, List<RawValue> settings) {
+  /**
+   * Adds the saved settings as a source. Pins the data directory, because its default name derives
+   * from a port that the saved settings may change.
+   */
+  private void addSavedSettings(ResolvedSettings others, List<RawValue> settings) {
     if (!settings.isEmpty()) {
       configured = new LinkedHashMap<>(GuideAliases.resolve(settings, problems));
-      String folder = SettingCatalog.NODE_DATA_DIR.name();
+      String dataDirKey = SettingCatalog.NODE_DATA_DIR.name();
       configured.put(
-          folder,
+          dataDirKey,
           new RawValue(
-              folder,
+              dataDirKey,
               others.print(SettingCatalog.NODE_DATA_DIR),
               others.source(SettingCatalog.NODE_DATA_DIR)));
     }
@@ -116,7 +132,7 @@ final class SettingResolver {
       layer.forEach(
           (name, given) -> {
             if (ObsoleteSettings.REASONS.containsKey(name)) {
-              ineffective.add(ObsoleteSettings.told(name, given.source()));
+              warnings.add(ObsoleteSettings.warning(name, given.source()));
             } else if (!keys.contains(name)) {
               problems.add(
                   "%s: unknown key%s (%s)"
@@ -139,7 +155,7 @@ final class SettingResolver {
         return;
       }
     }
-    fallBack(key, key.fallback(), settings);
+    applyDefault(key, key.defaultValue(), settings);
   }
 
   private <T> void parse(Setting<T> key, RawValue given, ResolvedSettings settings) {
@@ -156,24 +172,27 @@ final class SettingResolver {
     }
   }
 
-  private <T> void fallBack(Setting<T> key, DefaultValue<T> fallback, ResolvedSettings settings) {
-    switch (fallback) {
+  private <T> void applyDefault(
+      Setting<T> key, DefaultValue<T> defaultValue, ResolvedSettings settings) {
+    switch (defaultValue) {
       case DefaultValue.Constant<T>(T value) -> settings.put(key, value, SettingSource.DEFAULT);
       case DefaultValue.ByPreset<T> byPreset when settings.has(SettingCatalog.PRESET) -> {
         Preset preset = settings.get(SettingCatalog.PRESET);
         settings.put(key, byPreset.of(preset), SettingSource.preset(preset));
       }
       case DefaultValue.ByRole<T> byRole when settings.has(SettingCatalog.REPLICATION_ROLE) ->
-          fallBack(key, byRole.of(settings.get(SettingCatalog.REPLICATION_ROLE)), settings);
-      case DefaultValue.Derived<T> derived when derived.from().stream().allMatch(settings::has) ->
-          settings.put(key, derived.compute().apply(settings), new SettingSource(derived.how()));
+          applyDefault(key, byRole.of(settings.get(SettingCatalog.REPLICATION_ROLE)), settings);
+      case DefaultValue.Derived<T> derived
+          when derived.dependencies().stream().allMatch(settings::has) ->
+          settings.put(
+              key, derived.compute().apply(settings), new SettingSource(derived.description()));
       case DefaultValue.Required<T> _ ->
           problems.add(
-              "%s: required, found nothing; set it in the file, as %s or with --set %s=…"
+              "%s: required but not set; set it in the file, as %s or with --set %s=…"
                   .formatted(key.name(), key.environmentName(), key.name()));
       case DefaultValue.ByPreset<T> _,
           DefaultValue.ByRole<T> _,
-          DefaultValue.Derived<T> _ -> {} // what it depends on is a problem already
+          DefaultValue.Derived<T> _ -> {} // a dependency is already reported
     }
   }
 }

@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Where a value came from, as told to people: {@code n1.yaml:3}, {@code QUORATE_PRESET}, {@code
- * --set preset}, {@code preset lan}.
+ * The origin of a setting's value as shown to users, such as {@code n1.yaml:3}, {@code
+ * QUORATE_PRESET}, {@code --set preset} or {@code preset lan}.
  */
 record SettingSource(String text) {
   static final SettingSource DEFAULT = new SettingSource("default");

@@ -3,18 +3,19 @@ package io.quorate.server.config;
 import java.util.function.Function;
 
 /**
- * How the text of a setting becomes a value and back.
+ * Converts the values of a setting from and to text.
  *
- * @param expected completes "expected …"
- * @param parse throws IllegalArgumentException or ArithmeticException for text that does not fit
+ * @param expected a description of the valid values, which follows "expected" in error messages
+ * @param parse the parser, which throws {@link IllegalArgumentException} or {@link
+ *     ArithmeticException} for invalid text
  */
 record SettingType<T>(String expected, Function<String, T> parse, Function<T, String> print) {
-  SettingType<T> where(String expected, java.util.function.Predicate<T> holds) {
+  SettingType<T> where(String expected, java.util.function.Predicate<T> isValid) {
     return new SettingType<>(
         expected,
         text -> {
           T value = parse.apply(text);
-          if (!holds.test(value)) {
+          if (!isValid.test(value)) {
             throw new IllegalArgumentException("out of range");
           }
           return value;

@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The types of settings. */
+/** Defines the value types of settings, with their parsers and valid ranges. */
 final class SettingTypes {
   static final SettingType<String> NAME =
       new SettingType<>("", Function.identity(), Function.identity())
@@ -22,26 +22,26 @@ final class SettingTypes {
       new SettingType<>("", Function.identity(), Function.identity())
           .where(
               "a host name of letters, digits, '-' and '.', or an IP address, without port",
-              Hosts::isCallable);
+              Hosts::isValidHost);
 
-  /** Not shown again. */
+  /** A secret, whose value is never printed. */
   static final SettingType<String> SECRET =
       new SettingType<>("", Function.identity(), (String text) -> text.isEmpty() ? "" : "(hidden)")
           .where(
-              "16 to 512 letters, digits or signs, without spaces",
+              "16 to 512 letters, digits or symbols, without spaces",
               text -> text.isEmpty() || text.matches("[!-~]{16,512}"));
 
-  /** Empty = none. */
+  /** A single line of text. An empty string means that the setting is unset. */
   static final SettingType<String> LINE =
       new SettingType<>("", Function.identity(), Function.identity())
           .where("one line", text -> text.lines().count() <= 1);
 
-  /** Empty means none. */
+  /** An HTTP or HTTPS URL. An empty string means that the setting is unset. */
   static final SettingType<String> HTTP_URL =
       LINE.where("a URL that begins with http:// or https://", SettingTypes::isHttpUrl);
 
-  /** Empty = nowhere in particular. */
-  static final SettingType<String> PLACE =
+  /** A region name. An empty string means that the region is unspecified. */
+  static final SettingType<String> REGION =
       new SettingType<>("", Function.identity(), Function.identity())
           .where(
               "a name of up to 63 letters, digits, '.', '_' or '-'",
@@ -60,7 +60,7 @@ final class SettingTypes {
               switch (text) {
                 case "true" -> true;
                 case "false" -> false;
-                default -> throw new IllegalArgumentException("neither");
+                default -> throw new IllegalArgumentException("expected true or false");
               },
           value -> Boolean.toString(value));
 
@@ -70,11 +70,14 @@ final class SettingTypes {
           text -> text.isEmpty() ? Optional.empty() : Optional.of(Address.parse(text)),
           address -> address.map(Address::toString).orElse(""));
 
-  /** In the file also a YAML list, which arrives here joined by commas. */
+  /**
+   * A comma-separated list of members. A YAML list in the file is joined with commas before it is
+   * parsed.
+   */
   static final SettingType<List<InitialMember>> MEMBERS =
       new SettingType<>(
-          "name=host:grpc_port, the host of letters, digits, '-' and '.', separated by commas, such"
-              + " as n1=10.0.0.1:7400,n2=10.0.0.2:7400",
+          "a comma-separated list of name=host:grpc_port with hosts of letters, digits, '-' and"
+              + " '.', such as n1=10.0.0.1:7400,n2=10.0.0.2:7400",
           text ->
               Stream.of(text.split(",", -1))
                   .map(String::strip)
@@ -93,12 +96,12 @@ final class SettingTypes {
 
   static SettingType<Integer> integer(int min, int max) {
     return new SettingType<>("", Integer::valueOf, value -> Integer.toString(value))
-        .where("a whole number from " + min + " to " + max, value -> value >= min && value <= max);
+        .where("an integer from " + min + " to " + max, value -> value >= min && value <= max);
   }
 
   static SettingType<Long> count(long min, long max) {
     return new SettingType<>("", Long::valueOf, value -> Long.toString(value))
-        .where("a whole number from " + min + " to " + max, value -> value >= min && value <= max);
+        .where("an integer from " + min + " to " + max, value -> value >= min && value <= max);
   }
 
   static SettingType<Long> bytes(long min, long max) {
@@ -120,16 +123,16 @@ final class SettingTypes {
   static <E extends Enum<E>> SettingType<E> oneOf(Class<E> type) {
     List<E> values = List.of(type.getEnumConstants());
     return new SettingType<>(
-        "one of " + values.stream().map(SettingTypes::word).collect(Collectors.joining(", ")),
+        "one of " + values.stream().map(SettingTypes::configName).collect(Collectors.joining(", ")),
         text ->
             values.stream()
-                .filter(value -> word(value).equals(text))
+                .filter(value -> configName(value).equals(text))
                 .findFirst()
                 .orElseThrow(IllegalArgumentException::new),
-        SettingTypes::word);
+        SettingTypes::configName);
   }
 
-  private static String word(Enum<?> value) {
+  private static String configName(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

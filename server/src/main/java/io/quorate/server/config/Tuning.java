@@ -3,19 +3,20 @@ package io.quorate.server.config;
 import java.time.Duration;
 
 /**
- * What fits a {@link Preset}, or every node, and nobody could choose better: no settings. Sizes are
- * bytes.
+ * Internal tuning values that are fixed or depend only on the {@link Preset}. They are not exposed
+ * as settings. Sizes are in bytes.
  *
- * @param slownessTimeout silence after which a follower is reported as slow, and a missing leader
- *     as missing
- * @param stepDownWait how long a leader that lost touch with the majority, and stepped down for it,
- *     leaves the election to others, at least
- * @param appenderBytes most entries in one message to a follower. Never below 4 MiB, twice the
- *     largest entry: Ratis reads no larger one back, and a node with one in its log could not start
- * @param logPreallocatedBytes step by which a log file grows, so that fsync seldom changes its
- *     length; writes wait while it is filled with zeros
- * @param logCacheBytes heap for closed log files that followers may still need
- * @param logCacheSegments most closed log files in that heap
+ * @param slownessTimeout the time without a response after which a follower is reported as slow, or
+ *     the leader as missing
+ * @param stepDownWait the minimum time for which a leader that stepped down after losing its
+ *     majority does not start an election
+ * @param appenderBytes the maximum size of the entries in one message to a follower. It must be at
+ *     least 4 MiB, twice the largest entry, because Ratis cannot read a larger entry from its log
+ *     and the node would fail to start
+ * @param logPreallocatedBytes the increment by which a log segment grows, so that fsync rarely
+ *     changes the file length; writes wait while the space is zero-filled
+ * @param logCacheBytes the heap for caching closed log segments that followers may still need
+ * @param logCacheSegments the maximum number of closed log segments in that cache
  */
 public record Tuning(
     Duration slownessTimeout,
@@ -27,19 +28,21 @@ public record Tuning(
   private static final long KIB = 1L << 10;
   private static final long MIB = 1L << 20;
 
-  /** Most writes in one log entry. */
+  /** The maximum number of writes in one log entry. */
   public static final int ENTRY_OPERATIONS = 512;
 
-  /** Most writes in one log entry; a larger transaction gets an entry of its own. */
+  /**
+   * The maximum total size of the writes in one log entry. A larger transaction gets its own entry.
+   */
   public static final int ENTRY_BYTES = (int) MIB;
 
-  /** Submitted and not yet applied, at most. */
+  /** The maximum number of log entries that have been submitted but not yet applied. */
   public static final int ENTRIES_IN_FLIGHT = 2;
 
-  /** Piece of a checkpoint file in one message. */
+  /** The number of bytes of a checkpoint file that are sent in one message. */
   public static final int TRANSFER_CHUNK_BYTES = (int) MIB;
 
-  /** That all checkpoint transfers of a node share. */
+  /** The memory budget that all checkpoint transfers of a node share. */
   public static final long TRANSFER_MEMORY_BYTES = 16 * MIB;
 
   public static Tuning of(Preset preset) {

@@ -4,13 +4,13 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Sizes such as {@code 64MiB} and durations such as {@code 150ms}: one number, one unit. */
+/** Parses and formats sizes such as {@code 64MiB} and durations such as {@code 150ms}. */
 final class Units {
   private static final Pattern QUANTITY = Pattern.compile("(\\d{1,18})\\s*([A-Za-z]*)");
 
   private Units() {}
 
-  /** A bare number is bytes. */
+  /** Parses a size. A number without a unit is in bytes. */
   static long bytes(String text) {
     Matcher matcher = match(text);
     long unit =
@@ -26,8 +26,8 @@ final class Units {
   }
 
   /**
-   * The unit is required: a bare number has been read as seconds by some and as milliseconds by
-   * others.
+   * Parses a duration. The unit is required, because a bare number could mean seconds or
+   * milliseconds.
    */
   static Duration duration(String text) {
     Matcher matcher = match(text);
@@ -43,7 +43,7 @@ final class Units {
     return Duration.ofMillis(Math.multiplyExact(Long.parseLong(matcher.group(1)), millis));
   }
 
-  /** In the largest unit that needs no fraction. */
+  /** Formats a size in the largest unit that gives an integer. */
   static String print(long bytes) {
     String[] units = {"B", "KiB", "MiB", "GiB", "TiB"};
     int unit = 0;
@@ -55,7 +55,7 @@ final class Units {
     return value + units[unit];
   }
 
-  /** In the largest unit that needs no fraction. */
+  /** Formats a duration in the largest unit that gives an integer. */
   static String print(Duration duration) {
     long millis = duration.toMillis();
     if (millis == 0 || millis % 1_000 != 0) {
@@ -74,7 +74,7 @@ final class Units {
   private static Matcher match(String text) {
     Matcher matcher = QUANTITY.matcher(text);
     if (!matcher.matches()) {
-      throw new IllegalArgumentException("not a number with a unit");
+      throw new IllegalArgumentException("expected a number with a unit");
     }
     return matcher;
   }

@@ -4,7 +4,7 @@ import io.quorate.text.Suggestions;
 import java.util.Collection;
 import java.util.regex.Pattern;
 
-/** Advice for a key or environment variable that is not a setting. */
+/** Suggests corrections for unknown configuration keys and environment variables. */
 final class UnknownSettings {
   private static final Pattern TLS = Pattern.compile("(?i)(^|[._])(m?tls|ssl)([._]|$)");
 

@@ -17,16 +17,15 @@ import java.util.Objects;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 /**
- * A configuration file as dotted keys with their lines: {@code node: {name: n1}} and {@code
- * node.name: n1} are the same. A list of scalars becomes one text joined by commas. Values stay
- * text, so that "expected, found" can quote what was written.
+ * Reads a YAML configuration file into dotted keys with line numbers, so that {@code node: {name:
+ * n1}} and {@code node.name: n1} are equivalent. A list of scalars is joined with commas. Values
+ * are kept as text so that error messages can quote them.
  */
 final class YamlFile {
   private static final YAMLFactory YAML =
       YAMLFactory.builder()
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .enable(
-              YAMLParser.Feature.EMPTY_STRING_AS_NULL) // "name:" is a mistake, "members: ''" is not
+          .enable(YAMLParser.Feature.EMPTY_STRING_AS_NULL) // rejects "name:", allows "members: ''"
           .build();
 
   private final Path path;
@@ -43,7 +42,7 @@ final class YamlFile {
   static Map<String, RawValue> read(Path path, List<String> problems) {
     try (YAMLParser parser = YAML.createParser(Files.newBufferedReader(path))) {
       YamlFile file = new YamlFile(path, parser, problems);
-      file.document();
+      file.readDocument();
       return file.values;
     } catch (NoSuchFileException e) {
       throw unreadable(path, "no such file");
@@ -55,7 +54,8 @@ final class YamlFile {
   }
 
   /**
-   * Reported alone: without the file, every setting that it contains would appear to be missing.
+   * Returns an exception for an unreadable file. No other problems are reported with it, because
+   * every setting in the file would appear to be missing.
    */
   private static ConfigException unreadable(Path path, String reason) {
     return new ConfigException(List.of(path + ": " + reason));
@@ -76,55 +76,56 @@ final class YamlFile {
     return line + "not valid YAML: " + e.getOriginalMessage().lines().findFirst().orElse("");
   }
 
-  private void document() throws IOException {
+  private void readDocument() throws IOException {
     JsonToken first = parser.nextToken();
     if (first == null) {
       return; // an empty file sets nothing
     }
     if (first != JsonToken.START_OBJECT) {
-      problems.add(here() + ": expected keys and values, found " + parser.getText());
+      problems.add(currentSource() + ": expected keys and values, found " + parser.getText());
       return;
     }
-    object("");
+    readObject("");
     if (parser.nextToken() != null) {
-      problems.add(here() + ": expected one document, found a second");
+      problems.add(currentSource() + ": expected one document, found a second");
     }
   }
 
-  private void object(String prefix) throws IOException {
+  private void readObject(String prefix) throws IOException {
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       String key = prefix + parser.currentName();
-      SettingSource source = here();
+      SettingSource source = currentSource();
       switch (parser.nextToken()) {
-        case START_OBJECT -> object(key + ".");
-        case START_ARRAY -> put(key, list(key), source);
+        case START_OBJECT -> readObject(key + ".");
+        case START_ARRAY -> put(key, readList(key), source);
         case VALUE_NULL -> problems.add(key + ": expected a value, found nothing (" + source + ")");
-        default -> put(key, scalar(key), source);
+        default -> put(key, readScalar(key), source);
       }
     }
   }
 
-  private String list(String key) throws IOException {
+  private String readList(String key) throws IOException {
     List<String> items = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (parser.currentToken().isScalarValue()) {
-        items.add(scalar(key));
+        items.add(readScalar(key));
       } else {
-        problems.add(key + ": expected a list of plain values, found a structure (" + here() + ")");
+        problems.add(
+            key + ": expected a list of plain values, found a structure (" + currentSource() + ")");
         parser.skipChildren();
       }
     }
     return String.join(",", items);
   }
 
-  private String scalar(String key) throws IOException {
+  private String readScalar(String key) throws IOException {
     if (parser.isCurrentAlias()) {
-      problems.add(key + ": YAML aliases are not supported (" + here() + ")");
+      problems.add(key + ": YAML aliases are not supported (" + currentSource() + ")");
     }
     return Objects.requireNonNull(parser.getText());
   }
 
-  /** The same key both nested and dotted is one key given twice. */
+  /** Adds a value. A key that appears in both nested and dotted form is reported as a duplicate. */
   private void put(String key, String text, SettingSource source) {
     RawValue earlier = values.putIfAbsent(key, new RawValue(key, text, source));
     if (earlier != null) {
@@ -132,7 +133,7 @@ final class YamlFile {
     }
   }
 
-  private SettingSource here() {
+  private SettingSource currentSource() {
     return SettingSource.file(path, parser.currentTokenLocation().getLineNr());
   }
 }

@@ -1,13 +1,15 @@
 /**
- * The node's settings. {@link io.quorate.server.config.SettingCatalog} is the one list of what can
- * be set; {@link io.quorate.server.config.NodeConfig#load} resolves every key from flag,
- * environment, what was configured while the node ran, file and fallback, in this order, checks
- * each value and then the relations between values, and fails with every problem at once. A key has
- * one name: {@code node.data_dir} in the file and for {@code --set}, {@code QUORATE_NODE_DATA_DIR}
- * in the environment, derived mechanically; {@link io.quorate.server.config.GuideAliases} has the
- * names of other products' guides for it. {@link io.quorate.server.config.ConfigExplain} says where
- * each value came from and what they mean together. Nothing here is read twice and nothing changes
- * after loading.
+ * Loads and validates a node's configuration. {@link io.quorate.server.config.SettingCatalog}
+ * defines all settings. {@link io.quorate.server.config.NodeConfig#load} resolves each one from
+ * flags, the environment, the settings saved at run time, the file and the defaults, in that order
+ * of precedence. It validates each value and the constraints between values, and reports all
+ * problems together. The configuration is read once and is immutable afterward.
+ *
+ * <p>Each setting has one key, such as {@code node.data_dir}, for the file and {@code --set}. The
+ * name of its environment variable, {@code QUORATE_NODE_DATA_DIR}, is derived from the key. {@link
+ * io.quorate.server.config.GuideAliases} adds the names used in other products' guides. {@link
+ * io.quorate.server.config.ConfigExplain} reports the source of each value and the combined effect
+ * of the settings.
  */
 @NullMarked
 package io.quorate.server.config;

@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * Reads with a timer per operation, consistency level and outcome. A streamed scan counts until it
- * is opened.
+ * Decorates a {@link ReadApi} with one timer for each operation, consistency level and outcome. A
+ * streaming scan is timed only until it has been opened.
  */
 final class MeteredReads implements ReadApi {
   private record Kind(ReadRequest.KindCase operation, Consistency consistency) {}
@@ -34,27 +34,27 @@ final class MeteredReads implements ReadApi {
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
     return outcomes(request.getKindCase(), request.getOptions())
-        .time(() -> reads.read(request, call));
+        .time(() -> reads.read(request, context));
   }
 
   @Override
   public List<CompletableFuture<ReadReply>> readAll(
-      List<ReadRequest> gets, RequestContext call, Executor answering) {
+      List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
     OutcomeTimers common = outcomes(ReadRequest.KindCase.GET, gets.getFirst().getOptions());
     long start = System.nanoTime();
-    var answers = new ArrayList<CompletableFuture<ReadReply>>(gets.size());
-    for (CompletableFuture<ReadReply> answer : reads.readAll(gets, call, answering)) {
-      answers.add(common.time(start, answer));
+    var replies = new ArrayList<CompletableFuture<ReadReply>>(gets.size());
+    for (CompletableFuture<ReadReply> reply : reads.readAll(gets, context, replyExecutor)) {
+      replies.add(common.time(start, reply));
     }
-    return answers;
+    return replies;
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
     return outcomes(ReadRequest.KindCase.SCAN, request.getOptions())
-        .time(() -> reads.scan(request, call));
+        .time(() -> reads.scan(request, context));
   }
 
   private OutcomeTimers outcomes(ReadRequest.KindCase operation, ReadOptions options) {
@@ -64,7 +64,7 @@ final class MeteredReads implements ReadApi {
             new OutcomeTimers(
                 registry,
                 "quorate.read",
-                "Reads served by this node, until their answer",
+                "Latency of reads served by this node",
                 Tags.of(
                     "operation", kind.operation().name().toLowerCase(Locale.ROOT),
                     "consistency", kind.consistency().name().toLowerCase(Locale.ROOT))));

@@ -16,8 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * Writes with a timer per operation and outcome. What the state refuses, as for a precondition,
- * counts under its code, too.
+ * Decorates a {@link WriteApi} with one timer for each operation and outcome. A write that the
+ * state machine rejects, for example because a precondition failed, is also counted under its error
+ * code.
  */
 final class MeteredWrites implements WriteApi {
   private final WriteApi writes;
@@ -31,9 +32,9 @@ final class MeteredWrites implements WriteApi {
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> requests, RequestContext call, Executor answering) {
+      List<WriteRequest> requests, RequestContext context, Executor replyExecutor) {
     long start = System.nanoTime();
-    List<CompletableFuture<WriteReply>> replies = writes.writeAll(requests, call, answering);
+    List<CompletableFuture<WriteReply>> replies = writes.writeAll(requests, context, replyExecutor);
     List<CompletableFuture<WriteReply>> timed = new ArrayList<>(replies.size());
     for (int i = 0; i < replies.size(); i++) {
       Operation.KindCase operation = requests.get(i).getOperation().getKindCase();
@@ -49,7 +50,7 @@ final class MeteredWrites implements WriteApi {
     return new OutcomeTimers(
         registry,
         "quorate.write",
-        "Writes received by this node, until their answer",
+        "Latency of writes received by this node",
         Tags.of("operation", operation.name().toLowerCase(Locale.ROOT)));
   }
 }

@@ -39,33 +39,44 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** A node's meters, in one registry. Bind each part once, then {@link #scrape}. Thread-safe. */
+/**
+ * Holds all meters of a node in one registry. Register each component once, then call {@link
+ * #scrape} to read them. Thread-safe.
+ */
 public final class Metrics implements AutoCloseable {
-  /** Tag of the meters that come from Ratis: "peer id@group", as Ratis names its members. */
+  /**
+   * The tag on meters that come from Ratis. Its value is the Ratis member name, {@code
+   * peerId@group}.
+   */
   public static final String RATIS_MEMBER = "ratis_member";
 
   /**
-   * By Raft peer id. Ratis finds its metrics by the service loader, so the way from there to a node
-   * goes through here; not through Micrometer's global registry, which is the program's.
+   * The registries of the nodes in this process, by Raft peer ID. Ratis loads its metrics
+   * implementation through the service loader, which uses this map to find the node. Micrometer's
+   * global registry is not used, because it belongs to the embedding application.
    */
   private static final Map<String, MeterRegistry> NODES = new ConcurrentHashMap<>();
 
   private final String peerId;
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private final JvmGcMetrics collector = new JvmGcMetrics();
+  private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
   private final DistributionSummary entryOperations;
   private final DistributionSummary entryBytes;
   private volatile Runnable refresh = () -> {};
-  private volatile Runnable refreshLinks = () -> {};
+  private volatile Runnable refreshRoundTrips = () -> {};
 
-  /** What meters read: Micrometer itself would let the garbage collector have it. */
+  /**
+   * Strong references to the objects that the meters read. Micrometer holds only weak references to
+   * them.
+   */
   private final Collection<Object> sources = new ConcurrentLinkedQueue<>();
 
   /**
-   * With the process's and the JVM's own meters, and Ratis' for this peer.
+   * Creates a registry with the process and JVM meters, and makes it available to Ratis for this
+   * peer.
    *
-   * @param peerId this node's Raft peer id
+   * @param peerId this node's Raft peer ID
    */
   public Metrics(String cluster, String node, String peerId) {
     this.peerId = peerId;
@@ -78,12 +89,12 @@ public final class Metrics implements AutoCloseable {
             new ProcessorMetrics(),
             new FileDescriptorMetrics(),
             new UptimeMetrics(),
-            collector)) {
+            gcMetrics)) {
       binder.bindTo(registry);
     }
     entryOperations =
         DistributionSummary.builder("quorate.proposal.entry.operations")
-            .description("Writes packed into one log entry")
+            .description("Number of writes batched into one log entry")
             .serviceLevelObjectives(1, 4, 16, 64, 256, 1024)
             .register(registry);
     entryBytes =
@@ -96,69 +107,76 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Where the meters of a Ratis member go.
+   * Returns the registry for the meters of a Ratis member.
    *
-   * @param member "peer id@group"
-   * @return empty for one that is no node's, as in a rehearsal
+   * @param member the Ratis member name, {@code peerId@group}
+   * @return the registry, or empty if the member does not belong to a node, as during a failover
+   *     warm-up
    */
   public static Optional<MeterRegistry> ofMember(String member) {
     return Optional.ofNullable(NODES.get(member.replaceFirst("@.*", "")));
   }
 
-  /** Whether this node votes and keeps no data. */
+  /**
+   * Registers the gauge that shows whether this node is a witness, which votes but stores no data.
+   */
   public void witness(boolean witness) {
-    gauge("quorate.witness", "1 on a witness, which has no data", () -> witness ? 1 : 0);
+    gauge(
+        "quorate.witness",
+        "1 if this node is a witness, which stores no data",
+        () -> witness ? 1 : 0);
   }
 
-  /** Term, role and indexes. */
-  public void raft(Consensus replicator, StateAccess replica) {
-    gauge("quorate.raft.term", "Current term", replicator, it -> it.leadership().term());
+  /** Registers the gauges for the Raft term, role, voters and indexes. */
+  public void raft(Consensus replicator, StateAccess state) {
+    gauge("quorate.raft.term", "Current Raft term", replicator, it -> it.leadership().term());
     gauge(
         "quorate.raft.leader",
-        "1 while this node leads",
+        "1 if this node is the leader",
         replicator,
-        it -> it.leadership().leads() ? 1 : 0);
+        it -> it.leadership().isLeader() ? 1 : 0);
     gauge(
         "quorate.raft.leader.ready",
-        "1 while it leads and may serve",
+        "1 if this node is the leader and is ready to serve",
         replicator,
         it -> it.leadership().ready() ? 1 : 0);
     gauge(
         "quorate.raft.voters",
-        "Voters in force",
+        "Number of voters in the current configuration",
         replicator,
         it -> it.membership().voters().size());
     gauge(
         "quorate.raft.commit.index",
-        "Highest index known to be committed",
+        "Highest log index known to be committed",
         replicator,
         it -> (double) it.commitIndex());
     gauge(
         "quorate.applied.index",
-        "Highest index applied to the state",
-        replica,
+        "Highest log index applied to the state machine",
+        state,
         it -> it.applied().index());
     gauge(
         "quorate.durable.index",
-        "Highest index that the state keeps through a power cut",
-        replica,
+        "Highest applied log index that the state machine has flushed to disk",
+        state,
         it -> it.durable().index());
   }
 
   /**
-   * The links to the other members.
+   * Registers the gauge for the round-trip time to each other member.
    *
-   * @param roundTrip by peer id; empty = not known
+   * @param roundTrip returns the round-trip time for a peer ID, or empty if it is unknown
    */
-  public void links(Consensus replicator, Function<String, Optional<Duration>> roundTrip) {
+  public void peerConnections(
+      Consensus replicator, Function<String, Optional<Duration>> roundTrip) {
     MultiGauge seconds =
         MultiGauge.builder("quorate.link.round.trip.seconds")
-            .description("To the peer and back: the shortest of the last minute")
+            .description("Minimum round-trip time to the peer during the last minute")
             .register(registry);
-    refreshLinks =
+    refreshRoundTrips =
         () ->
             seconds.register(
-                replicator.others().stream()
+                replicator.otherMemberIds().stream()
                     .filter(peer -> roundTrip.apply(peer).isPresent())
                     .map(
                         peer ->
@@ -170,12 +188,13 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * How far replicas are behind, and what went through this node.
+   * Registers the meters for replica lag and replication traffic.
    *
-   * @param replicas of the leader: each; of a replica: itself
-   * @param operations since the state began; never goes back
-   * @param bytesSent log bytes sent to replicas since the start
-   * @param bytesReceived log bytes received from leaders since the start
+   * @param replicas the status of every replica on the leader, or only the node's own status on a
+   *     replica
+   * @param operations the number of operations applied since the state was created; never decreases
+   * @param bytesSent the number of log bytes sent to replicas since startup
+   * @param bytesReceived the number of log bytes received from leaders since startup
    */
   public void replication(
       Supplier<List<ReplicaStatus>> replicas,
@@ -183,17 +202,16 @@ public final class Metrics implements AutoCloseable {
       LongSupplier bytesSent,
       LongSupplier bytesReceived) {
     MultiGauge seconds =
-        lagGauge(
-            "seconds",
-            "Since when there has been a committed entry that the replica has not applied");
+        lagGauge("seconds", "Age of the oldest committed entry that the replica has not applied");
     MultiGauge entries =
         lagGauge(
             "entries",
-            "Log entries that the replica has not applied, by its word of up to 100 ms ago");
+            "Log entries that the replica has not applied, based on a report up to 100 ms old");
     MultiGauge missing = lagGauge("operations", "Operations that the replica has not applied");
     MultiGauge bytes = lagGauge("bytes", "Log bytes that the replica has not applied");
     MultiGauge catchUp =
-        replicaGauge("catch.up.seconds", "Until it has caught up, at its present pace");
+        replicaGauge(
+            "catch.up.seconds", "Estimated time until the replica catches up at its current rate");
     MultiGauge connected =
         replicaGauge("connected", "1 if the replica is connected, syncing or lagging");
     refresh =
@@ -214,87 +232,102 @@ public final class Metrics implements AutoCloseable {
         "quorate.replication.sent.bytes",
         "Log bytes sent to replicas, after compression",
         bytesSent);
-    counter("quorate.replication.received.bytes", "Log bytes received", bytesReceived);
-    counter("quorate.replication.operations", "Operations applied to the state", operations);
+    counter(
+        "quorate.replication.received.bytes", "Log bytes received from the leader", bytesReceived);
+    counter(
+        "quorate.replication.operations", "Operations applied to the state machine", operations);
   }
 
   /**
-   * What would be lost with this node's disk.
+   * Registers the gauges for acknowledged writes that would be lost if this node's disk failed.
    *
-   * @param now empty = nothing, or it does not lead
+   * @param atRisk supplies those writes, or empty if there are none or this node is not the leader
    */
-  public void atRisk(Supplier<Optional<AtRisk>> now) {
+  public void atRisk(Supplier<Optional<AtRisk>> atRisk) {
     gauge(
         "quorate.at.risk.operations",
-        "Acknowledged writes that no member in reach has on disk but this leader",
-        () -> now.get().map(AtRisk::getOperations).orElse(0L));
+        "Acknowledged writes that this leader has not replicated to any reachable member",
+        () -> atRisk.get().map(AtRisk::getOperations).orElse(0L));
     gauge(
         "quorate.at.risk.bytes",
-        "The same in bytes of log",
-        () -> now.get().map(AtRisk::getBytes).orElse(0L));
+        "Log bytes of the acknowledged writes that are not yet replicated",
+        () -> atRisk.get().map(AtRisk::getBytes).orElse(0L));
     gauge(
         "quorate.at.risk.seconds",
-        "Since the oldest of them was acknowledged; -1 = longer than this leader knows",
-        () -> now.get().map(risk -> risk.getAgeMs() < 0 ? -1 : risk.getAgeMs() / 1e3).orElse(0.0));
+        "Age of the oldest acknowledged write that is not yet replicated; -1 if older than this"
+            + " leader's records",
+        () ->
+            atRisk.get().map(risk -> risk.getAgeMs() < 0 ? -1 : risk.getAgeMs() / 1e3).orElse(0.0));
   }
 
-  /** 1 while this node's data is known to differ from that of others. */
+  /**
+   * Registers the gauge that shows whether this node's data is known to differ from that of other
+   * members.
+   */
   public void differs(BooleanSupplier differs) {
     gauge(
         "quorate.data.differs",
-        "1 while this node's data is known to differ from that of others",
+        "1 if this node's data is known to differ from that of other members",
         () -> differs.getAsBoolean() ? 1 : 0);
   }
 
-  /** Signs of life of this node to its leader. */
+  /** Registers the counter of heartbeats that this node has sent to the leader. */
   public void heartbeats(LongSupplier sent) {
     counter(
         "quorate.replication.heartbeats",
-        "Times that this node told the leader where it is though nothing had moved",
+        "Progress reports sent to the leader while the applied index was unchanged",
         sent);
   }
 
   /**
-   * Writes that wait for the log.
+   * Registers the gauges for write availability and the length of the proposal queue.
    *
-   * @param taken whether this node leads and takes writes of any kind
+   * @param writable whether this node is the leader and accepts all kinds of writes
    */
-  public void proposals(IntSupplier queued, BooleanSupplier taken) {
-    gauge("quorate.writable", "1 while this node takes writes", () -> taken.getAsBoolean() ? 1 : 0);
+  public void proposals(IntSupplier queued, BooleanSupplier writable) {
     gauge(
-        "quorate.proposal.queue.operations", "Writes that wait for their entry", queued::getAsInt);
+        "quorate.writable", "1 if this node accepts writes", () -> writable.getAsBoolean() ? 1 : 0);
+    gauge(
+        "quorate.proposal.queue.operations",
+        "Writes waiting in the proposal queue",
+        queued::getAsInt);
   }
 
-  /** Called by the proposer for each entry that it submits. */
+  /** Records the size of a log entry. The proposer calls this for each entry that it submits. */
   public void entryProposed(int operations, long bytes) {
     entryOperations.record(operations);
     entryBytes.record((double) bytes);
   }
 
-  /** The same writes, timed and counted by operation and outcome. */
+  /** Wraps the API so that writes are timed and counted by operation and outcome. */
   public WriteApi metered(WriteApi writes) {
     return new MeteredWrites(writes, registry);
   }
 
-  /** The same reads, timed and counted by operation, consistency and outcome. */
+  /**
+   * Wraps the API so that reads are timed and counted by operation, consistency level and outcome.
+   */
   public ReadApi metered(ReadApi reads) {
     return new MeteredReads(reads, registry);
   }
 
-  /** States of an instant that scans hold. */
+  /** Registers the gauge for the number of scans that hold a pinned snapshot. */
   public void pinnedPages(IntSupplier pinned) {
-    gauge("quorate.reads.pinned", "Scans that hold the state of an instant", pinned::getAsInt);
+    gauge("quorate.reads.pinned", "Scans that hold a pinned snapshot", pinned::getAsInt);
   }
 
-  /** States of an instant that anybody holds: scans, and whatever reads at this moment. */
+  /**
+   * Registers the gauge for the number of open snapshots, which are held by scans and by reads in
+   * progress.
+   */
   public void openViews(IntSupplier open) {
     gauge(
         "quorate.state.views",
-        "Open views of the state; each keeps what was overwritten since",
+        "Open snapshots of the state; each retains the data overwritten since it was taken",
         open::getAsInt);
   }
 
-  /** Checkpoints, since the process started. */
+  /** Registers the counters for checkpoint transfers since the process started. */
   public void transfers(
       LongSupplier bytesSent, LongSupplier bytesReceived, LongSupplier completed) {
     counter("quorate.transfer.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
@@ -327,17 +360,17 @@ public final class Metrics implements AutoCloseable {
         () -> status.get().getFailures());
   }
 
-  /** All of it in Prometheus' text format. */
+  /** Returns all meters in the Prometheus text format. */
   public String scrape() {
     refresh.run();
-    refreshLinks.run();
+    refreshRoundTrips.run();
     return registry.scrape();
   }
 
   @Override
   public void close() {
     NODES.remove(peerId, registry);
-    collector.close();
+    gcMetrics.close();
     registry.close();
   }
 
@@ -346,7 +379,7 @@ public final class Metrics implements AutoCloseable {
   }
 
   private <T> void gauge(String name, String description, T source, ToDoubleFunction<T> value) {
-    Gauge.builder(name, kept(source), value).description(description).register(registry);
+    Gauge.builder(name, retain(source), value).description(description).register(registry);
   }
 
   private void gauge(String name, String description, DoubleSupplier value) {
@@ -354,12 +387,12 @@ public final class Metrics implements AutoCloseable {
   }
 
   private void counter(String name, String description, LongSupplier value) {
-    FunctionCounter.builder(name, kept(value), it -> (double) it.getAsLong())
+    FunctionCounter.builder(name, retain(value), it -> (double) it.getAsLong())
         .description(description)
         .register(registry);
   }
 
-  private <T> T kept(T source) {
+  private <T> T retain(T source) {
     sources.add(source);
     return source;
   }
@@ -374,7 +407,10 @@ public final class Metrics implements AutoCloseable {
         .register(registry);
   }
 
-  /** What is not known is absent. */
+  /**
+   * Replaces the gauge's rows with one row for each replica, omitting replicas whose value is
+   * unknown.
+   */
   private static void fill(
       MultiGauge gauge,
       List<ReplicaStatus> replicas,

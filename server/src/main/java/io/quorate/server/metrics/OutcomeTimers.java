@@ -16,7 +16,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Times calls of one kind, one timer per outcome: {@code ok}, or the error's code in lower case.
+ * Times one kind of request, with a separate timer for each outcome. The outcome is {@code ok} or
+ * the error code in lowercase.
  */
 final class OutcomeTimers {
   private final MeterRegistry registry;
@@ -43,23 +44,25 @@ final class OutcomeTimers {
     return time(start, result);
   }
 
-  /** Of a call that began at {@code start} of {@link System#nanoTime}. */
+  /** Times a request that started when {@link System#nanoTime} was {@code start}. */
   <R> CompletableFuture<R> time(long start, CompletableFuture<R> result) {
     return time(start, result, reply -> ErrorCode.ERROR_CODE_UNSPECIFIED);
   }
 
   /**
-   * The same.
+   * Times a request whose reply may contain a rejection.
    *
-   * @param refusal code of a reply that refuses what was asked; 0 = it does not
+   * @param rejectionCode returns the error code in a reply, or {@code ERROR_CODE_UNSPECIFIED} if
+   *     the request succeeded
    */
   <R> CompletableFuture<R> time(
-      long start, CompletableFuture<R> result, Function<R, ErrorCode> refusal) {
+      long start, CompletableFuture<R> result, Function<R, ErrorCode> rejectionCode) {
     return result.whenComplete(
         (reply, failure) ->
             timers
                 .computeIfAbsent(
-                    failure == null ? name(refusal.apply(reply)) : outcome(failure), this::timer)
+                    failure == null ? name(rejectionCode.apply(reply)) : outcome(failure),
+                    this::timer)
                 .record(System.nanoTime() - start, TimeUnit.NANOSECONDS));
   }
 

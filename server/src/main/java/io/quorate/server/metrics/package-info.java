@@ -1,8 +1,10 @@
 /**
- * What monitoring sees. One {@link io.quorate.server.metrics.Metrics} per node, its parts bound to
- * it by the wiring in Group; every name begins with {@code quorate_} and carries the tags cluster
- * and node. Gauges are read when scraped, never kept up to date. Tags have few values: peers,
- * consistency levels, error codes; never keys or clients.
+ * Exports metrics for monitoring. Each node has one {@link io.quorate.server.metrics.Metrics}
+ * instance, with which {@code Group} registers its components. Every metric name starts with {@code
+ * quorate_} and has the tags {@code cluster} and {@code node}.
+ *
+ * <p>Gauges are computed when they are scraped, not updated continuously. Tags have low
+ * cardinality: they identify peers, consistency levels and error codes, but never keys or clients.
  */
 @NullMarked
 package io.quorate.server.metrics;

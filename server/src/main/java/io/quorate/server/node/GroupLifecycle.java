@@ -26,48 +26,51 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group that this node serves: opened at its start, and anew for a later epoch that it cannot
- * enter otherwise. The ports stay open meanwhile, and say what the node waits for.
+ * Opens and closes the replication group that this node serves. The group is opened at startup, and
+ * is reopened for a later epoch that it cannot enter while running. The gRPC and HTTP ports stay
+ * open in the meantime and report what the node is waiting for.
  */
 final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
-  private static final Duration DRAIN_LIMIT = Duration.ofSeconds(1);
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
-  private final NodeContext parts;
+  private final NodeContext context;
   private final GroupManager groups;
   private final GrpcServer grpc;
   private final HttpServer http;
   private final NodeService nodes;
   private final StatusMapper errors;
-  private final UnaryOperator<KvApi> kv;
-  private final BiFunction<Group, StatusMapper, ClusterService> cluster;
+  private final UnaryOperator<KvApi> kvDecorator;
+  private final BiFunction<Group, StatusMapper, ClusterService> clusterServiceFactory;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
   private volatile @Nullable Group current;
-  private volatile @Nullable KvService keys;
+  private volatile @Nullable KvService kvService;
 
   /**
-   * @param kv may wrap what clients' calls on keys come to
-   * @param cluster what answers operators
+   * Creates an instance with no open group.
+   *
+   * @param kvDecorator a decorator for the API that serves client reads and writes
+   * @param clusterServiceFactory creates the cluster administration service for an open group
    */
   GroupLifecycle(
-      NodeContext parts,
+      NodeContext context,
       GroupManager groups,
       GrpcServer grpc,
       HttpServer http,
       NodeService nodes,
       StatusMapper errors,
-      UnaryOperator<KvApi> kv,
-      BiFunction<Group, StatusMapper, ClusterService> cluster) {
-    this.parts = parts;
+      UnaryOperator<KvApi> kvDecorator,
+      BiFunction<Group, StatusMapper, ClusterService> clusterServiceFactory) {
+    this.context = context;
     this.groups = groups;
     this.grpc = grpc;
     this.http = http;
     this.nodes = nodes;
     this.errors = errors;
-    this.kv = kv;
-    this.cluster = cluster;
+    this.kvDecorator = kvDecorator;
+    this.clusterServiceFactory = clusterServiceFactory;
   }
 
-  /** Empty while none is open. Any thread. */
+  /** Returns the open group, or empty if no group is open. Thread-safe. */
   Optional<Group> current() {
     return Optional.ofNullable(current);
   }
@@ -78,55 +81,58 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
   }
 
   @Override
-  public Optional<GroupSpec> remembered() throws IOException {
-    Optional<GroupSpec> formed = parts.directory().formed();
+  public Optional<GroupSpec> storedGroup() throws IOException {
+    Optional<GroupSpec> formed = context.directory().enteredGroup();
     return formed.isEmpty()
         ? Optional.empty()
-        : Optional.of(GroupManager.remembered(parts.directory(), formed.get()));
+        : Optional.of(GroupManager.withLoggedMembers(context.directory(), formed.get()));
   }
 
   @Override
-  public Optional<Standing> standing() throws IOException {
+  public Optional<ParticipantState> participantState() throws IOException {
     Group open = current;
     if (open != null) {
       return Optional.of(withMode(open.standing()));
     }
-    Optional<GroupSpec> formed = parts.directory().formed();
+    Optional<GroupSpec> formed = context.directory().enteredGroup();
     return formed.isEmpty()
         ? Optional.empty()
-        : Optional.of(withMode(GroupManager.standing(parts.directory(), formed.get())));
+        : Optional.of(withMode(GroupManager.standing(context.directory(), formed.get())));
   }
 
-  /** The log of members that elect their leader names no mode, and the next epoch needs it. */
-  private Standing withMode(Standing own) {
-    EffectiveMode mode = EffectiveMode.elected(parts.config().replication(), own.group());
-    return new Standing(
-        own.group(),
-        own.end(),
-        own.applied(),
-        own.inDoubt().stream()
-            .map(set -> set.elected() ? set.inMode(mode.word(), mode.syncQuorum()) : set)
+  /**
+   * Adds the replication mode to the in-sync sets of an elected leader. With leader election the
+   * log does not record the mode, but the next epoch needs it.
+   */
+  private ParticipantState withMode(ParticipantState local) {
+    EffectiveMode mode = EffectiveMode.elected(context.config().replication(), local.group());
+    return new ParticipantState(
+        local.group(),
+        local.end(),
+        local.applied(),
+        local.inDoubt().stream()
+            .map(set -> set.elected() ? set.withMode(mode.name(), mode.syncQuorum()) : set)
             .toList(),
-        own.serves(),
-        own.unfit(),
-        own.witnesses(),
-        own.entryVersion());
+        local.acceptsWrites(),
+        local.unfitReason(),
+        local.witnesses(),
+        local.entryVersion());
   }
 
   @Override
-  public void entriesAfter(long index, Consumer<Entry> taker) throws IOException {
+  public void entriesAfter(long index, Consumer<Entry> consumer) throws IOException {
     Group open = current;
     if (open != null) {
-      open.entriesAfter(index, taker);
+      open.entriesAfter(index, consumer);
     } else {
-      String group = parts.directory().formed().orElseThrow().groupId();
-      GroupManager.entriesAfter(parts.directory().folder(group), index, taker);
+      String group = context.directory().enteredGroup().orElseThrow().groupId();
+      GroupManager.entriesAfter(context.directory().groupDirectory(group), index, consumer);
     }
   }
 
   @Override
-  public void yieldTo(String replica, Duration limit) {
-    current().ifPresent(group -> group.yieldTo(replica, limit));
+  public void yieldTo(String replica, Duration timeout) {
+    current().ifPresent(group -> group.yieldTo(replica, timeout));
   }
 
   @Override
@@ -144,9 +150,9 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
   }
 
   @Override
-  public boolean canGoOn(GroupSpec next) {
+  public boolean canContinueIn(GroupSpec next) {
     Group open = current;
-    return open != null && open.canGoOn(next);
+    return open != null && open.canContinueIn(next);
   }
 
   @Override
@@ -164,33 +170,33 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
 
   private void open(GroupSpec spec) throws IOException {
     Group open = current;
-    if (open != null && open.isIn(spec)) {
-      return; // asked twice
+    if (open != null && open.isInEpoch(spec)) {
+      return; // already in this epoch
     }
-    grpc.belongsTo(identity(spec));
+    grpc.setGroupIdentity(identity(spec));
     if (open != null) {
       try {
-        open.goOn(spec);
+        open.continueIn(spec);
         return;
       } catch (IOException | RuntimeException e) {
-        leave(); // and try again from what is on the disk
+        leave(); // the next attempt reopens the group from disk
         throw e;
       }
     }
-    Group group = groups.open(parts, spec);
-    nodes.joinedBy(group.joins());
-    KvApi ports = group.metered(kv.apply(group.kv()));
-    KvService service = new KvService(ports.writes(), ports.reads(), group.topology(), errors);
-    keys = service;
+    Group group = groups.open(context, spec);
+    nodes.enableJoins(group.joinService());
+    KvApi api = group.metered(kvDecorator.apply(group.kv()));
+    KvService service = new KvService(api.writes(), api.reads(), group.topology(), errors);
+    kvService = service;
     grpc.add(service);
-    grpc.add(cluster.apply(group, errors));
-    grpc.restore();
-    http.serve(ports, group.calls());
+    grpc.add(clusterServiceFactory.apply(group, errors));
+    grpc.resume();
+    http.serve(api, group.clusterApi());
     current = group;
   }
 
   private GroupIdentity identity(GroupSpec group) {
-    return GroupIdentities.of(group.groupId(), group.epoch(), parts.config().cluster());
+    return GroupIdentities.of(group.groupId(), group.epoch(), context.config().cluster());
   }
 
   @Override
@@ -200,23 +206,24 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
       return;
     }
     current = null;
-    http.withdraw();
-    grpc.withdraw();
-    KvService service = keys;
+    http.suspend();
+    grpc.suspend();
+    KvService service = kvService;
     if (service != null) {
-      service.close(); // its streams end once what is under way has been answered, by the next call
+      service.close();
     }
+    // Closing the group completes its in-flight requests, which lets the KV streams close.
     groups.close(group.spec().groupId());
   }
 
-  /** Lets calls under way be answered. */
+  /** Waits briefly for in-flight client requests to complete. */
   @Override
   public void close() {
-    KvService service = keys;
+    KvService service = kvService;
     try {
-      http.drain(DRAIN_LIMIT);
+      http.drain(DRAIN_TIMEOUT);
       if (service != null) {
-        service.drain(DRAIN_LIMIT);
+        service.drain(DRAIN_TIMEOUT);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -3,31 +3,38 @@ package io.quorate.server.node;
 import java.security.Security;
 
 /**
- * Settings of Netty and of the JDK that a node wants, unless the JVM was started with others. There
- * are two copies of Netty, gRPC's and Ratis', whose settings have names of their own.
+ * Sets the node's defaults for Netty and JDK system properties. Values given on the JVM command
+ * line take precedence. gRPC and Ratis each bundle a shaded copy of Netty with its own property
+ * prefix.
  */
 public final class LibraryDefaults {
   private static final String GRPC = "io.grpc.netty.shaded.io.netty.";
   private static final String RATIS = "org.apache.ratis.thirdparty.io.netty.";
 
   /**
-   * Memory is taken by the MiB, half of what gRPC has it take: each thread of the sockets has a
-   * pool, and what is taken is zeroed and stays. gRPC's largest buffer still fits.
+   * The Netty {@code maxOrder} for 1 MiB pool chunks, half of gRPC's default. Each event loop
+   * thread has its own pool, and a chunk is zeroed on allocation and never released, so smaller
+   * chunks save memory. gRPC's largest buffer still fits into one chunk.
    */
-  private static final String MIB_CHUNKS = "7";
+  private static final String MAX_ORDER_FOR_1_MIB_CHUNKS = "7";
 
   private LibraryDefaults() {}
 
-  /** Before the first class of either is loaded, which reads them once. */
+  /**
+   * Sets the defaults. Must be called before any Netty or JDK networking class is loaded, because
+   * those classes read the properties only once.
+   */
   public static void set() {
-    // A node that returns under its name with another address is looked for there within seconds:
-    // the JDK remembers names for 30 s and missing ones for 10, and so does gRPC.
+    // A node that restarts with the same host name but a new IP address must be found within
+    // seconds. By default the JDK caches DNS results for 30 s and failed lookups for 10 s, and
+    // gRPC does the same.
     setDefault("networkaddress.cache.ttl", "1");
     setDefault("sun.net.inetaddr.ttl", "1");
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
-    setDefault(GRPC + "allocator.maxOrder", MIB_CHUNKS);
-    setDefault(RATIS + "allocator.maxOrder", MIB_CHUNKS);
-    // Events for a flight recorder: a tenth of the start, and nobody reads them. Ratis' has none.
+    setDefault(GRPC + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
+    setDefault(RATIS + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
+    // Netty's Flight Recorder events are unused and cost a tenth of the startup time. The copy of
+    // Netty in Ratis has no such events.
     setDefault(GRPC + "jfr.enabled", "false");
   }
 

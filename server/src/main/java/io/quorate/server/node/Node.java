@@ -82,24 +82,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node, from its data directory to its open ports. It starts in two steps: first what answers
- * other nodes' Hello, so that the group can be found; then, with the group known, the {@link
- * Group}.
+ * A Quorate node, which owns the data directory, the network ports and the replication group.
+ *
+ * <p>A node starts in two steps. It first opens the gRPC port and responds to Hello requests, so
+ * that the members can discover each other. Once its group is known, it opens the {@link Group}.
  */
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final Duration READINESS_INTERVAL = Duration.ofMillis(250);
-  private static final Duration MODE_CHANGE_WAIT = Duration.ofSeconds(1);
+  private static final Duration MODE_CHANGE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final NodeConfig config;
-  private final UnaryOperator<KvApi> kv;
+  private final UnaryOperator<KvApi> kvDecorator;
   private final Resources resources = new Resources();
   private final CompletableFuture<String> fatalError = new CompletableFuture<>();
   private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
   private final NodeProfile profile;
   private final DataDirectory directory;
-  private final BootstrapState standing;
+  private final BootstrapState bootstrapState;
   private final HelloService hello;
   private final NodeService nodes;
   private final NodeChannels channels;
@@ -117,10 +118,10 @@ public final class Node implements AutoCloseable {
   private final ResyncTask resync;
   private final BackupScheduler backups;
   private final LeadershipHooks hooks;
-  private volatile @Nullable GroupLifecycle stage;
-  private volatile @Nullable PromotionAcceptor seat;
-  private volatile @Nullable PromotionCoordinator takeOver;
-  private volatile @Nullable EpochWatcher looksOut;
+  private volatile @Nullable GroupLifecycle lifecycle;
+  private volatile @Nullable PromotionAcceptor promotionAcceptor;
+  private volatile @Nullable PromotionCoordinator promotionCoordinator;
+  private volatile @Nullable EpochWatcher epochWatcher;
   private volatile @Nullable FailoverWarmup warmUp;
 
   private volatile boolean stopping;
@@ -128,45 +129,50 @@ public final class Node implements AutoCloseable {
   @GuardedBy("this")
   private boolean stopped;
 
-  /** Why this node serves nothing any more; null = it does, or will. */
-  private volatile @Nullable String retired;
+  /** The reason why this node has permanently stopped serving, or null if it has not. */
+  private volatile @Nullable String retiredReason;
 
   /**
-   * Takes the data directory's lock and prepares everything; opens no port. Throws
-   * StartupException.
+   * Locks the data directory and creates the node's components without opening any port.
+   *
+   * @throws StartupException if the node cannot start with this configuration or data directory
    */
   public Node(NodeConfig config) throws IOException {
     this(config, UnaryOperator.identity());
   }
 
-  /** The same with something between clients' calls on keys and what answers them. */
-  public Node(NodeConfig config, UnaryOperator<KvApi> kv) throws IOException {
+  /**
+   * Creates a node like {@link #Node(NodeConfig)}, with a decorator around the API that serves
+   * client reads and writes.
+   */
+  public Node(NodeConfig config, UnaryOperator<KvApi> kvDecorator) throws IOException {
     try (var _ = fatalErrors.enter()) {
       this.config = config;
-      this.kv = kv;
+      this.kvDecorator = kvDecorator;
       this.directory =
           resources.add(
               DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
-      this.profile = NodeProfile.of(config, intended(config, directory), Version.TEXT);
-      this.retired = directory.halted().orElse(null);
+      this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
+      this.retiredReason = directory.haltReason().orElse(null);
       this.rollbacks = new RollbackStore(directory.directory().resolve("rollback"), profile.name());
-      this.standing = new BootstrapState(profile, directory);
-      this.hello = new HelloService(profile, directory, standing);
+      this.bootstrapState = new BootstrapState(profile, directory);
+      this.hello = new HelloService(profile, directory, bootstrapState);
       this.channels = resources.add(new NodeChannels());
-      this.members = new GroupChannels(channels, () -> directory.formed().map(this::identity));
+      this.members =
+          new GroupChannels(channels, () -> directory.enteredGroup().map(this::identity));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.disk = resources.add(new DiskGuard(dataDir(), diskConfig(config), Node::logSpace));
       this.checkpoints =
           resources.add(
               new CheckpointServer(dataDir(), groups::checkpoints, transferConfig(config)));
-      CheckpointEndpoints checkpointCalls = resources.add(new CheckpointEndpoints(checkpoints));
+      CheckpointEndpoints checkpointEndpoints = resources.add(new CheckpointEndpoints(checkpoints));
       this.nodes =
           new NodeService(
               hello,
-              checkpointCalls,
-              group -> groups.find(group).map(Group::links),
-              this::takeOver,
-              standing::dialledBy);
+              checkpointEndpoints,
+              group -> groups.find(group).map(Group::peerDispatcher),
+              this::onPromotionRequest,
+              bootstrapState::onPeerConnected);
       this.errors = new StatusMapper(profile.name());
       this.grpc =
           new GrpcServer(
@@ -174,20 +180,20 @@ public final class Node implements AutoCloseable {
               config.listen().grpcPort(),
               config.limits().messageBytes(),
               errors,
-              this::notServing);
+              this::notServingMessage);
       grpc.add(nodes);
       this.configurator = new ReplicationConfigurator(config, this::role);
       this.http =
           new HttpServer(
               httpConfig(config),
               errors,
-              this::notServing,
+              this::notServingMessage,
               new NodeHealthProbes(this),
               this::metrics,
               this::status,
               configurator::configure,
               this::promote);
-      this.bootstrap = new Bootstrap(profile, directory, standing, helloClient);
+      this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
       this.resync = resources.add(new ResyncTask(this::member, directory, config));
       this.backups = new BackupScheduler(config.backup(), this::backupTurn);
       this.hooks =
@@ -202,7 +208,7 @@ public final class Node implements AutoCloseable {
   }
 
   private Observation observeRole() {
-    return retired != null || directory.removed().isPresent()
+    return retiredReason != null || directory.removalReason().isPresent()
         ? Observation.DEMOTED
         : open().map(Group::observeRole).orElse(Observation.UNDECIDED);
   }
@@ -213,7 +219,7 @@ public final class Node implements AutoCloseable {
         config.listen().httpPort(),
         new AccessControl(
             config.http().token(), config.isLocal(), config.insecure(), config.advertiseHost()),
-        HttpConfig.PATIENCE,
+        HttpConfig.DEFAULT_CLIENT_TIMEOUT,
         config.limits().messageBytes(),
         config.bindAddress(),
         config.replication().logSize());
@@ -233,9 +239,9 @@ public final class Node implements AutoCloseable {
     TransferConfig defaults = TransferConfig.DEFAULT;
     return new TransferConfig(
         defaults.chunkBytes(),
-        config.transfer().rateBytesPerSecond(),
+        config.snapshot().rateBytesPerSecond(),
         defaults.checkpoints(),
-        defaults.unusedTimeout(),
+        defaults.idleTimeout(),
         defaults.attempts(),
         defaults.minBackoff(),
         defaults.maxBackoff(),
@@ -248,24 +254,30 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Opens the ports, finds the group, and serves. Blocks until this node is a running member.
+   * Opens the ports, discovers the group and starts serving. Blocks until this node is a running
+   * member.
    *
-   * @throws io.quorate.server.api.StartupException see {@link Bootstrap#run}
+   * @throws io.quorate.server.api.StartupException if the node cannot start; see {@link
+   *     Bootstrap#run}
    */
   public void start() throws IOException, InterruptedException {
     listen();
     serve();
   }
 
-  /** The first half of {@link #start}: from then on this node says who it is, and no more. */
+  /**
+   * Runs the first step of {@link #start}: opens the gRPC port. The node then reports its identity
+   * to peers, but serves no other requests yet.
+   */
   public void listen() throws IOException {
     PortCheck.check(config.listen());
     grpc.start();
-    // What clients asked for is answered by then; links between nodes never end by themselves.
+    // Client requests have completed by the time this runs. Peer connections never close on their
+    // own, so a longer grace period would not help.
     resources.add(() -> grpc.stop(Duration.ofMillis(100)));
   }
 
-  /** The second half of {@link #start}. */
+  /** Runs the second step of {@link #start}: discovers the group, opens it and starts serving. */
   public void serve() throws IOException, InterruptedException {
     try (var _ = fatalErrors.enter()) {
       joinAndServe();
@@ -273,29 +285,29 @@ public final class Node implements AutoCloseable {
   }
 
   private void joinAndServe() throws IOException, InterruptedException {
-    bootstrap.listening(config.membership().foundAfter());
+    bootstrap.onListening(config.membership().bootstrapDelay());
     http.start();
     resources.add(
         () -> {
-          if (!fatalError.isDone()) { // a halted node still answers /livez
+          if (!fatalError.isDone()) { // a halted node still serves /livez
             http.close();
           }
         });
     hooks.start();
-    String halted = retired;
+    String halted = retiredReason;
     if (halted != null) {
       LOG.error("this node is halted: {}", halted);
       throw StartupException.retired(halted);
     }
     new DuplicateIdentityCheck(profile, directory, helloClient).run();
-    directory.refresh(profile.address(directory.nodeId()));
-    RatisHost ratis = // while others may dial this node
+    directory.updateOwnAddress(profile.address(directory.nodeId()));
+    RatisHost ratis = // overlaps with discovery by peers
         resources.add(
             new RatisHost(
                 directory.nodeId(), RaftSettingsFactory.config(config, directory.groups())));
-    DurableFiles.deleteTree(directory.warmUp()); // of a process that was killed in the middle
+    DurableFiles.deleteTree(directory.warmUpDirectory()); // left over if killed during a warm-up
     GroupManager.recoverLog(directory, bootstrap.run());
-    GroupLifecycle mine =
+    GroupLifecycle groupLifecycle =
         new GroupLifecycle(
             new NodeContext(
                 config,
@@ -317,58 +329,65 @@ public final class Node implements AutoCloseable {
             http,
             nodes,
             errors,
-            kv,
-            (own, mapper) -> operators(own.calls(), mapper));
-    Resources lookout = resources.add(new Resources()); // may wait for what the groups do
+            kvDecorator,
+            (group, mapper) -> clusterService(group.clusterApi(), mapper));
+    Resources watcherResources =
+        resources.add(new Resources()); // closed after the groups it waits for
     resources.add(groups);
-    resources.add(mine);
-    stage = mine;
-    grpc.add(operators(noGroup(), errors));
-    open(mine, lookout);
+    resources.add(groupLifecycle);
+    lifecycle = groupLifecycle;
+    grpc.add(clusterService(unavailableClusterApi(), errors));
+    open(groupLifecycle, watcherResources);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
     resources.add(
         new PeriodicTask(
             "quorate-readiness",
             READINESS_INTERVAL,
-            () -> grpc.serving(notReadyReason().isEmpty())));
+            () -> grpc.setServing(notReadyReason().isEmpty())));
     resources.add(
         new PeriodicTask(
             "quorate-directory-check",
             DIRECTORY_CHECK_INTERVAL,
             () ->
                 bootstrap
-                    .refuted()
-                    .filter(why -> retired == null)
-                    .filter(why -> member().filter(Group::isLedWithOthers).isEmpty())
-                    .ifPresent(this::refute)));
+                    .clusterMismatch()
+                    .filter(cause -> retiredReason == null)
+                    .filter(cause -> member().filter(Group::hasLeaderAndPeers).isEmpty())
+                    .ifPresent(this::haltPersistently)));
     resources.add(backups).start();
     if (config.election().warmUp()) {
-      warmUp = resources.add(FailoverWarmup.begin(directory.warmUp(), this::mayRehearse));
+      warmUp = resources.add(FailoverWarmup.start(directory.warmUpDirectory(), this::canWarmUp));
     }
   }
 
-  /** What it says of itself: whether it has data is settled once it is in a group. */
-  private static IntendedRole intended(NodeConfig config, DataDirectory directory)
+  /**
+   * Returns the role that this node advertises to peers. Once the node belongs to a group, its data
+   * directory decides whether it is a witness, regardless of the configuration.
+   */
+  private static IntendedRole intendedRole(NodeConfig config, DataDirectory directory)
       throws IOException {
-    IntendedRole configured = config.node().intended();
-    Optional<GroupSpec> formed = directory.formed();
+    IntendedRole configured = config.node().role();
+    Optional<GroupSpec> formed = directory.enteredGroup();
     if (formed.isEmpty()) {
       return configured;
     }
     boolean witness = configured == IntendedRole.WITNESS;
-    return directory.folder(formed.get().groupId()).isWitness(witness)
+    return directory.groupDirectory(formed.get().groupId()).isWitness(witness)
         ? IntendedRole.WITNESS
         : witness ? IntendedRole.VOTER : configured;
   }
 
-  /** Empty while this node has nothing to give away. */
-  private Optional<BackupScheduler.Turn> backupTurn() {
+  /**
+   * Returns this node's backup source and its rank in the backup schedule, or empty if the node is
+   * not ready or is a witness.
+   */
+  private Optional<BackupScheduler.NodeState> backupTurn() {
     return member()
         .filter(group -> group.notReadyReason().isEmpty() && !group.isWitness())
         .map(
             group -> {
               NodeStatus status = group.status();
-              return new BackupScheduler.Turn(
+              return new BackupScheduler.NodeState(
                   new BackupJob.Source(
                       config.cluster(),
                       group.spec().groupId(),
@@ -383,66 +402,76 @@ public final class Node implements AutoCloseable {
             });
   }
 
-  /** In the latest epoch; blocks while a take-over that this node is sealed for is under way. */
-  private void open(GroupLifecycle mine, Resources lookout)
+  /**
+   * Opens the group in the latest epoch. Blocks while this node is sealed for a promotion that is
+   * still in progress.
+   */
+  private void open(GroupLifecycle groupLifecycle, Resources watcherResources)
       throws IOException, InterruptedException {
-    PromotionAcceptor own = new PromotionAcceptor(profile.name(), directory, mine);
+    PromotionAcceptor acceptor = new PromotionAcceptor(profile.name(), directory, groupLifecycle);
     PromotionCoordinator promotions =
         new PromotionCoordinator(
-            own,
+            acceptor,
             profile.address(directory.nodeId()),
             new PromotionClient(channels),
             bootstrap::rejoin);
-    seat = own;
-    takeOver = promotions;
+    promotionAcceptor = acceptor;
+    promotionCoordinator = promotions;
     try {
       if (!promotions.followLatest()) {
-        own.open();
+        acceptor.open();
       }
-    } catch (RequestException trouble) {
-      if (trouble.error().getCode() == ErrorCode.REFUSED) {
+    } catch (RequestException e) {
+      if (e.error().getCode() == ErrorCode.REFUSED) {
         throw StartupException.retired(
-            directory.removed().orElseGet(() -> refute(trouble.error().getMessage())));
+            directory.removalReason().orElseGet(() -> haltPersistently(e.error().getMessage())));
       }
-      LOG.warn("the latest epoch cannot be entered yet: {}", trouble.error().getMessage());
-    } catch (IOException trouble) {
-      if (directory.former().isEmpty()) {
-        throw trouble;
+      LOG.warn("cannot enter the latest epoch yet: {}", e.error().getMessage());
+    } catch (IOException e) {
+      if (directory.formerGroup().isEmpty()) {
+        throw e;
       }
-      LOG.warn("the latest epoch cannot be entered yet", trouble);
+      LOG.warn("cannot enter the latest epoch yet", e);
     }
-    looksOut =
-        lookout.add(
-            new EpochWatcher(own, promotions, this::refute, () -> stopping || retired != null));
-    while (mine.current().isEmpty() && retired == null && !stopping) {
+    epochWatcher =
+        watcherResources.add(
+            new EpochWatcher(
+                acceptor,
+                promotions,
+                this::haltPersistently,
+                () -> stopping || retiredReason != null));
+    while (groupLifecycle.current().isEmpty() && retiredReason == null && !stopping) {
       TimeUnit.MILLISECONDS.sleep(10);
     }
   }
 
-  /** While none is open nothing can be asked for but a new primary. */
-  private ClusterApi noGroup() {
+  /**
+   * Returns the cluster API to use while no group is open. Every call fails as unavailable.
+   * Promotion requests still work, because they do not go through this API.
+   */
+  private ClusterApi unavailableClusterApi() {
     return (ClusterApi)
         Proxy.newProxyInstance(
             ClusterApi.class.getClassLoader(),
             new Class<?>[] {ClusterApi.class},
             (proxy, method, arguments) -> {
-              throw RequestException.unavailable(notServing());
+              throw RequestException.unavailable(notServingMessage());
             });
   }
 
-  private ClusterService operators(ClusterApi calls, StatusMapper mapper) {
+  private ClusterService clusterService(ClusterApi calls, StatusMapper mapper) {
     return new ClusterService(
         calls,
-        new ClusterService.OfNode(
-            configurator::configure, this::promote, rollbacks::answer, this::resync),
+        new ClusterService.NodeHandlers(
+            configurator::configure, this::promote, rollbacks::handle, this::resync),
         mapper);
   }
 
   private PromotionReply promote(PromotionRequest request) {
-    PromotionCoordinator promotions = takeOver;
-    String why = retired;
-    if (promotions == null || why != null) { // then another node may answer
-      throw RequestException.unavailable(why == null ? waitingFor() : why);
+    PromotionCoordinator promotions = promotionCoordinator;
+    String cause = retiredReason;
+    if (promotions == null || cause != null) { // the client can retry on another node
+      throw RequestException.unavailable(cause == null ? waitingFor() : cause);
     }
     PromotionReply reply = promotions.promote(request);
     if (!request.getMode().isEmpty()) {
@@ -453,45 +482,47 @@ public final class Node implements AutoCloseable {
                   .map(Group::clusterStatus)
                   .filter(ClusterStatus::getWritable)
                   .map(ClusterStatus::getReplication)
-                  .filter(rule -> rule.getMembers() >= rule.getWanted())
+                  .filter(quorum -> quorum.getMembers() >= quorum.getWanted())
                   .isPresent(),
-          Deadline.after(MODE_CHANGE_WAIT));
+          Deadline.after(MODE_CHANGE_TIMEOUT));
     }
     return reply;
   }
 
   private ResyncReply resync(ResyncRequest request) {
-    PromotionAcceptor own = seat;
-    if (own == null || retired != null) {
+    PromotionAcceptor acceptor = promotionAcceptor;
+    if (acceptor == null || retiredReason != null) {
       throw RequestException.unavailable(waitingFor());
     }
-    return resync.answer(request, own);
+    return resync.handle(request, acceptor);
   }
 
-  private TakeOverReply takeOver(TakeOverRequest request) {
+  private TakeOverReply onPromotionRequest(TakeOverRequest request) {
     if (request.getLook().getRejoined()) {
       hooks.repeatPromotion();
     }
-    PromotionAcceptor own = seat;
-    return own == null
+    PromotionAcceptor acceptor = promotionAcceptor;
+    return acceptor == null
         ? PromotionAcceptor.busy(directory, profile.name() + " is starting")
-        : own.answer(request);
+        : acceptor.handle(request);
   }
 
   /** Halts the node until an operator clears the halt. Returns the reason as it was recorded. */
-  private String refute(String why) {
-    String reason = directory.markHalted(why);
-    LOG.error("this node serves nothing any more: {}", reason);
+  private String haltPersistently(String cause) {
+    String reason = directory.markHalted(cause);
+    LOG.error("this node has stopped serving: {}", reason);
     retire(reason);
     return reason;
   }
 
-  /** For good: what is left of this node answers who it is, and why it does not serve. */
-  private void retire(String why) {
-    retired = why;
-    grpc.withdraw();
-    http.withdraw();
-    open().ifPresent(running -> running.retire(why));
+  /**
+   * Stops serving permanently. The node still reports its identity and the reason why it stopped.
+   */
+  private void retire(String cause) {
+    retiredReason = cause;
+    grpc.suspend();
+    http.suspend();
+    open().ifPresent(running -> running.retire(cause));
   }
 
   /** Stops everything except the HTTP port, which reports the reason until the node is closed. */
@@ -514,13 +545,13 @@ public final class Node implements AutoCloseable {
     var _ = fatalError.thenRun(onFatalError);
   }
 
-  private boolean mayRehearse() {
+  private boolean canWarmUp() {
     return disk.space() == DiskSpace.OK
         && notReadyReason().isEmpty()
-        && member().filter(Group::leads).isEmpty();
+        && member().filter(Group::isLeader).isEmpty();
   }
 
-  // ---- what the first step needs of the second, once it is there ----
+  // ---- accessors for components that are created before the group is open ----
 
   private GroupIdentity identity(GroupSpec group) {
     return GroupIdentities.of(group.groupId(), group.epoch(), config.cluster());
@@ -530,7 +561,9 @@ public final class Node implements AutoCloseable {
     return open().map(Group::metrics).orElse("");
   }
 
-  /** As this node describes itself, from its start on. Any thread. */
+  /**
+   * Returns this node's own status, which is available even before the group is open. Thread-safe.
+   */
   public NodeStatus status() {
     Group running = member().orElse(null);
     return running == null
@@ -546,20 +579,23 @@ public final class Node implements AutoCloseable {
         : running.status();
   }
 
-  /** What its data makes it; empty while it belongs to no cluster. */
+  /**
+   * Returns the replication role according to this node's data rather than its configuration, or
+   * empty if the node does not belong to a cluster yet.
+   */
   private Optional<ReplicationRole> role() {
     return member()
         .map(
             group ->
                 group.isWitness()
                     ? ReplicationRole.WITNESS
-                    : isPrimary(group.spec(), group.leads())
+                    : isPrimary(group.spec(), group.isLeader())
                         ? ReplicationRole.PRIMARY
                         : ReplicationRole.REPLICA)
         .or(
             () ->
                 directory
-                    .formed()
+                    .enteredGroup()
                     .map(
                         group ->
                             isPrimary(group, false)
@@ -568,8 +604,8 @@ public final class Node implements AutoCloseable {
   }
 
   /** With automatic failover replicas vote too, so only the leader or a sole voter is a primary. */
-  private boolean isPrimary(GroupSpec group, boolean leads) {
-    return leads
+  private boolean isPrimary(GroupSpec group, boolean isLeader) {
+    return isLeader
         || group.voters().stream()
             .map(PeerAddress::id)
             .toList()
@@ -577,43 +613,51 @@ public final class Node implements AutoCloseable {
   }
 
   private String state() {
-    if (directory.removed().isPresent()) {
+    if (directory.removalReason().isPresent()) {
       return "removed";
     }
-    return retired == null ? "joining" : "halted";
+    return retiredReason == null ? "joining" : "halted";
   }
 
-  /** Empty while it is not a running member, and for good when it is none any more. */
+  /**
+   * Returns the open group, or empty if this node is not a running member yet or has permanently
+   * stopped serving.
+   */
   Optional<Group> member() {
-    return retired == null ? open() : Optional.empty();
+    return retiredReason == null ? open() : Optional.empty();
   }
 
   private Optional<Group> open() {
-    GroupLifecycle mine = stage;
-    return mine == null || fatalError.isDone() ? Optional.empty() : mine.current();
+    GroupLifecycle groupLifecycle = lifecycle;
+    return groupLifecycle == null || fatalError.isDone()
+        ? Optional.empty()
+        : groupLifecycle.current();
   }
 
-  /** Why it does not serve clients; empty = it does. Any thread. */
+  /** Returns why this node cannot serve clients, or empty if it is ready. Thread-safe. */
   public Optional<String> notReadyReason() {
     return member().map(Group::notReadyReason).orElseGet(() -> Optional.of(waitingFor()));
   }
 
-  /** Why it will never serve clients again; empty = it does, or may. Any thread. */
-  public Optional<String> retiredBecause() {
-    return Optional.ofNullable(retired);
+  /**
+   * Returns why this node has permanently stopped serving clients, or empty if it has not.
+   * Thread-safe.
+   */
+  public Optional<String> retiredReason() {
+    return Optional.ofNullable(retiredReason);
   }
 
-  /** Why there is no {@link #member}. */
+  /** Returns a description of what the node is waiting for while {@link #member} is empty. */
   String waitingFor() {
-    EpochWatcher lookout = looksOut;
-    return Stream.of(retired, lookout == null ? bootstrap.reason() : lookout.obstacle())
-        .filter(why -> why != null && !why.isEmpty())
+    EpochWatcher watcher = epochWatcher;
+    return Stream.of(retiredReason, watcher == null ? bootstrap.reason() : watcher.failureReason())
+        .filter(cause -> cause != null && !cause.isEmpty())
         .findFirst()
         .orElse("starting");
   }
 
-  private String notServing() {
-    return profile.name() + " does not serve: " + (stopping ? "it stops" : waitingFor());
+  private String notServingMessage() {
+    return profile.name() + " is not serving: " + (stopping ? "shutting down" : waitingFor());
   }
 
   private Path dataDir() {
@@ -624,7 +668,10 @@ public final class Node implements AutoCloseable {
     return stopping;
   }
 
-  /** Hands leadership over, then closes everything in reverse. */
+  /**
+   * Transfers leadership if this node is the leader, then closes all components in reverse order of
+   * creation.
+   */
   @Override
   public void close() {
     stopping = true;
@@ -634,24 +681,27 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** Runs once, for a halt or for close, and makes the other caller wait. */
+  /**
+   * Stops the node exactly once, on a halt or on close. A concurrent caller blocks until the node
+   * has stopped.
+   */
   private synchronized void stop() {
     if (stopped) {
       return;
     }
     stopped = true;
     fatalErrors.close();
-    FailoverWarmup rehearsal = warmUp;
-    if (rehearsal != null) {
-      rehearsal.cancel();
+    FailoverWarmup runningWarmUp = warmUp;
+    if (runningWarmUp != null) {
+      runningWarmUp.cancel();
     }
     try {
-      Optional.ofNullable(stage)
+      Optional.ofNullable(lifecycle)
           .flatMap(GroupLifecycle::current)
           .ifPresent(
               running -> {
-                running.handOver(config.election().handoverTimeout());
-                grpc.serving(false);
+                running.transferLeadership(config.election().transferTimeout());
+                grpc.setServing(false);
               });
     } finally {
       resources.close();

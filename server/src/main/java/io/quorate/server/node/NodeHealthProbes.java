@@ -4,7 +4,9 @@ import io.quorate.server.node.group.Group;
 import io.quorate.server.transport.http.NodeHealth;
 import java.util.Optional;
 
-/** What the probes of the HTTP port ask. */
+/**
+ * Supplies the results of the HTTP liveness, readiness and writability probes for a {@link Node}.
+ */
 final class NodeHealthProbes implements NodeHealth {
   private final Node node;
 
@@ -12,7 +14,10 @@ final class NodeHealthProbes implements NodeHealth {
     this.node = node;
   }
 
-  /** What is wrong with its data, or its disk, does not get better by a restart. */
+  /**
+   * Returns why the process should be restarted. Damaged data and disk problems do not fail the
+   * liveness probe, because a restart would not fix them.
+   */
   @Override
   public Optional<String> notLiveReason() {
     return node.fatalError().or(() -> node.member().flatMap(Group::notLiveReason));

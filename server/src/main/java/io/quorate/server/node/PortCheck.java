@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
-/** Tries the port that Ratis will open: it would end the process, or hang, when it is taken. */
+/**
+ * Checks that the Raft port is free before Ratis binds it. If the port is in use, Ratis exits the
+ * process or hangs.
+ */
 final class PortCheck {
   private PortCheck() {}
 
@@ -18,7 +21,7 @@ final class PortCheck {
       socket.bind(new InetSocketAddress(host, port));
     } catch (IOException e) {
       throw new StartupException(
-          "port %s:%d cannot be opened: %s. Another process has it, or the address is not one of this machine; see listen.raft_port"
+          "port %s:%d cannot be opened: %s. Either another process is using it or the address does not belong to this machine; check listen.raft_port"
               .formatted(host, port, e.getMessage()),
           e);
     }

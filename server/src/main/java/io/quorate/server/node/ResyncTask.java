@@ -26,34 +26,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces this node's data by the leader's. It serves what it has until that is here; then its
- * group is closed and opened anew, as by a restart. Or copies a backup, for a take-over by which
- * all members go back to it.
+ * Replaces this node's data with a copy of the leader's data, on a background thread. The node
+ * keeps serving its existing data until the copy is complete, and then closes and reopens its group
+ * as it would on a restart.
+ *
+ * <p>This class also downloads the backup for an in-place restore, which is a promotion that
+ * returns all members to that backup.
  */
 final class ResyncTask implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResyncTask.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Nobody wants the copy of a backup any more if nobody has asked for so long. */
-  private static final Duration UNUSED = Duration.ofHours(1);
+  /**
+   * How long a downloaded backup is kept after the last resync request before it is deleted as
+   * unused.
+   */
+  private static final Duration UNUSED_BACKUP_TTL = Duration.ofHours(1);
 
   private final Supplier<Optional<Group>> group;
   private final DataDirectory directory;
   private final NodeConfig config;
   private volatile ResyncReply state = ResyncReply.getDefaultInstance();
 
-  /** When somebody last wanted to know how far it is. */
-  private volatile long askedNanos;
+  /** The time of the last resync request, including progress queries. */
+  private volatile long lastRequestNanos;
 
-  /** What is under way, or was last. */
+  /** The request that started the current or most recent copy. */
   @GuardedBy("this")
-  private ResyncRequest asked = ResyncRequest.getDefaultInstance();
+  private ResyncRequest currentRequest = ResyncRequest.getDefaultInstance();
 
   @GuardedBy("this")
   private @Nullable Thread thread;
 
   /**
-   * @param group that is open here
+   * Creates an idle task.
+   *
+   * @param group supplies this node's open group, if any
    */
   ResyncTask(Supplier<Optional<Group>> group, DataDirectory directory, NodeConfig config) {
     this.group = group;
@@ -61,123 +69,134 @@ final class ResyncTask implements AutoCloseable {
     this.config = config;
   }
 
-  /** Begins or ends one if that is wanted, and tells of it. Any thread. */
-  synchronized ResyncReply answer(ResyncRequest request, PromotionAcceptor seat) {
-    askedNanos = System.nanoTime();
-    boolean runs = state.getState().equals("running");
+  /**
+   * Starts or discards a copy if the request says so, and returns the current progress.
+   * Thread-safe.
+   */
+  synchronized ResyncReply handle(ResyncRequest request, PromotionAcceptor acceptor) {
+    lastRequestNanos = System.nanoTime();
+    boolean running = state.getState().equals("running");
     if (request.getDiscard()) {
       discard();
-    } else if (request.getBegin() && runs && !request.equals(asked)) {
+    } else if (request.getBegin() && running && !request.equals(currentRequest)) {
       throw RequestException.refused(
-          "something else is under way on this node: " + state.getMessage());
-    } else if (request.getBegin() && !runs) {
+          "another resync is in progress on this node: " + state.getMessage());
+    } else if (request.getBegin() && !running) {
       Group open =
           group
               .get()
               .orElseThrow(() -> RequestException.unavailable("this node's group is not open"));
       close();
-      asked = request;
+      currentRequest = request;
       if (request.getPlace().isEmpty()) {
         NodeStatus source = source(open);
-        begin(
-            "its data is copied from " + source.getId(), () -> run(() -> copy(open, source, seat)));
+        start("copying data from " + source.getId(), () -> run(() -> copy(open, source, acceptor)));
       } else {
-        begin(
-            "backup " + request.getBackup() + " is copied",
+        start(
+            "copying backup " + request.getBackup(),
             () -> {
               run(() -> copy(request, open.spec().groupId()));
               discardUnused(open.spec().groupId());
             });
       }
     }
-    return state.getState().equals("running") && asked.getPlace().isEmpty()
+    return state.getState().equals("running") && currentRequest.getPlace().isEmpty()
         ? withProgress(state)
         : state;
   }
 
-  /** Tells what has come of it. */
-  private interface Work {
+  /** A copy operation that returns a message describing its result. */
+  private interface CopyOperation {
     String run() throws IOException, InterruptedException;
   }
 
   @GuardedBy("this")
-  private void begin(String message, Runnable work) {
+  private void start(String message, Runnable work) {
     state = state("running", message);
     thread = NodeThreads.platform().name("quorate-resync").start(work);
   }
 
-  private String copy(Group open, NodeStatus source, PromotionAcceptor seat)
+  private String copy(Group open, NodeStatus source, PromotionAcceptor acceptor)
       throws IOException, InterruptedException {
     open.copyFrom(source.getAddress());
-    seat.reopen();
-    return "it has the data of " + source.getId();
+    acceptor.reopen();
+    return "copied the data of " + source.getId();
   }
 
   private String copy(ResyncRequest request, String groupId) throws IOException {
     String id = request.getBackup();
     String keyFile = config.backup().keyFile();
     BackupStore backups =
-        BackupStore.at(
+        BackupStore.open(
             request.getPlace(),
             keyFile.isEmpty() ? null : Path.of(keyFile),
-            (doing, done, total) ->
+            (phase, done, total) ->
                 state = state.toBuilder().setBytesReceived(done).setBytesTotal(total).build());
     BackupManifest backup =
-        backups.onNode(config.node().name()).newest("--id " + id, each -> each.id().equals(id));
+        backups
+            .onNode(config.node().name())
+            .newest("--id " + id, manifest -> manifest.id().equals(id));
     if (!backup.groupId().equals(groupId)) {
       throw RequestException.refused(
-          "backup %s is of another cluster: restore it into new folders".formatted(id));
+          "backup %s belongs to another cluster; restore it into new data directories"
+              .formatted(id));
     }
     new RestoreJob(backups, backup)
-        .copyTo(directory.folder(groupId).restored(), config.disk().minFreeBytes());
-    return "it has backup " + id;
+        .copyTo(directory.groupDirectory(groupId).restored(), config.disk().minFreeBytes());
+    return "copied backup " + id;
   }
 
-  /** Whoever asked for the copy may have been stopped. */
+  /**
+   * Deletes the downloaded backup once it has gone unused for too long. The client that requested
+   * it may have been killed.
+   */
   private void discardUnused(String groupId) {
     try {
       if (state.getState().equals("done")) {
-        for (long left = leftNanos(); left > 0; left = leftNanos()) {
-          TimeUnit.NANOSECONDS.sleep(left);
+        for (long remaining = remainingNanos(); remaining > 0; remaining = remainingNanos()) {
+          TimeUnit.NANOSECONDS.sleep(remaining);
         }
-        if (directory.former().isEmpty()) { // else it is being put to use
-          directory.folder(groupId).discardRestored();
+        if (directory.formerGroup().isEmpty()) { // otherwise a restore is using it
+          directory.groupDirectory(groupId).discardRestored();
         }
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // another copy is wanted, or the node stops
+      Thread.currentThread().interrupt(); // a new copy started, or shutdown
     } catch (IOException e) {
-      LOG.warn("the copy of a backup that nobody has used cannot be deleted", e);
+      LOG.warn("cannot delete the unused local copy of a backup", e);
     }
   }
 
-  private long leftNanos() {
-    return UNUSED.toNanos() - (System.nanoTime() - askedNanos);
+  private long remainingNanos() {
+    return UNUSED_BACKUP_TTL.toNanos() - (System.nanoTime() - lastRequestNanos);
   }
 
   @GuardedBy("this")
   private void discard() {
     close();
     directory
-        .formed()
+        .enteredGroup()
         .ifPresent(
             formed -> {
               try {
-                directory.folder(formed.groupId()).discardRestored();
+                directory.groupDirectory(formed.groupId()).discardRestored();
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }
             });
   }
 
-  /** Ends a copy of a backup that is under way, or waits to be used. */
+  /**
+   * Stops the background thread if it is downloading a backup or waiting for that backup to be
+   * used.
+   */
   @Override
   public synchronized void close() {
-    Thread copying = thread;
-    if (copying != null && !asked.getPlace().isEmpty()) {
-      copying.interrupt();
+    Thread copyThread = thread;
+    if (copyThread != null && !currentRequest.getPlace().isEmpty()) {
+      copyThread.interrupt();
       try {
-        copying.join(PATIENCE);
+        copyThread.join(STOP_TIMEOUT);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
@@ -188,23 +207,22 @@ final class ResyncTask implements AutoCloseable {
     ClusterStatus cluster = open.clusterStatus();
     String self = open.status().getNodeId();
     if (cluster.getNodesCount() < 2) {
-      throw RequestException.refused("this node has the only copy: there is none to replace it by");
+      throw RequestException.refused("cannot resync: this node has the only copy of the data");
     }
     if (open.isLeaderWrong()) {
       throw RequestException.refused(
-          "the leader's data is wrong, and would be copied. First make another node lead: quorate"
-              + " replication promote --node NODE");
+          "the leader's data is wrong and must not be copied; first make another node the leader:"
+              + " quorate replication promote --node NODE");
     }
     NodeStatus leader =
         cluster.getNodesList().stream()
             .filter(node -> node.getId().equals(cluster.getLeader()))
             .findFirst()
             .orElseThrow(
-                () ->
-                    RequestException.unavailable("no leader is known whose data could be copied"));
+                () -> RequestException.unavailable("no leader is known to copy the data from"));
     if (leader.getNodeId().equals(self)) {
       throw RequestException.refused(
-          "%s leads: others copy its data, not it theirs. First make another node lead: %s"
+          "%s is the leader and cannot be resynced; first make another node the leader: %s"
               .formatted(
                   leader.getId(),
                   cluster.getMode().equals("consensus")
@@ -214,13 +232,13 @@ final class ResyncTask implements AutoCloseable {
     return leader;
   }
 
-  private void run(Work work) {
+  private void run(CopyOperation work) {
     try {
       state = state("done", work.run());
     } catch (IOException | RuntimeException e) {
       state = state("failed", String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
-      state = state("failed", "the node stops");
+      state = state("failed", "the node is shutting down");
     }
     LOG.info("resync {}: {}", state.getState(), state.getMessage());
   }

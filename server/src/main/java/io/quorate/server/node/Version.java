@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
 
-/** The version of this build: of the release, and of the commit where it is known. */
+/** The version of this build: the release number, followed by the commit ID if it is known. */
 public final class Version {
   public static final String TEXT = read();
 
@@ -17,7 +17,7 @@ public final class Version {
         git.load(file);
       }
     } catch (IOException e) {
-      // A build from a source archive has no such file either: the release alone will do.
+      // Treat this like a build from a source archive, which has no git.properties.
     }
     String release = git.getProperty("git.build.version", "unknown");
     String commit = git.getProperty("git.commit.id.abbrev", "");

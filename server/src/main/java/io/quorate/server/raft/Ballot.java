@@ -1,18 +1,18 @@
 package io.quorate.server.raft;
 
 /**
- * Names a take-over, and the epoch that it founds. Members promise themselves to one, and then take
- * part in nothing lower.
+ * Identifies a promotion attempt and the epoch that it starts. A member that has promised a ballot
+ * rejects all lower ballots, as in Paxos.
  *
- * @param epoch from 1
- * @param id UUID text, random: two take-overs never share a ballot
+ * @param epoch the number of the new epoch, starting at 1
+ * @param id a random UUID string, so that two attempts never share a ballot
  */
 public record Ballot(long epoch, String id) {
   public static Ballot of(GroupSpec group) {
     return new Ballot(group.epoch(), group.epochId());
   }
 
-  /** Whether who is promised to this one may go on to another. */
+  /** Returns whether a member that has promised this ballot may accept {@code other}. */
   public boolean accepts(Ballot other) {
     return QuorumRules.accepts(this, other);
   }

@@ -5,6 +5,7 @@ import io.quorate.command.TermIndex;
 import java.util.List;
 
 /**
- * An entry that was committed and applied here, with the outcome of each of its commands in order.
+ * A log entry that has been committed and applied on this node, with the result of each of its
+ * commands in order.
  */
 public record CommittedEntry(TermIndex position, List<AppliedCommand> results) {}

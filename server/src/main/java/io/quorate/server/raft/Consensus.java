@@ -10,29 +10,34 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The port to consensus: one group on this node, who leads it, who is in it, and that entries can
- * be proposed. All methods may be called from any thread; none blocks.
+ * The local node's view of one Raft group: its leader, its members, and a way to propose log
+ * entries. Implementations are thread-safe and never block.
  */
 public interface Consensus {
-  /** This node's peer id. */
+  /** Returns the peer id of this node. */
   String self();
 
-  /** The group as it was entered here: members that changed since are in {@link #membership}. */
+  /**
+   * Returns the group as it was when this node entered it. See {@link #membership} for the current
+   * members.
+   */
   GroupSpec origin();
 
-  /** UUID text: what callers know the cluster by, in all its epochs. */
+  /** Returns the cluster's id, a UUID string that stays the same across epochs. */
   default String groupId() {
     return origin().groupId();
   }
 
-  /** From 1. Each new primary begins one. */
+  /** Returns the current epoch number. Epochs start at 1, and each promotion starts a new one. */
   default long epoch() {
     return origin().epoch();
   }
 
   Leadership leadership();
 
-  /** gRPC address of another node that leads; empty = none is known. */
+  /**
+   * Returns the leader's gRPC address, or an empty string if the leader is unknown or is this node.
+   */
   default String leaderAddress() {
     String leader = leadership().leader();
     return membership()
@@ -43,38 +48,44 @@ public interface Consensus {
   }
 
   /**
-   * This node was elected and has not applied its term's first entry: it takes entries in a moment,
-   * unless it loses leadership before.
+   * Returns whether this node has won an election but has not yet applied the first entry of its
+   * term. The node will accept proposals shortly, unless it loses leadership first.
    */
-  boolean isTakingOver();
+  boolean isBecomingLeader();
 
   /**
-   * Returns what this restarted primary is waiting for, or empty if it is not waiting. It is not
-   * ready meanwhile. See {@link EpochConfirmation}.
+   * Returns what this restarted primary is waiting for, or empty if it is not waiting. The primary
+   * is not ready while it waits. See {@link EpochConfirmation}.
    */
-  default Optional<String> unconfirmedBecause() {
+  default Optional<String> unconfirmedReason() {
     return Optional.empty();
   }
 
   Membership membership();
 
-  /** Who belongs to a group with one primary; empty = the group decides by majority. */
+  /** Returns the in-sync set in primary-replica mode, or empty if the group commits by majority. */
   default Optional<ReplicaSet> replicas() {
     return Optional.empty();
   }
 
-  /** The first change of {@link #replicas} that is not in force yet: all behind it waits for it. */
+  /**
+   * Returns the oldest change to {@link #replicas} that is not yet in effect, if any. All later log
+   * entries wait for that change.
+   */
   default Optional<ReplicaSet> nextReplicas() {
     return Optional.empty();
   }
 
-  /** Whether one primary leads it, which nobody elects; as far as is known. */
+  /**
+   * Returns whether, as far as this node knows, the group has a fixed primary rather than an
+   * elected leader.
+   */
   default boolean hasPrimary() {
     return replicas().isPresent() || (origin().lineage() != null && !origin().isElected());
   }
 
-  /** Ids of all members but this node. */
-  default List<String> others() {
+  /** Returns the peer ids of all members except this node. */
+  default List<String> otherMemberIds() {
     return membership().peers().stream()
         .map(PeerAddress::id)
         .filter(id -> !id.equals(self()))
@@ -83,39 +94,46 @@ public interface Consensus {
 
   long commitIndex();
 
-  /** For the leader: no write after this index has been acknowledged, committed or not. */
+  /**
+   * Returns an upper bound on the log index of any acknowledged write, whether committed or not.
+   * Meaningful only on the leader.
+   */
   default long acknowledgedIndex() {
     return commitIndex();
   }
 
-  /** The shortest election time-out: a lease must end well before it. */
+  /** Returns the minimum election timeout. A leader lease must expire well before this timeout. */
   Duration minElectionTimeout();
 
   /**
-   * How long a member that is well may say nothing: {@code least}, or for longer where the settings
-   * have longer pauses between heartbeats.
+   * Returns how long a healthy member may go without sending a message: {@code minimum}, or the
+   * minimum election timeout if that is longer, since heartbeats are then less frequent.
    */
-  default Duration silence(Duration least) {
+  default Duration unresponsiveAfter(Duration minimum) {
     Duration configured = minElectionTimeout();
-    return configured.compareTo(least) > 0 ? configured : least;
+    return configured.compareTo(minimum) > 0 ? configured : minimum;
   }
 
   /**
-   * Appends the entry to the log of this node, which must lead. Fails with a RequestException:
-   * NOT_APPLIED when it surely was not submitted, UNKNOWN when it was and its fate is not known.
+   * Appends an entry to this node's log. This node must be the leader.
+   *
+   * @return a future that fails with a {@code RequestException} whose outcome is {@code
+   *     NOT_APPLIED} if the entry was definitely not submitted, or {@code UNKNOWN} if it was
+   *     submitted and may still commit
    */
   CompletableFuture<CommittedEntry> propose(Entry entry);
 
   /**
-   * The same for an entry that may be acknowledged before its commit.
+   * Appends an entry that may be acknowledged before it commits. Otherwise behaves like {@link
+   * #propose(Entry)}.
    *
-   * @param onDisk told once this node has the entry fsynced in its term, and {@link
-   *     #acknowledgedIndex} covers it; perhaps never. Must not block
+   * @param onDisk a callback that runs once this node has fsynced the entry in the entry's term and
+   *     {@link #acknowledgedIndex} covers it; it may never run, and must not block
    */
   default CompletableFuture<CommittedEntry> propose(Entry entry, Consumer<TermIndex> onDisk) {
     return propose(entry);
   }
 
-  /** Called on role, term or leader changes, on a thread that must not be blocked. */
+  /** Registers a listener for changes of role, term or leader. The listener must not block. */
   void onLeadershipChange(Runnable listener);
 }

@@ -2,21 +2,28 @@ package io.quorate.server.raft;
 
 import io.quorate.command.TermIndex;
 
-/** The port to consensus, beyond what {@code Consensus} offers to all. Thread-safe. */
+/**
+ * Lets failure detection start a Raft election early, which {@code Consensus} does not allow.
+ * Thread-safe.
+ */
 public interface ElectionControl {
-  /** Where this node's log ends. */
+  /** Returns the term and index of the last entry in this node's log. */
   TermIndex lastEntry();
 
-  /** Whether this node could lead: its disk takes writes. */
-  boolean isFit();
+  /** Returns whether this node is able to become the leader, which requires a writable disk. */
+  boolean canBecomeLeader();
 
   /**
-   * Makes this follower a candidate at once, without a pre-vote, because {@code leader}, which it
-   * follows in {@code term}, is gone. Writes the new term to the disk first. False when it does not
-   * follow that leader in that term (any more).
+   * Starts an election immediately, without a pre-vote, because {@code leader} has failed. Persists
+   * the new term first.
+   *
+   * @return false if this node does not follow {@code leader} in {@code term}, or no longer does
    */
   boolean start(String leader, long term);
 
-  /** A peer can be reached again: whatever backs off from it need not. Does not block. */
-  void reachable(String peer);
+  /**
+   * Reports that a peer is reachable again, so that any reconnection backoff for it can be reset.
+   * Does not block.
+   */
+  void onPeerReachable(String peer);
 }

@@ -1,17 +1,22 @@
 package io.quorate.server.raft;
 
-/** The order in which nodes take over: of those with the same log the lowest number. */
+/**
+ * Constants for the order in which nodes become leader. Among nodes with identical logs, the one
+ * with the lowest priority value goes first.
+ */
 public final class ElectionPriority {
-  /** Of a node that has not been given another, or is of a version that knows of none. */
-  public static final int USUAL = 100;
+  /**
+   * The priority of a node that has none configured, or whose version does not support priorities.
+   */
+  public static final int DEFAULT = 100;
 
-  /** Of a witness: after all that the configuration can say. */
+  /** The priority of a witness, which ranks after every configurable priority. */
   public static final int WITNESS = 1001;
 
   private ElectionPriority() {}
 
-  /** What a node has said; 0 = nothing. */
-  public static int of(int told) {
-    return told == 0 ? USUAL : told;
+  /** Returns the priority that a node reported, or the default if it reported 0 (unset). */
+  public static int of(int reported) {
+    return reported == 0 ? DEFAULT : reported;
   }
 }

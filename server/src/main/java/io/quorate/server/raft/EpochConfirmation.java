@@ -8,11 +8,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides whether a restarted primary may serve. A replica may have been promoted while the primary
- * was down, and silence does not rule that out. See docs/design/037-restarted-primary.md.
+ * Decides whether a restarted primary may serve requests. A replica may have been promoted while
+ * the primary was down, and getting no response from a replica does not rule that out. See
+ * docs/design/037-restarted-primary.md.
  */
 public final class EpochConfirmation {
-  /** The state in the status of a primary that is waiting for confirmation. */
+  /** The state that the cluster status shows for a primary that is waiting for confirmation. */
   public static final String STATE = "unconfirmed";
 
   private EpochConfirmation() {}
@@ -20,34 +21,39 @@ public final class EpochConfirmation {
   /**
    * Returns what the primary is waiting for, or empty if its epoch is confirmed.
    *
-   * <p>The replicas that have not confirmed must be too few for a promotion without loss. At least
-   * one replica must confirm even where no such promotion exists, as in async mode.
+   * <p>The replicas that have not confirmed must be too few for a lossless promotion. At least one
+   * replica must confirm even if no promotion can be lossless, as in async mode.
    *
    * @param self the primary's peer id
-   * @param inDoubt the replica sets of the epoch that may be in force; empty if leaders are elected
+   * @param inDoubt the in-sync sets of this epoch that may be in effect; empty if leaders are
+   *     elected
    * @param confirmed the members that have accepted this primary's appends since its restart
    */
   public static Optional<String> waitingFor(
       String self, Membership membership, List<ReplicaSet> inDoubt, Set<String> confirmed) {
-    Set<String> silent =
+    Set<String> unresponsive =
         membership.learners().stream()
             .filter(id -> !confirmed.contains(id))
             .collect(Collectors.toSet());
     if (inDoubt.isEmpty()
-        || silent.isEmpty()
-        || (!confirmed.isEmpty() && inDoubt.stream().allMatch(set -> isOutvoted(silent, set)))) {
+        || unresponsive.isEmpty()
+        || (!confirmed.isEmpty()
+            && inDoubt.stream().allMatch(set -> isOutvoted(unresponsive, set)))) {
       return Optional.empty();
     }
     String name = membership.nameOf(self);
     return Optional.of(
         "%s has restarted and is waiting for replicas to confirm that it is still the primary; no response from %s. Start the missing replicas. If you are sure that none of them was promoted, run `quorate replication promote --node %s --accept-loss`"
-            .formatted(name, membership.names(silent), name));
+            .formatted(name, membership.names(unresponsive), name));
   }
 
-  /** A member that was removed can never confirm, so it does not count as silent. */
-  private static boolean isOutvoted(Set<String> silent, ReplicaSet set) {
+  /**
+   * Returns whether the unresponsive members are too few for a promotion. A removed member can
+   * never confirm, so it does not count as unresponsive.
+   */
+  private static boolean isOutvoted(Set<String> unresponsive, ReplicaSet set) {
     Set<String> others = new HashSet<>(set.members());
-    others.removeAll(silent);
+    others.removeAll(unresponsive);
     return Quorums.isReadConfirmed(set, others);
   }
 }

@@ -16,19 +16,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How an epoch after the first one came about.
+ * Describes how an epoch other than the first one started, and which epochs it descends from.
  *
- * <p>It is stored in {@code node.json}. A new field must be optional there and omitted while it has
- * its default, so that this version and the previous one can read each other's files.
+ * <p>This record is stored in {@code node.json}. A new field must be optional there and omitted
+ * while it has its default, so that this version and the previous one can read each other's files.
  *
- * @param id tells it from other epochs of the same number: two that began by force. UUID text
- * @param ancestors all epochs before, in the order in which they were left for a next one
- * @param founding who belongs to the epoch and how many must hold an entry, until its log says
- *     more; its primary founded it
- * @param before what may have counted until then, oldest first
- * @param restored it began with a backup, not on the log of its founder
- * @param modeRecorded whether the founding mode overrides every node's configuration; false if the
- *     epoch began before all members were known to apply entry version 7 (design 038)
+ * @param id a UUID string that distinguishes epochs with the same number, which two forced
+ *     promotions can produce
+ * @param ancestors all earlier epochs, in the order in which they were superseded
+ * @param founding the epoch's initial members and write quorum, valid until its log changes them;
+ *     the primary of this set started the epoch
+ * @param before the in-sync sets that may have been in effect when the epoch started, oldest first
+ * @param restored whether the epoch started from a backup rather than from its first primary's log
+ * @param modeRecorded whether the mode in {@code founding} overrides every node's configuration;
+ *     false if the epoch started before all members were known to apply entry version 7 (design
+ *     038)
  */
 public record EpochHistory(
     String id,
@@ -39,10 +41,13 @@ public record EpochHistory(
     @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         boolean modeRecorded) {
   /**
-   * An epoch that ended: of its log the entries up to {@code (lastTerm, lastIndex)} go on.
+   * An earlier epoch. Its log entries up to {@code (lastTerm, lastIndex)} carried over into the
+   * next epoch.
    *
-   * @param forced it began with an accepted loss
-   * @param restored it began with a backup; false if an older version recorded the ancestor
+   * @param forced whether the epoch started with a forced promotion, in which the operator accepted
+   *     data loss
+   * @param restored whether the epoch started from a backup; false if an older version recorded the
+   *     ancestor
    */
   public record Ancestor(
       String id,
@@ -52,7 +57,7 @@ public record EpochHistory(
       boolean forced,
       @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           boolean restored) {
-    /** Creates an ancestor that did not begin with a backup. */
+    /** Creates an ancestor that did not start from a backup. */
     public Ancestor(String id, long epoch, long lastTerm, long lastIndex, boolean forced) {
       this(id, epoch, lastTerm, lastIndex, forced, false);
     }
@@ -68,42 +73,43 @@ public record EpochHistory(
     before = List.copyOf(before);
   }
 
-  /** On the log of its founder. */
+  /** Creates the history of an epoch that starts from its first primary's log. */
   public EpochHistory(
       String id, List<Ancestor> ancestors, ReplicaSet founding, List<ReplicaSet> before) {
     this(id, ancestors, founding, before, false, false);
   }
 
-  static EpochHistory of(io.quorate.proto.internal.v1.Lineage wire) {
+  static EpochHistory of(io.quorate.proto.internal.v1.Lineage proto) {
     return new EpochHistory(
-        wire.getId(),
-        wire.getAncestorsList().stream()
+        proto.getId(),
+        proto.getAncestorsList().stream()
             .map(
-                each ->
+                ancestor ->
                     new Ancestor(
-                        each.getId(),
-                        each.getEpoch(),
-                        each.getLastTerm(),
-                        each.getLastIndex(),
-                        each.getForced(),
-                        each.getRestored()))
+                        ancestor.getId(),
+                        ancestor.getEpoch(),
+                        ancestor.getLastTerm(),
+                        ancestor.getLastIndex(),
+                        ancestor.getForced(),
+                        ancestor.getRestored()))
             .toList(),
-        ClusterCodec.decode(wire.getFounding()),
-        wire.getBeforeList().stream().map(ClusterCodec::decode).toList(),
-        wire.getRestored(),
-        wire.getModeRecorded());
+        ClusterCodec.decode(proto.getFounding()),
+        proto.getBeforeList().stream().map(ClusterCodec::decode).toList(),
+        proto.getRestored(),
+        proto.getModeRecorded());
   }
 
   io.quorate.proto.internal.v1.Lineage toProto() {
-    var wire =
+    var proto =
         io.quorate.proto.internal.v1.Lineage.newBuilder()
             .setId(id)
             .setFounding(ClusterCodec.encode(founding))
             .setRestored(restored)
             .setModeRecorded(modeRecorded);
-    before.forEach(set -> wire.addBefore(ClusterCodec.encode(set)));
+    before.forEach(set -> proto.addBefore(ClusterCodec.encode(set)));
     for (Ancestor ancestor : ancestors) {
-      wire.addAncestorsBuilder()
+      proto
+          .addAncestorsBuilder()
           .setId(ancestor.id)
           .setEpoch(ancestor.epoch)
           .setLastTerm(ancestor.lastTerm)
@@ -111,102 +117,117 @@ public record EpochHistory(
           .setForced(ancestor.forced)
           .setRestored(ancestor.restored);
     }
-    return wire.build();
+    return proto.build();
   }
 
   /**
-   * The ancestors of an epoch that begins after an entry of this cluster, whatever came later. That
-   * may be of a history which the cluster has left since, for an even earlier entry.
+   * Returns the ancestors of a new epoch that starts right after the entry {@code end} and discards
+   * all later entries. The entry may belong to a branch that the cluster abandoned when it rolled
+   * back to an even earlier entry.
    *
-   * @param last the present epoch
-   * @return empty = no epoch of the cluster has had the entry
+   * @param last the current epoch
+   * @return the ancestors, or empty if no epoch of this cluster ever contained the entry
    */
-  public static Optional<List<Ancestor>> upTo(TermIndex end, GroupSpec last) {
-    EpochHistory lineage = last.lineage();
-    if (lineage == null || lineage.has(end)) {
-      return Optional.of(with(last, end));
+  public static Optional<List<Ancestor>> ancestorsUpTo(TermIndex end, GroupSpec last) {
+    EpochHistory history = last.lineage();
+    if (history == null || history.containsEntry(end)) {
+      return Optional.of(ancestorsThrough(last, end));
     }
     long epoch = TermHistory.epochOf(end.term());
-    return lineage.ancestors.stream()
-        .filter(each -> each.epoch == epoch)
+    return history.ancestors.stream()
+        .filter(ancestor -> ancestor.epoch == epoch)
         .findFirst()
         .map(
-            left -> {
-              // What is common with the present epoch ends where that history was left.
-              var ancestors = new ArrayList<>(with(last, lineage.leastFrom(left.id).orElseThrow()));
-              // Those before that history go with it: they end where they did in it.
-              Collections.rotate(ancestors, -1 - ancestors.indexOf(left));
+            abandoned -> {
+              // The current epoch shares entries with the abandoned branch only up to the fork.
+              var ancestors =
+                  new ArrayList<>(
+                      ancestorsThrough(last, history.minEndSince(abandoned.id).orElseThrow()));
+              // The branch's own ancestors move with it and keep their end positions.
+              Collections.rotate(ancestors, -1 - ancestors.indexOf(abandoned));
               ancestors.removeLast();
               ancestors.add(
                   new Ancestor(
-                      left.id, epoch, end.term(), end.index(), left.forced, left.restored));
+                      abandoned.id,
+                      epoch,
+                      end.term(),
+                      end.index(),
+                      abandoned.forced,
+                      abandoned.restored));
               return ancestors;
             });
   }
 
-  private static List<Ancestor> with(GroupSpec last, TermIndex end) {
-    EpochHistory lineage = last.lineage();
-    var ancestors = new ArrayList<>(lineage == null ? List.of() : lineage.ancestors);
+  private static List<Ancestor> ancestorsThrough(GroupSpec last, TermIndex end) {
+    EpochHistory history = last.lineage();
+    var ancestors = new ArrayList<>(history == null ? List.of() : history.ancestors);
     ancestors.add(
         new Ancestor(
             last.epochId(),
             last.epoch(),
             end.term(),
             end.index(),
-            lineage != null && lineage.founding.forced(),
-            lineage != null && lineage.restored));
+            history != null && history.founding.forced(),
+            history != null && history.restored));
     return ancestors;
   }
 
-  /** The last entry of the log that the epoch began on. */
-  public TermIndex begins() {
+  /** Returns the last entry of the log that this epoch started from. */
+  public TermIndex startPosition() {
     return ancestors.getLast().end();
   }
 
   /**
-   * Up to where the log of an earlier epoch goes on in this epoch; empty when they have nothing in
-   * common.
+   * Returns the last position that the log of an earlier epoch shares with this epoch, or empty if
+   * the two have no common history.
    */
-  public Optional<TermIndex> split(GroupSpec earlier) {
-    Optional<TermIndex> direct = leastFrom(earlier.epochId());
-    EpochHistory theirs = earlier.lineage();
-    if (theirs == null) {
+  public Optional<TermIndex> forkPoint(GroupSpec earlier) {
+    Optional<TermIndex> direct = minEndSince(earlier.epochId());
+    EpochHistory otherHistory = earlier.lineage();
+    if (otherHistory == null) {
       return direct;
     }
-    // Where a history that was left goes on again, the direct way may end before what both have.
+    // If an abandoned branch was resumed, a common ancestor may yield a later shared position than
+    // the direct lookup.
     Stream<TermIndex> shared =
-        theirs.ancestors.stream()
-            .filter(own -> leastFrom(own.id).isPresent())
+        otherHistory.ancestors.stream()
+            .filter(theirAncestor -> minEndSince(theirAncestor.id).isPresent())
             .map(
-                own ->
+                theirAncestor ->
                     Collections.min(
                         List.of(
-                            leastFrom(own.id).orElseThrow(),
-                            theirs.leastFrom(own.id).orElseThrow())));
+                            minEndSince(theirAncestor.id).orElseThrow(),
+                            otherHistory.minEndSince(theirAncestor.id).orElseThrow())));
     return Stream.concat(direct.stream(), shared).max(Comparator.naturalOrder());
   }
 
-  /** Where the first of that epoch and all later ones was cut off. */
-  private Optional<TermIndex> leastFrom(String epochId) {
+  /**
+   * Returns the lowest end position of the given ancestor and all later ancestors, or empty if the
+   * epoch is not an ancestor.
+   */
+  private Optional<TermIndex> minEndSince(String epochId) {
     return ancestors.stream()
-        .dropWhile(each -> !each.id.equals(epochId))
+        .dropWhile(ancestor -> !ancestor.id.equals(epochId))
         .map(Ancestor::end)
         .min(Comparator.naturalOrder());
   }
 
-  /** Whether an entry of one of these epochs goes on in this one. */
-  public boolean has(TermIndex position) {
+  /**
+   * Returns whether the entry at this position belongs to this epoch or carried over from an
+   * ancestor.
+   */
+  public boolean containsEntry(TermIndex position) {
     long epoch = TermHistory.epochOf(position.term());
     return epoch == founding.epoch()
         || ancestors.stream()
-            .filter(each -> each.epoch == epoch)
-            .anyMatch(each -> position.compareTo(leastFrom(each.id).orElseThrow()) <= 0);
+            .filter(ancestor -> ancestor.epoch == epoch)
+            .anyMatch(ancestor -> position.compareTo(minEndSince(ancestor.id).orElseThrow()) <= 0);
   }
 
   /**
-   * Returns whether an entry of an earlier epoch may have been committed. A promotion without loss
-   * keeps every committed entry, so an entry that it discarded never was. Neither was an entry of
-   * an epoch that is not an ancestor, because such an epoch never came into force.
+   * Returns whether an entry of an earlier epoch may have been committed. A lossless promotion
+   * keeps every committed entry, so an entry that it discarded was never committed. Neither was an
+   * entry of an epoch that is not an ancestor, because such an epoch never took effect.
    */
   public boolean mayHaveCommitted(TermIndex position) {
     long epoch = TermHistory.epochOf(position.term());
@@ -226,52 +247,58 @@ public record EpochHistory(
   }
 
   /**
-   * Whether an operator has to choose between this history and that of a member: each has entries
-   * that the other lacks, and one of them began with an accepted loss. Without that, an epoch that
-   * its successor does not know has never counted.
+   * Returns whether this history and a member's history have diverged so that an operator must
+   * choose between them. This is the case if each has entries that the other lacks and one of them
+   * includes a forced promotion. Without a forced promotion, an epoch that its successor does not
+   * know never took effect.
    *
-   * @param end of the member's log
+   * @param end the last position in the member's log
    */
   public boolean isConflict(GroupSpec member, TermIndex end) {
     long last = TermHistory.epochOf(end.term());
     List<Ancestor> unknown =
-        with(member, end).stream()
-            .filter(each -> each.epoch <= last && !includes(each.id))
+        ancestorsThrough(member, end).stream()
+            .filter(ancestor -> ancestor.epoch <= last && !includes(ancestor.id))
             .toList();
-    if (includes(member.epochId()) || unknown.stream().noneMatch(each -> each.epoch == last)) {
+    if (includes(member.epochId())
+        || unknown.stream().noneMatch(ancestor -> ancestor.epoch == last)) {
       return false;
     }
-    return split(member).isEmpty()
+    return forkPoint(member).isEmpty()
         || unknown.stream().anyMatch(Ancestor::forced)
         || founding.forced()
         || ancestors.stream()
-            .filter(each -> member.lineage() == null || !member.lineage().knows(each))
+            .filter(ancestor -> member.lineage() == null || !member.lineage().hasAncestor(ancestor))
             .anyMatch(Ancestor::forced);
   }
 
   /**
-   * Whether what the other history has of its own never counted: where they part, this one went on
-   * later and without loss, by members who would have known of it.
+   * Returns whether this history safely superseded the other one, whose own epochs then never took
+   * effect. This is the case if this history continued from the fork in a higher epoch and without
+   * data loss, because the members that started that epoch would have known of any epoch in effect.
    */
-  public boolean hasOutbid(EpochHistory other) {
-    Ancestor first = apartFrom(other).min(Comparator.comparingLong(Ancestor::epoch)).orElseThrow();
+  public boolean supersedes(EpochHistory other) {
+    Ancestor first =
+        epochsNotIn(other).min(Comparator.comparingLong(Ancestor::epoch)).orElseThrow();
     return !first.forced
-        && other.apartFrom(this).allMatch(each -> !each.forced && each.epoch < first.epoch);
+        && other
+            .epochsNotIn(this)
+            .allMatch(ancestor -> !ancestor.forced && ancestor.epoch < first.epoch);
   }
 
-  /** This epoch, and those before it that the other history does not know. */
-  private Stream<Ancestor> apartFrom(EpochHistory other) {
+  /** Returns this epoch and those of its ancestors that the other history does not contain. */
+  private Stream<Ancestor> epochsNotIn(EpochHistory other) {
     return Stream.concat(
-        ancestors.stream().filter(each -> !other.knows(each)),
+        ancestors.stream().filter(ancestor -> !other.hasAncestor(ancestor)),
         Stream.of(new Ancestor(id, founding.epoch(), 0, 0, founding.forced())));
   }
 
-  /** Whether it is this epoch, or one before it. */
+  /** Returns whether the given epoch is this epoch or one of its ancestors. */
   public boolean includes(String epochId) {
-    return id.equals(epochId) || leastFrom(epochId).isPresent();
+    return id.equals(epochId) || minEndSince(epochId).isPresent();
   }
 
-  private boolean knows(Ancestor epoch) {
-    return leastFrom(epoch.id).isPresent();
+  private boolean hasAncestor(Ancestor epoch) {
+    return minEndSince(epoch.id).isPresent();
   }
 }

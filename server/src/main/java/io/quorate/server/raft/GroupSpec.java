@@ -13,37 +13,40 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft group as a node enters it: the configuration it starts with, before the log tells of later
- * ones.
+ * The initial configuration with which a node enters a Raft group. Configuration entries in the log
+ * supersede it.
  *
- * @param groupId UUID text, the same in all epochs of a cluster
- * @param epoch from 1
- * @param lineage null in the first epoch
+ * @param groupId the cluster's id, a UUID string that stays the same across epochs
+ * @param epoch the epoch number, starting at 1
+ * @param lineage the history of the epoch, or null in the first epoch
  */
 public record GroupSpec(
     String groupId,
     long epoch,
     List<Member> peers,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable EpochHistory lineage) {
-  private static final long TERMS = Terms.PER_RANGE;
-  private static final int ROOMS = (int) (TermHistory.TERMS_OF_AN_EPOCH / TERMS);
+  private static final long TERMS_PER_RANGE = Terms.PER_RANGE;
+  private static final int RANGES_PER_EPOCH = (int) (TermHistory.TERMS_PER_EPOCH / TERMS_PER_RANGE);
 
   public GroupSpec {
     peers = List.copyOf(peers);
   }
 
-  /** Of the first epoch. */
+  /** Creates a group in its first epoch. */
   public GroupSpec(String groupId, long epoch, List<Member> peers) {
     this(groupId, epoch, peers, null);
   }
 
-  /** Tells epochs apart, also two of the same number that began by force on two sides. */
+  /**
+   * Returns the unique id of the epoch. The number alone is ambiguous, because forced promotions on
+   * both sides of a partition can produce the same number.
+   */
   @JsonIgnore
   public String epochId() {
     return lineage == null ? groupId : lineage.id();
   }
 
-  /** One peer of the group; {@code id} is the UUID of its data directory. */
+  /** A member of the group. Its {@code id} is the UUID of its data directory. */
   public record Member(
       String id, String name, String grpc, String raft, String http, boolean voter) {
     public static Member of(PeerAddress peer, boolean voter) {
@@ -55,7 +58,7 @@ public record GroupSpec(
     }
   }
 
-  /** With the members that it has now. */
+  /** Returns a copy of this group with the given current membership. */
   public GroupSpec with(Membership membership) {
     return with(
         membership.peers().stream()
@@ -63,8 +66,11 @@ public record GroupSpec(
             .toList());
   }
 
-  /** With the votes that a later epoch begins with: a primary has the only one. */
-  public GroupSpec withFirstVoters() {
+  /**
+   * Returns a copy of this group with the voters that its epoch started with. In primary-replica
+   * mode, the primary is the only voter. A group in its first epoch is returned unchanged.
+   */
+  public GroupSpec withInitialVoters() {
     return lineage == null
         ? this
         : with(
@@ -73,41 +79,44 @@ public record GroupSpec(
                 .toList());
   }
 
-  /** Whether the members elect their leader; in the first epoch the log says that, too. */
+  /**
+   * Returns whether this epoch started with an elected leader. Always false in the first epoch,
+   * whose mode must be read from the log.
+   */
   @JsonIgnore
   public boolean isElected() {
     return lineage != null && lineage.founding().elected();
   }
 
-  /** Returns whether the epoch's founding mode overrides every node's configuration. */
+  /** Returns whether the mode that the epoch started with overrides every node's configuration. */
   public boolean recordsMode() {
     return lineage != null && lineage.modeRecorded();
   }
 
   /**
-   * The term before the epoch's first one. Also two epochs of one number have no term in common,
-   * but for one in a million.
+   * Returns the term that precedes this epoch's first term. Even two epochs with the same number
+   * use disjoint terms, except with a probability of one in a million.
    */
   public long termBefore() {
     return lineage == null
         ? 0
-        : (epoch - 1) * TermHistory.TERMS_OF_AN_EPOCH
-            + Math.floorMod(lineage.id().hashCode(), ROOMS) * TERMS;
+        : (epoch - 1) * TermHistory.TERMS_PER_EPOCH
+            + Math.floorMod(lineage.id().hashCode(), RANGES_PER_EPOCH) * TERMS_PER_RANGE;
   }
 
-  /** Whether a leader of this epoch may have the term. */
+  /** Returns whether the term lies in this epoch's range of terms. */
   public boolean hasTerm(long term) {
     return lineage == null
         ? TermHistory.epochOf(term) == 1
-        : term >= termBefore() && term < termBefore() + TERMS;
+        : term >= termBefore() && term < termBefore() + TERMS_PER_RANGE;
   }
 
   public GroupSpec with(List<Member> members) {
     return new GroupSpec(groupId, epoch, members, lineage);
   }
 
-  /** The first epoch of a new cluster. */
-  public static GroupSpec founded(String groupId, List<PeerAddress> voters) {
+  /** Returns the group for the first epoch of a new cluster. */
+  public static GroupSpec bootstrap(String groupId, List<PeerAddress> voters) {
     return new GroupSpec(groupId, 1, voters.stream().map(voter -> Member.of(voter, true)).toList());
   }
 
@@ -166,14 +175,14 @@ public record GroupSpec(
     return peers.stream().filter(peer -> peer.voter == voters).map(Member::address);
   }
 
-  /** Whether it says the same, in whatever order. */
-  public boolean isLike(GroupSpec other) {
+  /** Returns whether the other group has the same id, epoch and members, ignoring member order. */
+  public boolean isEquivalentTo(GroupSpec other) {
     return epochId().equals(other.epochId())
         && Set.copyOf(peers).equals(Set.copyOf(other.peers))
         && groupId.equals(other.groupId);
   }
 
-  /** The same group and this peer, which has no vote. */
+  /** Returns a copy of this group with the given peer added as a learner. */
   public GroupSpec withLearner(PeerAddress address) {
     return new GroupSpec(
         groupId,
@@ -183,8 +192,8 @@ public record GroupSpec(
   }
 
   /**
-   * The same group with this peer in place of the one with the same id, whose vote it keeps;
-   * unchanged when there is none.
+   * Returns a copy of this group in which the member with the same id has the given address and
+   * keeps its voting status. Nothing changes if there is no such member.
    */
   public GroupSpec withAddress(PeerAddress address) {
     return new GroupSpec(

@@ -6,30 +6,33 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Wakes those who wait for another leader. */
+/** Notifies callers that are waiting for a leadership change. Thread-safe. */
 public final class LeaderChangeNotifier {
   private final ConcurrentHashMap<Long, CompletableFuture<Void>> waiters =
       new ConcurrentHashMap<>();
   private final AtomicLong lastId = new AtomicLong();
 
   public LeaderChangeNotifier(Consensus replicator) {
-    replicator.onLeadershipChange(this::changed);
+    replicator.onLeadershipChange(this::notifyWaiters);
   }
 
   /**
-   * Completes at the next leadership change or after {@code most}, whichever is first. A change
-   * just before this call is missed: look again often.
+   * Returns a future that completes at the next leadership change or after {@code timeout},
+   * whichever comes first. A change just before this call is missed, so callers should use a short
+   * timeout and check again.
    */
-  public CompletableFuture<Void> next(Duration most) {
+  public CompletableFuture<Void> next(Duration timeout) {
     CompletableFuture<Void> waiter = new CompletableFuture<>();
     long id = lastId.incrementAndGet();
     waiters.put(id, waiter);
     var _ = waiter.whenComplete((_, _) -> waiters.remove(id));
-    return waiter.completeOnTimeout(null, most.toNanos(), TimeUnit.NANOSECONDS);
+    return waiter.completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Not on the caller's thread, which must not be blocked by what the waiters do next. */
-  private void changed() {
+  /**
+   * Completes the waiters asynchronously, so that their callbacks cannot block the calling thread.
+   */
+  private void notifyWaiters() {
     waiters.values().forEach(waiter -> waiter.completeAsync(() -> null));
   }
 }

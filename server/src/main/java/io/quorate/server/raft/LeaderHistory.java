@@ -11,51 +11,61 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Who led which term, as far as this node heard, and what it saw of its own last election: when it
- * last heard of the leader before, when it campaigned, won and was ready. Leaders are told by Ratis
- * (a sample may pair the leader of one term with the next term) and by other voters; other instants
- * are sampled, so accurate to about {@link Ticker#TICK}. Instants are {@link System#nanoTime}; 0 =
- * did not happen.
+ * Records the known leader of each recent term, and the timeline of the last election that this
+ * node won: its last contact with the previous leader, and when it became a candidate, was elected
+ * and was ready. Thread-safe.
+ *
+ * <p>Leaders are reported by Ratis and by other voters rather than sampled, because a sample may
+ * pair one term's leader with the next term. The other timestamps are sampled, so they are accurate
+ * to about {@link Ticker#TICK}. Timestamps are {@link System#nanoTime} values, and 0 means that the
+ * event did not happen.
  */
 public final class LeaderHistory {
 
-  /** Terms that are remembered. */
-  private static final int TERMS = 64;
+  /** The maximum number of terms whose leaders are retained. */
+  private static final int MAX_TERMS = 64;
 
   /**
-   * That a node led a term.
+   * A term and its leader.
    *
-   * @param leader peer id; empty = nobody was heard of
+   * @param leader the leader's peer id, or an empty string if no leader is known
    */
-  public record Led(long term, String leader) {
-    public static final Led NOBODY = new Led(0, "");
+  public record LeaderTerm(long term, String leader) {
+    public static final LeaderTerm UNKNOWN = new LeaderTerm(0, "");
   }
 
   /**
    * An election that this node won.
    *
-   * @param before the last leader before it that was heard of; may be this node
-   * @param lastHeardNanos of {@code before}
-   * @param inheritedEntries in our log when we were elected, and not known to us as committed
+   * @param before the most recent known leader before the election, which may be this node
+   * @param lastContactNanos the time of the last contact with that leader
+   * @param inheritedEntries the number of entries in this node's log that it did not know to be
+   *     committed when it was elected
    */
-  public record Change(
+  public record WonElection(
       long term,
-      Led before,
-      long lastHeardNanos,
+      LeaderTerm before,
+      long lastContactNanos,
       long candidateSinceNanos,
       long electedNanos,
       long readyNanos,
       long inheritedEntries) {
-    static final Change NONE = new Change(0, Led.NOBODY, 0, 0, 0, 0, -1);
+    static final WonElection NONE = new WonElection(0, LeaderTerm.UNKNOWN, 0, 0, 0, 0, -1);
 
-    private Change ready(long nanos) {
-      return new Change(
-          term, before, lastHeardNanos, candidateSinceNanos, electedNanos, nanos, inheritedEntries);
+    private WonElection ready(long nanos) {
+      return new WonElection(
+          term,
+          before,
+          lastContactNanos,
+          candidateSinceNanos,
+          electedNanos,
+          nanos,
+          inheritedEntries);
     }
   }
 
   private final Consensus replicator;
-  private final Supplier<Optional<Duration>> sinceLeaderHeard;
+  private final Supplier<Optional<Duration>> sinceLeaderContact;
   private final LongSupplier uncommitted;
   private final LongSupplier nanoTime;
 
@@ -63,81 +73,90 @@ public final class LeaderHistory {
   private final TreeMap<Long, String> leaders = new TreeMap<>();
 
   @GuardedBy("this")
-  private long heardNanos;
+  private long leaderContactNanos;
 
   @GuardedBy("this")
   private long candidateSinceNanos;
 
-  private volatile Change last = Change.NONE;
-  private volatile End end = new End(0, 0);
+  private volatile WonElection last = WonElection.NONE;
+  private volatile LeadershipEnd end = new LeadershipEnd(0, 0);
 
-  private record End(long term, long nanos) {}
+  private record LeadershipEnd(long term, long nanos) {}
 
   /**
-   * @param sinceLeaderHeard for a follower: time since the leader's last sign of life
-   * @param uncommitted entries of our log that we do not know as committed
+   * Creates an empty history.
+   *
+   * @param sinceLeaderContact a supplier of the time since a follower's last contact with the
+   *     leader
+   * @param uncommitted a supplier of the number of local log entries that are not known to be
+   *     committed
    */
   public LeaderHistory(
       Consensus replicator,
-      Supplier<Optional<Duration>> sinceLeaderHeard,
+      Supplier<Optional<Duration>> sinceLeaderContact,
       LongSupplier uncommitted,
       LongSupplier nanoTime) {
     this.replicator = replicator;
-    this.sinceLeaderHeard = sinceLeaderHeard;
+    this.sinceLeaderContact = sinceLeaderContact;
     this.uncommitted = uncommitted;
     this.nanoTime = nanoTime;
   }
 
-  /** The last election that this node won. */
-  public Change last() {
+  /** Returns the last election that this node won. */
+  public WonElection last() {
     return last;
   }
 
-  /** When this node was seen not to lead that term any more; 0 = it does, or that is forgotten. */
+  /**
+   * Returns when this node was first observed to have lost leadership of the term, or 0 if it is
+   * still the leader or the time is no longer recorded.
+   */
   public long endNanos(long term) {
-    End known = end;
+    LeadershipEnd known = end;
     return known.term() == term ? known.nanos() : 0;
   }
 
   /**
-   * The earliest moment at which something can have cost this node the leadership of that term:
-   * {@code before} it was seen not to lead, and not before it was elected.
+   * Returns the start of the time window in which a stall could have cost this node its leadership
+   * of the term. The window starts {@code before} ahead of the observed loss of leadership, but no
+   * earlier than the node's election.
    */
-  public long ailingFromNanos(long term, Duration before) {
+  public long stallWindowStartNanos(long term, Duration before) {
     long ended = endNanos(term);
     long from = (ended == 0 ? nanoTime.getAsLong() : ended) - before.toNanos();
-    Change won = last;
+    WonElection won = last;
     return won.term() == term ? Math.max(from, won.electedNanos()) : from;
   }
 
-  /** The leader of the newest term before this one, as far as was heard of. */
-  public synchronized Led before(long term) {
+  /** Returns the most recent known leader of any term before the given one. */
+  public synchronized LeaderTerm before(long term) {
     Map.Entry<Long, String> entry = leaders.lowerEntry(term);
-    return entry == null ? Led.NOBODY : new Led(entry.getKey(), entry.getValue());
+    return entry == null ? LeaderTerm.UNKNOWN : new LeaderTerm(entry.getKey(), entry.getValue());
   }
 
-  /** Who led terms after the one and before the other; the oldest first. */
-  public synchronized List<Led> between(long after, long before) {
+  /** Returns the known leaders of the terms strictly between the two given terms, oldest first. */
+  public synchronized List<LeaderTerm> between(long after, long before) {
     return after + 1 >= before
         ? List.of()
         : leaders.subMap(after + 1, before).entrySet().stream()
-            .map(entry -> new Led(entry.getKey(), entry.getValue()))
+            .map(entry -> new LeaderTerm(entry.getKey(), entry.getValue()))
             .toList();
   }
 
-  /** Called every {@link Ticker#TICK}. */
-  public synchronized void look() {
+  /** Samples this node's role and updates the timestamps. Called every {@link Ticker#TICK}. */
+  public synchronized void poll() {
     Leadership now = replicator.leadership();
-    ended(now.leads() ? now.term() : 0);
+    recordEndOfLeadership(now.isLeader() ? now.term() : 0);
     switch (now.role()) {
       case FOLLOWER, LEARNER -> {
         if (!now.leader().isEmpty() && !now.leader().equals(replicator.self())) {
           candidateSinceNanos = 0;
-          sinceLeaderHeard
+          sinceLeaderContact
               .get()
               .ifPresent(
                   since ->
-                      heardNanos = Math.max(heardNanos, nanoTime.getAsLong() - since.toNanos()));
+                      leaderContactNanos =
+                          Math.max(leaderContactNanos, nanoTime.getAsLong() - since.toNanos()));
         }
       }
       case CANDIDATE -> {
@@ -146,10 +165,10 @@ public final class LeaderHistory {
         }
       }
       case LEADER -> {
-        // Ratis changes the role before it tells us that we were elected: not before that, or we
-        // would seem to have led before.
+        // Ratis changes the role before it reports the election. Wait for that report, or this
+        // node would appear to be its own predecessor.
         if (now.term() == last.term() && last.readyNanos() != 0) {
-          heardNanos = nanoTime.getAsLong();
+          leaderContactNanos = nanoTime.getAsLong();
           candidateSinceNanos = 0;
         }
       }
@@ -157,53 +176,55 @@ public final class LeaderHistory {
     }
   }
 
-  /** Ratis says that this node, or another one, leads the current term. */
-  public synchronized void leads(String leader, long term) {
+  /** Records that Ratis has reported the leader of the current term, which may be this node. */
+  public synchronized void onLeaderChanged(String leader, long term) {
     if (leader.equals(replicator.self())) {
-      elected(term);
+      onElected(term);
     } else if (term > 0) {
       candidateSinceNanos = 0;
-      remember(leader, term);
+      recordLeader(leader, term);
     }
   }
 
-  /** Another voter heard of that leader. */
-  public synchronized void told(Led led) {
-    if (!leaders.containsKey(led.term())) {
-      remember(led.leader(), led.term());
+  /**
+   * Records a leader that another voter reported, unless the leader of that term is already known.
+   */
+  public synchronized void onLeaderReported(LeaderTerm reported) {
+    if (!leaders.containsKey(reported.term())) {
+      recordLeader(reported.leader(), reported.term());
     }
   }
 
   @GuardedBy("this")
-  private void remember(String leader, long term) {
+  private void recordLeader(String leader, long term) {
     leaders.put(term, leader);
-    if (leaders.size() > TERMS) {
+    if (leaders.size() > MAX_TERMS) {
       leaders.pollFirstEntry();
     }
   }
 
   @GuardedBy("this")
-  private void ended(long leadsTerm) {
-    long led = last.term();
-    if (led != 0 && led != leadsTerm && end.term() != led) {
-      end = new End(led, nanoTime.getAsLong());
+  private void recordEndOfLeadership(long currentLeaderTerm) {
+    long wonTerm = last.term();
+    if (wonTerm != 0 && wonTerm != currentLeaderTerm && end.term() != wonTerm) {
+      end = new LeadershipEnd(wonTerm, nanoTime.getAsLong());
     }
   }
 
   @GuardedBy("this")
-  private void elected(long term) {
-    ended(term);
+  private void onElected(long term) {
+    recordEndOfLeadership(term);
     long now = nanoTime.getAsLong();
     last =
-        new Change(
+        new WonElection(
             term,
             before(term),
-            heardNanos,
+            leaderContactNanos,
             candidateSinceNanos == 0 ? now : candidateSinceNanos,
             now,
             0,
             uncommitted.getAsLong());
-    remember(replicator.self(), term);
+    recordLeader(replicator.self(), term);
   }
 
   public synchronized void ready() {

@@ -1,19 +1,19 @@
 package io.quorate.server.raft;
 
 /**
- * Who leads, as this node sees it now.
+ * A snapshot of this node's role, its term, and the leader that it knows of.
  *
- * @param leader peer id, empty when none is known
- * @param ready this node leads AND has applied its term's first entry: only then may it serve reads
- *     or propose
+ * @param leader the leader's peer id, or an empty string if no leader is known
+ * @param ready whether this node is the leader and has applied the first entry of its term, which
+ *     it must do before it serves reads or proposes entries
  */
 public record Leadership(Role role, long term, String leader, boolean ready) {
-  public boolean leads() {
+  public boolean isLeader() {
     return role == Role.LEADER;
   }
 
-  /** A leader that it knows. */
-  public boolean follows() {
+  /** Returns whether this node is a follower or learner that knows its leader. */
+  public boolean isFollowing() {
     return (role == Role.FOLLOWER || role == Role.LEARNER) && !leader.isEmpty();
   }
 }

@@ -9,13 +9,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The group's configuration as this node knows it.
+ * The Raft configuration of the group, as known to this node.
  *
- * @param voters ids of the voters in force
- * @param previousVoters ids of the old voters while a joint configuration is in force, else empty:
- *     then a majority of BOTH is needed
- * @param learners ids of the learners
- * @param peers every peer above, with its addresses
+ * @param voters the peer ids of the current voters
+ * @param previousVoters the peer ids of the old voters during joint consensus, when a majority of
+ *     both sets is required; otherwise empty
+ * @param learners the peer ids of the learners
+ * @param peers the addresses of all voters and learners
  */
 public record Membership(
     Set<String> voters, Set<String> previousVoters, Set<String> learners, List<PeerAddress> peers) {
@@ -30,29 +30,33 @@ public record Membership(
     return peers.stream().filter(peer -> peer.id().equals(id)).findFirst();
   }
 
-  /** By id, else by name, else by gRPC address. Two may share a name for a while. */
+  /**
+   * Returns the peers that match by id or, failing that, by name or by gRPC address. Two peers may
+   * temporarily share a name.
+   */
   public List<PeerAddress> find(String node) {
     return Stream.<Function<PeerAddress, String>>of(
             PeerAddress::id, PeerAddress::name, PeerAddress::grpc)
-        .map(of -> peers.stream().filter(peer -> of.apply(peer).equals(node)).toList())
+        .map(
+            attribute -> peers.stream().filter(peer -> attribute.apply(peer).equals(node)).toList())
         .filter(found -> !found.isEmpty())
         .findFirst()
         .orElse(List.of());
   }
 
-  /** The node's name, or its id when no name is known. */
+  /** Returns the node's name, or its id if the name is unknown. */
   public String nameOf(String id) {
     return peer(id).map(PeerAddress::name).orElse(id);
   }
 
-  /** Of these peers, as text. */
+  /** Returns the names of the given peers, sorted and separated by commas. */
   public String names(Collection<String> ids) {
     return ids.stream().map(this::nameOf).sorted().collect(Collectors.joining(", "));
   }
 
   /**
-   * Whether these peers are a majority of the voters, and of the old voters while both
-   * configurations are in force.
+   * Returns whether the given peers are a majority of the voters and, during joint consensus, also
+   * of the old voters.
    */
   public boolean isMajority(Set<String> peers) {
     return isMajorityOf(voters, peers)

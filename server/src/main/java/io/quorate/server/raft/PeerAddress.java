@@ -1,20 +1,21 @@
 package io.quorate.server.raft;
 
 /**
- * A peer and where it listens.
+ * The identity and network addresses of a peer.
  *
- * @param id the UUID of its data directory: its Raft peer id
- * @param name the configured label; equal to the id while it is not known
- * @param grpc host:port of clients and nodes
- * @param raft host:port of Ratis
- * @param http host:port, may be empty
+ * @param id the Raft peer id, which is the UUID of the peer's data directory
+ * @param name the configured node name, or the id while the name is unknown
+ * @param grpc the {@code host:port} for gRPC calls from clients and other nodes
+ * @param raft the {@code host:port} of the Ratis server
+ * @param http the {@code host:port} of the HTTP server; may be empty
  */
 public record PeerAddress(String id, String name, String grpc, String raft, String http) {
   /**
-   * Whether only one of both can be a member: they have one name, or one address. A primary that
-   * lacks replicas may not know the name of one yet.
+   * Returns whether the two peers share a name or a gRPC address, in which case only one of them
+   * can be a member. The address matters because a primary that is missing replicas may not know a
+   * peer's name yet.
    */
-  public boolean hasPlaceOf(PeerAddress other) {
+  public boolean conflictsWith(PeerAddress other) {
     return name.equals(other.name) || grpc.equals(other.grpc);
   }
 }

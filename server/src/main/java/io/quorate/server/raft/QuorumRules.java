@@ -7,189 +7,212 @@ import java.util.List;
 import java.util.Set;
 
 /*
- * The decisions of a group with one primary: no I/O, no clock, no state. The rest of the server
- * asks `Holding`.
+ * The safety rules of primary-replica mode, as pure functions without I/O, clocks or state. The
+ * rest of the server calls them through Quorums.
  *
- * A takeover seals members, which then refuse everything of lower epochs, and founds the next epoch
- * on the best sealed log. `mayTakeOver` says which sets of sealed members are enough. The other
- * rules are its mirror image: a set of members blocks a takeover when the other members are too few
- * for one. A configuration is in force once the members that have it block every takeover that does
- * not know of it. A read is confirmed once the members that still follow the primary block every
- * takeover that the primary does not know of.
+ * A promotion seals members, which then reject all requests from lower epochs, and starts the next
+ * epoch from the most up-to-date sealed log. isPromotionQuorum defines which sets of sealed
+ * members are sufficient. The other rules are derived from it: a set of members blocks a promotion
+ * if the remaining members are not a promotion quorum. A configuration is in effect once the
+ * members that have stored it block every promotion that is unaware of it. A read is confirmed
+ * once the members that still follow the primary block every promotion that the primary is unaware
+ * of.
  *
- * Nodes are numbers below 64. A set of nodes is a long with one bit for each.
+ * Nodes are numbered from 0 to 63, and a set of nodes is a bit mask in a long.
  *
- * `EpochModelTest` tries these methods in all orders of events within small bounds. Whoever changes
- * a rule adds the planted bug that shows why the rule is there.
+ * EpochModelTest checks these rules against all interleavings of events within small bounds. When
+ * you change a rule, add an injected bug that shows why the rule is needed.
  */
 final class QuorumRules {
   private QuorumRules() {}
 
   /**
-   * Who belongs to the group. An entry of the log: the first one of each epoch, and one for each
-   * later change.
+   * The members and write quorum of a group. A configuration is a log entry: the first entry of
+   * each epoch is one, and so is each later change.
    *
-   * @param rule members that have a write on disk before it is acknowledged, the primary included
-   * @param forced an operator accepted loss when this epoch was founded
+   * @param writeQuorum the number of members, including the primary, that must persist a write
+   *     before it is acknowledged
+   * @param forced whether an operator accepted data loss when this epoch started
    */
-  record Configuration(int primary, long members, int rule, boolean forced) {}
+  record Configuration(int primary, long members, int writeQuorum, boolean forced) {}
 
   /**
-   * A configuration in a log.
+   * A configuration as it appears in a log.
    *
-   * @param followed a later entry of the same epoch exists: proof that the configuration came into
-   *     force
+   * @param followed whether a later entry of the same epoch exists, which proves that the
+   *     configuration took effect
    */
-  record Logged(Configuration configuration, boolean followed) {}
+  record LoggedConfiguration(Configuration configuration, boolean followed) {}
 
   /**
-   * How an epoch began.
+   * Describes how an epoch started.
    *
-   * @param forced an operator accepted loss
-   * @param dropped ids of the epochs that the operator gave up knowingly
+   * @param forced whether an operator accepted data loss
+   * @param dropped the ids of the epochs that the operator chose to discard
    */
-  record Founding(Ballot ballot, boolean forced, Set<String> dropped) {}
-
-  /** Where a term begins in a log. The state keeps the marks of its whole history. */
-  record Mark(Founding founding, long term, long first) {}
-
-  // ---- Which sets of members are enough ----
+  record EpochStart(Ballot ballot, boolean forced, Set<String> dropped) {}
 
   /**
-   * Whether these sealed members suffice to found the next epoch: nothing held is lost, and no
-   * second epoch can be founded.
+   * The index at which a term starts in a log. The state machine keeps these for its entire
+   * history.
    */
-  static boolean mayTakeOver(Configuration now, long sealed) {
-    return seesAllHeld(now, sealed) && excludesTwin(now, sealed);
+  record TermStart(EpochStart epochStart, long term, long first) {}
+
+  // ---- Promotion quorums ----
+
+  /**
+   * Returns whether the sealed members are sufficient to start the next epoch: no entry below the
+   * high watermark is lost, and no competing epoch can be started.
+   */
+  static boolean isPromotionQuorum(Configuration config, long sealed) {
+    return intersectsWriteQuorums(config, sealed) && hasMajorityOfVotes(config, sealed);
   }
 
   /**
-   * Whether some sealed log has every held entry: the log of the primary, or one of so many that
-   * they include a member of each set that can hold an entry.
+   * Returns whether some sealed log contains every entry that reached the write quorum. This is the
+   * case if the primary is sealed, or if the sealed members intersect every possible write quorum.
    */
-  static boolean seesAllHeld(Configuration now, long sealed) {
-    int replicas = Long.bitCount(now.members) - 1;
-    return has(sealed, now.primary)
-        || Long.bitCount(sealed & now.members) >= replicas - now.rule + 2;
+  static boolean intersectsWriteQuorums(Configuration config, long sealed) {
+    int replicas = Long.bitCount(config.members) - 1;
+    return has(sealed, config.primary)
+        || Long.bitCount(sealed & config.members) >= replicas - config.writeQuorum + 2;
   }
 
   /**
-   * Whether these are more than half of the votes. The number of votes is odd: with an even number
-   * of members the primary has none.
+   * Returns whether the sealed members have a majority of the votes, which rules out a competing
+   * promotion. To keep the number of votes odd, the primary has no vote if the number of members is
+   * even.
    */
-  private static boolean excludesTwin(Configuration now, long sealed) {
-    boolean odd = Long.bitCount(now.members) % 2 == 1;
-    long voters = odd ? now.members : now.members & ~bit(now.primary);
+  private static boolean hasMajorityOfVotes(Configuration config, long sealed) {
+    boolean odd = Long.bitCount(config.members) % 2 == 1;
+    long voters = odd ? config.members : config.members & ~bit(config.primary);
     return 2 * Long.bitCount(sealed & voters) > Long.bitCount(voters);
   }
 
-  /** Whether the other members are too few for a takeover, whichever configuration counts. */
-  private static boolean block(List<Configuration> inDoubt, long nodes) {
-    return inDoubt.stream().noneMatch(each -> mayTakeOver(each, each.members & ~nodes));
+  /**
+   * Returns whether the members other than {@code nodes} are too few for a promotion under each of
+   * the given configurations.
+   */
+  private static boolean blocksPromotion(List<Configuration> inDoubt, long nodes) {
+    return inDoubt.stream()
+        .noneMatch(candidate -> isPromotionQuorum(candidate, candidate.members & ~nodes));
   }
 
-  // ---- The primary ----
+  // ---- Rules for the primary ----
 
-  /** Whether an entry on these disks may be applied, shown and acknowledged. */
-  static boolean held(Configuration now, long fsynced) {
-    return has(fsynced, now.primary) && Long.bitCount(fsynced & now.members) >= now.rule;
+  /**
+   * Returns whether an entry that these nodes have persisted may be applied, read and acknowledged.
+   */
+  static boolean meetsWriteQuorum(Configuration config, long fsynced) {
+    return has(fsynced, config.primary)
+        && Long.bitCount(fsynced & config.members) >= config.writeQuorum;
   }
 
   /**
-   * Whether the configuration at the end of the primary's log is in force. Until then the primary
-   * appends nothing after it.
+   * Returns whether the configuration at the end of the primary's log is in effect. Until it is,
+   * the primary appends no further entries.
    *
-   * @param before {@link #inDoubt} of the log without this configuration
-   * @param fsynced who has it on disk
+   * @param before the result of {@link #inDoubt} for the log without this configuration
+   * @param fsynced the nodes that have persisted the configuration
    */
-  static boolean inForce(Configuration last, List<Configuration> before, long fsynced) {
-    return has(fsynced, last.primary) && (last.forced || block(before, fsynced));
+  static boolean isInEffect(Configuration last, List<Configuration> before, long fsynced) {
+    return has(fsynced, last.primary) && (last.forced || blocksPromotion(before, fsynced));
   }
 
   /**
-   * Whether the primary may answer a linearizable read.
+   * Returns whether the primary may serve a linearizable read.
    *
-   * @param inDoubt of the primary's own log
-   * @param following the primary, and who said after the read arrived that it still follows
+   * @param inDoubt the configurations in the primary's log that may be in effect
+   * @param following the primary, and the replicas that confirmed after the read arrived that they
+   *     still follow it
    */
-  static boolean readConfirmed(List<Configuration> inDoubt, long following) {
-    return block(inDoubt, following);
+  static boolean isReadConfirmed(List<Configuration> inDoubt, long following) {
+    return blocksPromotion(inDoubt, following);
   }
 
-  // ---- A takeover ----
+  // ---- Rules for a promotion ----
 
-  /** Whether a node that is promised to one ballot may seal for, or follow, another. */
-  static boolean accepts(Ballot promised, Ballot asked) {
-    return asked.epoch() > promised.epoch() || asked.equals(promised);
+  /**
+   * Returns whether a node that has promised one ballot may be sealed for, or follow, another
+   * ballot.
+   */
+  static boolean accepts(Ballot promised, Ballot requested) {
+    return requested.epoch() > promised.epoch() || requested.equals(promised);
   }
 
   /**
-   * The configurations of a log that may count, oldest first: the last one that is known to have
-   * come into force, and all after it.
+   * Returns the configurations in a log that may be in effect, oldest first: the last one that is
+   * known to have taken effect, and all later ones.
    */
-  static List<Configuration> inDoubt(List<Logged> log) {
+  static List<Configuration> inDoubt(List<LoggedConfiguration> log) {
     int first = 0;
     for (int i = 0; i < log.size(); i++) {
       if (log.get(i).followed || log.get(i).configuration.forced) {
         first = i;
       }
     }
-    return log.stream().skip(first).map(Logged::configuration).toList();
+    return log.stream().skip(first).map(LoggedConfiguration::configuration).toList();
   }
 
   /**
-   * Whether the sealed members may found the next epoch without accepted loss.
+   * Returns whether the sealed members can start the next epoch without risking data loss.
    *
-   * @param inDoubt of the best sealed log
+   * @param inDoubt the configurations in the most up-to-date sealed log that may be in effect
    */
-  static boolean mayFound(List<Configuration> inDoubt, long sealed) {
-    return inDoubt.stream().allMatch(each -> mayTakeOver(each, sealed));
+  static boolean canStartEpoch(List<Configuration> inDoubt, long sealed) {
+    return inDoubt.stream().allMatch(candidate -> isPromotionQuorum(candidate, sealed));
   }
 
   /**
-   * What a takeover costs, before it happens.
+   * Returns the data loss that a promotion with the sealed members would cause.
    *
-   * @param best the last position of the best sealed log
-   * @param heard the highest position that a sealed member was told is held
+   * @param best the last position in the most up-to-date sealed log
+   * @param highWatermark the highest high watermark that any sealed member has received
    */
-  static Quorums.Loss lossStatement(
-      List<Configuration> inDoubt, long sealed, TermIndex best, TermIndex heard) {
-    if (mayFound(inDoubt, sealed)) {
+  static Quorums.Loss estimateLoss(
+      List<Configuration> inDoubt, long sealed, TermIndex best, TermIndex highWatermark) {
+    if (canStartEpoch(inDoubt, sealed)) {
       return new Quorums.Loss(0, true, false, false);
     }
     if (has(sealed, inDoubt.getLast().primary)
-        && TermHistory.epochOf(heard.term()) <= TermHistory.epochOf(best.term())) {
+        && TermHistory.epochOf(highWatermark.term()) <= TermHistory.epochOf(best.term())) {
       return new Quorums.Loss(0, true, false, true);
     }
-    long known = heard.compareTo(best) > 0 ? Math.max(0, heard.index() - best.index()) : 0;
-    return new Quorums.Loss(known, heard.term() == best.term(), true, true);
+    long known =
+        highWatermark.compareTo(best) > 0 ? Math.max(0, highWatermark.index() - best.index()) : 0;
+    return new Quorums.Loss(known, highWatermark.term() == best.term(), true, true);
   }
 
-  // ---- Two histories meet ----
+  // ---- Diverged histories ----
 
-  /** The last index that two logs share. A returning member exports what it has beyond. */
-  static long splitFor(List<Mark> mine, long myLast, List<Mark> theirs, long theirLast) {
-    int common = common(mine, theirs);
+  /**
+   * Returns the last index that two logs share. A rejoining member exports its entries beyond that
+   * index.
+   */
+  static long lastCommonIndex(
+      List<TermStart> mine, long myLast, List<TermStart> theirs, long theirLast) {
+    int common = commonPrefixLength(mine, theirs);
     long myEnd = common < mine.size() ? mine.get(common).first - 1 : myLast;
     long theirEnd = common < theirs.size() ? theirs.get(common).first - 1 : theirLast;
     return Math.min(myEnd, theirEnd);
   }
 
   /**
-   * Whether an operator has to choose: each history has an epoch that the other lacks, and one of
-   * these was founded by force.
+   * Returns whether an operator must choose between two histories: each has an epoch that the other
+   * lacks, and at least one of those epochs started with a forced promotion.
    */
-  static boolean conflict(List<Mark> mine, List<Mark> theirs) {
-    int common = common(mine, theirs);
-    List<Founding> my = foundings(mine, common, theirs);
-    List<Founding> their = foundings(theirs, common, mine);
-    return !my.isEmpty()
-        && !their.isEmpty()
-        && (my.stream().anyMatch(Founding::forced) || their.stream().anyMatch(Founding::forced));
+  static boolean isConflict(List<TermStart> mine, List<TermStart> theirs) {
+    int common = commonPrefixLength(mine, theirs);
+    List<EpochStart> myEpochs = epochsAfter(mine, common, theirs);
+    List<EpochStart> theirEpochs = epochsAfter(theirs, common, mine);
+    return !myEpochs.isEmpty()
+        && !theirEpochs.isEmpty()
+        && (myEpochs.stream().anyMatch(EpochStart::forced)
+            || theirEpochs.stream().anyMatch(EpochStart::forced));
   }
 
-  /** How many marks two histories share. */
-  private static int common(List<Mark> mine, List<Mark> theirs) {
+  /** Returns the length of the common prefix of two histories. */
+  private static int commonPrefixLength(List<TermStart> mine, List<TermStart> theirs) {
     int i = 0;
     while (i < mine.size() && i < theirs.size() && mine.get(i).equals(theirs.get(i))) {
       i++;
@@ -197,18 +220,23 @@ final class QuorumRules {
     return i;
   }
 
-  /** The epochs that begin after the common marks, less those that the other history gave up. */
-  private static List<Founding> foundings(List<Mark> history, int common, List<Mark> other) {
-    List<Founding> found = new ArrayList<>();
+  /**
+   * Returns the epochs that start after the common prefix, except those that the other history
+   * explicitly discarded.
+   */
+  private static List<EpochStart> epochsAfter(
+      List<TermStart> history, int common, List<TermStart> other) {
+    List<EpochStart> epochs = new ArrayList<>();
     for (int i = common; i < history.size(); i++) {
-      Founding founding = history.get(i).founding;
-      boolean begins = i == 0 || !history.get(i - 1).founding.equals(founding);
-      String id = founding.ballot.id();
-      if (begins && other.stream().noneMatch(mark -> mark.founding.dropped.contains(id))) {
-        found.add(founding);
+      EpochStart epochStart = history.get(i).epochStart;
+      boolean begins = i == 0 || !history.get(i - 1).epochStart.equals(epochStart);
+      String id = epochStart.ballot.id();
+      if (begins
+          && other.stream().noneMatch(termStart -> termStart.epochStart.dropped.contains(id))) {
+        epochs.add(epochStart);
       }
     }
-    return found;
+    return epochs;
   }
 
   static long bit(int node) {

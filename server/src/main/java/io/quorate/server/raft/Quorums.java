@@ -10,121 +10,142 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which members suffice, in a group with one primary: {@link QuorumRules} for sets of peer ids.
- * Pure functions.
+ * Quorum and data loss calculations for primary-replica mode. Adapts {@link QuorumRules} to sets of
+ * peer ids. All methods are pure functions.
  */
 public final class Quorums {
   private Quorums() {}
 
   /**
-   * What a takeover costs.
+   * The data loss that a promotion would cause.
    *
-   * @param known entries that were held and are in no sealed log
-   * @param exact {@code known} is their number; else there are at least so many
-   * @param more further entries may be lost, and the old primary may still be acknowledging
-   * @param twin another takeover may have happened, or may happen, without knowing of this one
+   * @param known the number of entries that reached the write quorum but are in no sealed log
+   * @param exact whether {@code known} is exact rather than a lower bound
+   * @param mayLoseMore whether further entries may be lost, and the old primary may still be
+   *     acknowledging writes
+   * @param mayDiverge whether a competing promotion that is unaware of this one may have happened
+   *     or may still happen
    */
-  public record Loss(long known, boolean exact, boolean more, boolean twin) {
-    /** Whether nobody has to accept anything: the same as {@link #mayFound}. */
+  public record Loss(long known, boolean exact, boolean mayLoseMore, boolean mayDiverge) {
+    /**
+     * Returns whether the promotion is lossless and needs no operator approval. Equivalent to
+     * {@link Quorums#canStartEpoch}.
+     */
     public boolean isNone() {
-      return known == 0 && exact && !more && !twin;
+      return known == 0 && exact && !mayLoseMore && !mayDiverge;
     }
   }
 
-  /** Whether an entry that these members have on disk may be applied, shown and acknowledged. */
-  public static boolean isHeld(ReplicaSet now, Set<String> holders) {
-    Numbers numbers = new Numbers(List.of(now));
-    return QuorumRules.held(numbers.of(now), numbers.of(holders));
+  /**
+   * Returns whether an entry that these members have persisted may be applied, read and
+   * acknowledged.
+   */
+  public static boolean meetsWriteQuorum(ReplicaSet current, Set<String> persistedOn) {
+    NodeNumbers numbers = new NodeNumbers(List.of(current));
+    return QuorumRules.meetsWriteQuorum(numbers.of(current), numbers.of(persistedOn));
   }
 
   /**
-   * Whether an entry that says who belongs to the group counts from now on: nobody can take over
-   * without knowing of it. One that gave up members which could not be asked ({@link
-   * ReplicaSet#forced}) must be held by those that are left. It also counts when all members that
-   * stay have it: whoever gives members up makes sure that these cannot take over by themselves.
+   * Returns whether a new in-sync set is in effect, which means that no promotion can succeed
+   * without knowing of it.
    *
-   * @param now what counts until then; null = there was nothing before
-   * @param holders who has the entry on disk
+   * <p>A change that drops unreachable members ({@link ReplicaSet#forced}) must reach the write
+   * quorum of the remaining members. Such a change is then also in effect if all remaining members
+   * have stored it, because its proposer ensures that the dropped members cannot complete a
+   * promotion on their own.
+   *
+   * @param current the in-sync set in effect until then, or null if there is none
+   * @param persistedOn the members that have persisted the entry with the new set
    */
-  public static boolean isInForce(ReplicaSet next, @Nullable ReplicaSet now, Set<String> holders) {
-    if (now == null) {
-      return holders.contains(next.primary());
+  public static boolean isInEffect(
+      ReplicaSet next, @Nullable ReplicaSet current, Set<String> persistedOn) {
+    if (current == null) {
+      return persistedOn.contains(next.primary());
     }
     if (next.forced()) {
-      boolean allThatStay =
-          now.members().stream().filter(next.members()::contains).allMatch(holders::contains);
-      Set<String> unaware = new HashSet<>(now.members());
-      unaware.removeAll(holders);
-      return isHeld(next, holders) && (allThatStay || !mayFound(List.of(now), unaware));
+      boolean allRemainingHaveIt =
+          current.members().stream()
+              .filter(next.members()::contains)
+              .allMatch(persistedOn::contains);
+      Set<String> unaware = new HashSet<>(current.members());
+      unaware.removeAll(persistedOn);
+      return meetsWriteQuorum(next, persistedOn)
+          && (allRemainingHaveIt || !canStartEpoch(List.of(current), unaware));
     }
-    Numbers numbers = new Numbers(List.of(now, next));
-    return QuorumRules.inForce(numbers.of(next), List.of(numbers.of(now)), numbers.of(holders));
+    NodeNumbers numbers = new NodeNumbers(List.of(current, next));
+    return QuorumRules.isInEffect(
+        numbers.of(next), List.of(numbers.of(current)), numbers.of(persistedOn));
   }
 
   /**
-   * Whether the primary may answer a linearizable read.
+   * Returns whether the primary may serve a linearizable read.
    *
-   * @param following the primary, and who said after the read arrived that it still follows
+   * @param following the primary, and the replicas that confirmed after the read arrived that they
+   *     still follow it
    */
-  public static boolean isReadConfirmed(ReplicaSet now, Set<String> following) {
-    Numbers numbers = new Numbers(List.of(now));
-    return QuorumRules.readConfirmed(List.of(numbers.of(now)), numbers.of(following));
+  public static boolean isReadConfirmed(ReplicaSet current, Set<String> following) {
+    NodeNumbers numbers = new NodeNumbers(List.of(current));
+    return QuorumRules.isReadConfirmed(List.of(numbers.of(current)), numbers.of(following));
   }
 
   /**
-   * Whether the sealed members may found the next epoch without accepted loss.
+   * Returns whether the sealed members can start the next epoch without risking data loss.
    *
-   * @param inDoubt the configurations of the best sealed log that may count, oldest first
+   * @param inDoubt the in-sync sets in the most up-to-date sealed log that may be in effect, oldest
+   *     first
    */
-  public static boolean mayFound(List<ReplicaSet> inDoubt, Set<String> sealed) {
-    Numbers numbers = new Numbers(inDoubt);
-    return QuorumRules.mayFound(numbers.ofAll(inDoubt), numbers.of(sealed));
+  public static boolean canStartEpoch(List<ReplicaSet> inDoubt, Set<String> sealed) {
+    NodeNumbers numbers = new NodeNumbers(inDoubt);
+    return QuorumRules.canStartEpoch(numbers.ofAll(inDoubt), numbers.of(sealed));
   }
 
   /**
-   * Whether an epoch may begin with an election: whoever could take over without knowing of it
-   * needs a member of each majority of its voters. Always so where one member is added or removed
-   * (Raft dissertation §4.1). Else a primary must come first, whose epoch counts once enough
-   * members know of it ({@link #isInForce}).
+   * Returns whether a new epoch may start with an election. This requires that every quorum that
+   * could complete a promotion without knowing of the epoch intersects every majority of its
+   * voters, which always holds if a single member is added or removed (Raft dissertation §4.1).
+   * Otherwise an epoch with a fixed primary must come first; that epoch takes effect once enough
+   * members know of it ({@link #isInEffect}).
    *
-   * @param inDoubt as for {@link #mayFound}
+   * @param inDoubt the in-sync sets that may be in effect, as for {@link #canStartEpoch}
    */
-  public static boolean mayElect(Set<String> voters, List<ReplicaSet> inDoubt) {
+  public static boolean canStartWithElection(Set<String> voters, List<ReplicaSet> inDoubt) {
     Set<String> last = inDoubt.getLast().members();
     return inDoubt.stream()
         .allMatch(
-            each ->
-                each.elected()
-                    ? majoritiesMeet(voters, each.members())
-                    : each.members().equals(last));
+            set ->
+                set.elected()
+                    ? majoritiesIntersect(voters, set.members())
+                    : set.members().equals(last));
   }
 
-  private static boolean majoritiesMeet(Set<String> some, Set<String> others) {
+  private static boolean majoritiesIntersect(Set<String> some, Set<String> others) {
     Set<String> all = new HashSet<>(some);
     all.addAll(others);
     return some.size() / 2 + others.size() / 2 + 2 > all.size();
   }
 
   /**
-   * What it costs if the sealed members found the next epoch.
+   * Returns the data loss that would result if the sealed members started the next epoch.
    *
-   * @param inDoubt as for {@link #mayFound}
-   * @param best the last position of the best sealed log
-   * @param heard the highest position that a sealed member was told is held
+   * @param inDoubt the in-sync sets that may be in effect, as for {@link #canStartEpoch}
+   * @param best the last position in the most up-to-date sealed log
+   * @param highWatermark the highest high watermark that any sealed member has received
    */
   public static Loss lossOf(
-      List<ReplicaSet> inDoubt, Set<String> sealed, TermIndex best, TermIndex heard) {
-    Numbers numbers = new Numbers(inDoubt);
-    return QuorumRules.lossStatement(numbers.ofAll(inDoubt), numbers.of(sealed), best, heard);
+      List<ReplicaSet> inDoubt, Set<String> sealed, TermIndex best, TermIndex highWatermark) {
+    NodeNumbers numbers = new NodeNumbers(inDoubt);
+    return QuorumRules.estimateLoss(
+        numbers.ofAll(inDoubt), numbers.of(sealed), best, highWatermark);
   }
 
   /**
-   * Who may belong to a group, as one of its logs tells, oldest first.
+   * Returns the in-sync sets that may be in effect according to one member's log, oldest first.
    *
-   * @param end of that log
-   * @param applied the last entry that the member was told to apply
-   * @param logged what the state says of it, and the log after that
-   * @param voters as Raft has them: one set, or two while they change
+   * @param end the last position in that log
+   * @param applied the last entry that the member was allowed to apply
+   * @param logged the in-sync set in the member's applied state, followed by those in its unapplied
+   *     log entries
+   * @param voters the Raft voters: one set, or two during joint consensus
    */
   public static List<ReplicaSet> inDoubt(
       GroupSpec group,
@@ -134,50 +155,59 @@ public final class Quorums {
       List<Set<String>> voters) {
     List<ReplicaSet> sets = new ArrayList<>();
     if (group.lineage() != null && TermHistory.epochOf(applied.term()) < group.epoch()) {
-      if (lacksBeginning(group.lineage(), end)) {
-        // A later rule says nothing of entries that were held under an earlier one.
+      if (lacksInheritedEntries(group.lineage(), end)) {
+        // A later write quorum proves nothing about entries acknowledged under an earlier one.
         long since = TermHistory.epochOf(applied.term());
         logged.stream().filter(set -> set.epoch() >= since).forEach(sets::add);
       }
       if (!group.lineage().founding().forced()) {
         sets.addAll(group.lineage().before());
       }
-      sets.add(group.lineage().founding()); // as good as the first entry of its log
+      sets.add(group.lineage().founding()); // counts as the epoch's first entry
     }
     logged.stream().filter(set -> set.epoch() == group.epoch()).forEach(sets::add);
     if (sets.isEmpty() || group.isElected()) {
-      for (Set<String> each : voters) {
-        String any = each.stream().sorted().findFirst().orElseThrow();
-        sets.add(ReplicaSet.electing(any, each, false, group.epoch()));
+      for (Set<String> voterSet : voters) {
+        String any = voterSet.stream().sorted().findFirst().orElseThrow();
+        sets.add(ReplicaSet.ofVoters(any, voterSet, false, group.epoch()));
       }
     }
     return sets.stream().distinct().toList();
   }
 
-  /** Whether a log that ends so may lack entries that the epoch has taken over from its founder. */
-  private static boolean lacksBeginning(EpochHistory lineage, TermIndex end) {
-    TermIndex begins = lineage.begins();
-    return !lineage.restored()
-        && TermHistory.epochOf(end.term()) < lineage.founding().epoch()
-        && (end.term() != begins.term() || end.index() < begins.index());
+  /**
+   * Returns whether a log that ends at {@code end} may lack entries that the epoch inherited from
+   * its first primary.
+   */
+  private static boolean lacksInheritedEntries(EpochHistory history, TermIndex end) {
+    TermIndex start = history.startPosition();
+    return !history.restored()
+        && TermHistory.epochOf(end.term()) < history.founding().epoch()
+        && (end.term() != start.term() || end.index() < start.index());
   }
 
   /**
-   * The members' numbers in {@link QuorumRules}. Whoever is no member has none, and does not count.
+   * Maps peer ids to the node numbers that {@link QuorumRules} uses. Non-members have no number and
+   * are ignored.
    */
-  private static final class Numbers {
-    /** Of a group that has no primary: its leader's log may lack what counts. */
-    private static final int NOBODY = -1;
+  private static final class NodeNumbers {
+    /**
+     * The primary's number in a group with elections. No member gets the primary's special
+     * treatment there, because an elected leader's log may lack committed entries.
+     */
+    private static final int NO_PRIMARY = -1;
 
     private final List<String> members;
 
-    Numbers(List<ReplicaSet> sets) {
+    NodeNumbers(List<ReplicaSet> sets) {
       if (sets.isEmpty()) {
-        throw new IllegalArgumentException("no configuration"); // mayFound would be true
+        throw new IllegalArgumentException(
+            "at least one in-sync set is required"); // any set would be a quorum
       }
       members = sets.stream().flatMap(set -> set.members().stream()).distinct().sorted().toList();
       if (members.size() >= Long.SIZE) {
-        throw new IllegalArgumentException(members.size() + " members, less than " + Long.SIZE);
+        throw new IllegalArgumentException(
+            members.size() + " members are too many; expected fewer than " + Long.SIZE);
       }
     }
 
@@ -190,7 +220,7 @@ public final class Quorums {
     }
 
     QuorumRules.Configuration of(ReplicaSet set) {
-      int primary = set.elected() ? NOBODY : members.indexOf(set.primary());
+      int primary = set.elected() ? NO_PRIMARY : members.indexOf(set.primary());
       return new QuorumRules.Configuration(primary, of(set.members()), set.rule(), set.forced());
     }
 

@@ -4,18 +4,21 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
-/** Changes who is in the group and who leads it. Any thread; none blocks. */
+/**
+ * Changes the membership and the leader of a group. Implementations are thread-safe and never
+ * block.
+ */
 public interface Reconfigurable {
   /**
-   * Replaces the configuration (joint consensus); one at a time. The peers must exist as running
-   * members or learners.
+   * Replaces the Raft configuration using joint consensus. Only one change may be in progress at a
+   * time. The peers must already be running as members or learners.
    */
   CompletableFuture<Void> setConfiguration(
       Collection<PeerAddress> voters, Collection<PeerAddress> learners);
 
   /**
-   * Hands leadership to the voter with this id; fails with REFUSED or TIMEOUT when it did not take
-   * it in time.
+   * Transfers leadership to the voter with the given id. The future fails with {@code REFUSED} or
+   * {@code TIMEOUT} if the target does not become the leader in time.
    */
   CompletableFuture<Void> transferLeadership(String target, Duration timeout);
 }

@@ -3,20 +3,32 @@ package io.quorate.server.raft;
 import java.time.Duration;
 import java.util.Optional;
 
-/** How far this node and the others have come, as far as it knows. Any thread; none blocks. */
+/**
+ * Reports the replication progress of the group's members, as known to this node. Implementations
+ * are thread-safe and never block.
+ */
 public interface ReplicationProgress {
   /**
-   * Index of the entry that holds the configuration in force; for a ready leader one of its own
-   * term.
+   * Returns the log index of the configuration in effect. On a ready leader, that entry belongs to
+   * the leader's own term.
    */
   long configurationIndex();
 
-  /** For the leader: how far the peer's log is known to match ours, fsynced; -1 = unknown. */
+  /**
+   * Returns the highest index up to which the peer is known to have fsynced the leader's log, or -1
+   * if unknown. Meaningful only on the leader.
+   */
   long matchIndex(String peer);
 
-  /** For the leader: time since the peer last answered an append; empty when it never did. */
+  /**
+   * Returns the time since the peer last responded to an append, or empty if it never has.
+   * Meaningful only on the leader.
+   */
   Optional<Duration> sinceLastReply(String peer);
 
-  /** For a follower or learner: time since the leader's last append or heartbeat. */
-  Optional<Duration> sinceLeaderHeard();
+  /**
+   * Returns the time since this follower or learner last received an append or heartbeat from the
+   * leader.
+   */
+  Optional<Duration> sinceLeaderContact();
 }

@@ -14,32 +14,34 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 
 /**
- * What the leader knows of each other member: how far its log is fsynced (match index, learners
- * included, which Ratis' own watch leaves out) and how far it has applied. Write concerns wait
- * here.
+ * Tracks, on the leader, how much of the log each other member has fsynced (its match index) and
+ * applied. Unlike the Ratis watch API, it includes learners. Writes wait here until their write
+ * concern is met.
  *
- * <p>A match index never goes down within a term; everything is forgotten when a new term of ours
- * begins. Guarded by {@code this}; waiters are completed on the executor.
+ * <p>A match index never decreases within a term, and all progress is reset when this node becomes
+ * leader in a new term. Thread-safe: the state is guarded by {@code this}, and waiters are
+ * completed on the executor.
  */
 public final class ReplicationTracker {
   private final Executor executor;
   private final Map<String, Member> members = new HashMap<>();
   private final List<Waiter> waiters = new ArrayList<>();
   private long term = -1;
-  private volatile Runnable advanced = () -> {};
+  private volatile Runnable advanceListener = () -> {};
 
   public ReplicationTracker(Executor executor) {
     this.executor = executor;
   }
 
   /**
-   * What shall happen whenever a member is known to have more of the log on disk; must not block.
+   * Sets the listener that runs whenever a member's match index advances. The listener must not
+   * block.
    */
   public void onAdvance(Runnable listener) {
-    advanced = listener;
+    advanceListener = listener;
   }
 
-  /** What one appender hears of its follower. */
+  /** The progress of one follower, as observed by the log appender that replicates to it. */
   public static final class Member {
     private final String peer;
     private long fsynced = -1;
@@ -48,8 +50,8 @@ public final class ReplicationTracker {
     private boolean replied;
     private volatile Runnable wake = () -> {};
 
-    /** What wakes the appender that hears of it. */
-    public void wakes(Runnable appender) {
+    /** Sets the callback that wakes this follower's log appender. */
+    public void setWakeCallback(Runnable appender) {
       wake = appender;
     }
 
@@ -60,11 +62,11 @@ public final class ReplicationTracker {
 
   private record Waiter(
       long index,
-      boolean applied,
+      boolean waitsForApply,
       Predicate<Set<String>> enough,
       CompletableFuture<Set<String>> future) {}
 
-  public synchronized Member followerAdded(long newTerm, String peer) {
+  public synchronized Member onFollowerAdded(long newTerm, String peer) {
     if (newTerm != term) {
       term = newTerm;
       members.clear();
@@ -74,28 +76,31 @@ public final class ReplicationTracker {
     return member;
   }
 
-  public void replied(Member member, long index) {
-    List<Runnable> done = List.of();
-    boolean further;
+  public void onReply(Member member, long index) {
+    List<Runnable> completions = List.of();
+    boolean hasAdvanced;
     synchronized (this) {
       if (members.get(member.peer) != member) {
         return;
       }
       member.lastReplyNanos = System.nanoTime();
       member.replied = true;
-      further = index > member.fsynced;
-      if (further) {
+      hasAdvanced = index > member.fsynced;
+      if (hasAdvanced) {
         member.fsynced = index;
-        done = release(false);
+        completions = takeSatisfiedWaiters(false);
       }
     }
-    done.forEach(executor::execute);
-    if (further) {
-      advanced.run();
+    completions.forEach(executor::execute);
+    if (hasAdvanced) {
+      advanceListener.run();
     }
   }
 
-  /** There is news for the members: their appenders look whether they have to tell them. */
+  /**
+   * Wakes all log appenders so that they check whether they have an update to send to their
+   * followers.
+   */
   public void wakeAppenders() {
     List<Member> all;
     synchronized (this) {
@@ -104,58 +109,62 @@ public final class ReplicationTracker {
     all.forEach(member -> member.wake.run());
   }
 
-  /** A member told us how far it has applied. */
-  public void applied(String peer, long index) {
-    List<Runnable> done;
+  /** Records the applied index that a member reported. */
+  public void onApplied(String peer, long index) {
+    List<Runnable> completions;
     synchronized (this) {
       Member member = members.get(peer);
       if (member == null || index <= member.applied) {
         return;
       }
       member.applied = index;
-      done = release(true);
+      completions = takeSatisfiedWaiters(true);
     }
-    done.forEach(executor::execute);
+    completions.forEach(executor::execute);
   }
 
-  private List<Runnable> release(boolean applied) {
-    List<Runnable> done = new ArrayList<>();
+  private List<Runnable> takeSatisfiedWaiters(boolean applied) {
+    List<Runnable> completions = new ArrayList<>();
     for (Iterator<Waiter> i = waiters.iterator(); i.hasNext(); ) {
       Waiter waiter = i.next();
       if (waiter.future.isDone()) {
         i.remove();
-      } else if (waiter.applied == applied) {
-        Set<String> holders = holders(waiter.index, applied);
-        if (waiter.enough.test(holders)) {
+      } else if (waiter.waitsForApply == applied) {
+        Set<String> memberIds = membersWith(waiter.index, applied);
+        if (waiter.enough.test(memberIds)) {
           i.remove();
-          done.add(() -> waiter.future.complete(holders));
+          completions.add(() -> waiter.future.complete(memberIds));
         }
       }
     }
-    return done;
-  }
-
-  /** The other members known to hold (or have applied) the entry; sorted. */
-  public synchronized Set<String> holders(long index, boolean applied) {
-    Set<String> holders = new TreeSet<>();
-    members.forEach(
-        (peer, member) -> {
-          if ((applied ? member.applied : member.fsynced) >= index) {
-            holders.add(peer);
-          }
-        });
-    return holders;
+    return completions;
   }
 
   /**
-   * Completes with the holders once they are enough. Give it a time-out: it never fails by itself.
+   * Returns the sorted ids of the other members that are known to have persisted the entry or, if
+   * {@code applied} is true, to have applied it.
+   */
+  public synchronized Set<String> membersWith(long index, boolean applied) {
+    Set<String> memberIds = new TreeSet<>();
+    members.forEach(
+        (peer, member) -> {
+          if ((applied ? member.applied : member.fsynced) >= index) {
+            memberIds.add(peer);
+          }
+        });
+    return memberIds;
+  }
+
+  /**
+   * Returns a future that completes with the members that have persisted (or applied) the entry,
+   * once they satisfy {@code enough}. The future never fails, so the caller must add a timeout.
    */
   public CompletableFuture<Set<String>> await(
       long index, boolean applied, Predicate<Set<String>> enough) {
     synchronized (this) {
-      Set<String> holders = holders(index, applied);
-      if (enough.test(holders)) {
-        return CompletableFuture.completedFuture(holders);
+      Set<String> memberIds = membersWith(index, applied);
+      if (enough.test(memberIds)) {
+        return CompletableFuture.completedFuture(memberIds);
       }
       Waiter waiter = new Waiter(index, applied, enough, new CompletableFuture<>());
       waiters.add(waiter);
@@ -163,10 +172,10 @@ public final class ReplicationTracker {
     }
   }
 
-  /** Whether somebody waits until members have applied something. */
-  public synchronized boolean awaitsApplied() {
+  /** Returns whether any caller is waiting for members to apply an entry. */
+  public synchronized boolean hasApplyWaiters() {
     for (Waiter waiter : waiters) {
-      if (waiter.applied && !waiter.future.isDone()) {
+      if (waiter.waitsForApply && !waiter.future.isDone()) {
         return true;
       }
     }

@@ -1,4 +1,4 @@
 package io.quorate.server.raft;
 
-/** All of a group's consensus, for what looks after its members. */
+/** The complete interface to a Raft group, for components that monitor or change its membership. */
 public interface Replicator extends Consensus, ReplicationProgress, Reconfigurable {}

@@ -1,16 +1,18 @@
 package io.quorate.server.raft;
 
-/** What a node is in its group at this moment. Ratis says listener where we say learner. */
+/** The current Raft role of a node in its group. Ratis calls a learner a listener. */
 public enum Role {
   LEADER,
   FOLLOWER,
   CANDIDATE,
   LEARNER,
-  /** Not a running member: starting, joining, or its division is closed. */
+  /**
+   * The node is not an active member: it is starting or joining, or its Ratis division is closed.
+   */
   NONE;
 
-  /** As in JSON, evidence and metrics. */
-  public String word() {
+  /** Returns the lowercase name of the role, as used in JSON, response headers and metrics. */
+  public String label() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }
 }

@@ -3,8 +3,8 @@ package io.quorate.server.raft;
 import java.util.Set;
 
 /**
- * The write quorum that mode sync adds to the Raft majority when the members elect their leader.
- * Implementations are thread-safe and never block.
+ * The write quorum that sync mode requires in addition to the Raft majority when the members elect
+ * their leader. Implementations are thread-safe and never block.
  */
 public interface SyncQuorum {
   /** Requires nothing beyond the Raft majority. */
@@ -16,14 +16,17 @@ public interface SyncQuorum {
         }
 
         @Override
-        public boolean isMetBy(Set<String> holders) {
+        public boolean isMetBy(Set<String> persistedOn) {
           return true;
         }
       };
 
-  /** Returns how many members with data, including the leader, must store a write; 0 = none. */
+  /**
+   * Returns how many data-bearing members, including the leader, must store a write. 0 means no
+   * additional requirement.
+   */
   int members();
 
-  /** Returns whether the members with these peer ids, including the leader, are enough. */
-  boolean isMetBy(Set<String> holders);
+  /** Returns whether the members with these peer ids, including the leader, satisfy the quorum. */
+  boolean isMetBy(Set<String> persistedOn);
 }

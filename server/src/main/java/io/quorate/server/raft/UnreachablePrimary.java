@@ -5,9 +5,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The advice that a replica gives when it cannot reach a primary that no election replaces. */
+/**
+ * Builds the message that tells an operator what to do when a replica cannot reach its primary and
+ * no election will replace that primary.
+ */
 public final class UnreachablePrimary {
-  private static final Duration SILENCE = Duration.ofSeconds(1);
+  private static final Duration MIN_UNRESPONSIVE_TIME = Duration.ofSeconds(1);
 
   private UnreachablePrimary() {}
 
@@ -20,26 +23,35 @@ public final class UnreachablePrimary {
   }
 
   /**
-   * Returns the advice if the primary is silent or the connection to it is broken.
+   * Returns advice for the operator if the primary is unresponsive or the connection to it is
+   * broken.
    *
-   * @param broken tests by peer id whether the connection to a member is broken
+   * @param broken a test, by peer id, of whether the connection to a member is broken
    */
   public static Optional<String> check(Replicator replica, Predicate<String> broken) {
-    boolean silent =
+    boolean unresponsive =
         replica
-            .sinceLeaderHeard()
-            .filter(since -> since.compareTo(replica.silence(SILENCE)) > 0)
+            .sinceLeaderContact()
+            .filter(since -> since.compareTo(replica.unresponsiveAfter(MIN_UNRESPONSIVE_TIME)) > 0)
             .isPresent();
-    return primaryOf(replica).filter(id -> silent || broken.test(id)).flatMap(_ -> advice(replica));
+    return primaryOf(replica)
+        .filter(id -> unresponsive || broken.test(id))
+        .flatMap(_ -> advice(replica));
   }
 
-  /** Returns the advice for a caller that has failed to reach the leader, if that is a primary. */
+  /**
+   * Returns advice for a caller that failed to reach the leader, or empty if the leader is not a
+   * fixed primary.
+   */
   public static Optional<String> advice(Consensus replica) {
     Membership members = replica.membership();
     return primaryOf(replica).map(id -> advice(members.nameOf(id), members.nameOf(replica.self())));
   }
 
-  /** Returns the advice for the two node names. */
+  /**
+   * Returns the message that reports {@code primary} as unreachable from {@code observer}. Both are
+   * node names.
+   */
   public static String advice(String primary, String observer) {
     return "the primary %s cannot be reached from %s, where writes and linearizable reads fail. If it is down, restart it or run `quorate replication promote --plan`"
         .formatted(primary, observer);

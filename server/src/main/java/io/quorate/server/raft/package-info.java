@@ -1,7 +1,11 @@
 /**
- * What the rest of a node knows of consensus: who leads, who is a member, how far each of them has
- * come, and that an entry can be proposed. Nothing here knows Ratis, which {@code ratis} puts
- * behind {@link io.quorate.server.raft.Consensus}.
+ * The consensus interfaces that the rest of the server uses: leadership, membership, replication
+ * progress and proposals. This package does not depend on Ratis; the {@code ratis} subpackage
+ * implements {@link io.quorate.server.raft.Consensus} with it.
+ *
+ * <p>The safety rules of primary-replica mode are also here, as pure functions: {@link
+ * io.quorate.server.raft.Quorums} decides on quorums and data loss, and {@link
+ * io.quorate.server.raft.EpochHistory} determines where two histories diverge.
  */
 @NullMarked
 package io.quorate.server.raft;

@@ -4,37 +4,40 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stands in for the class of the same name in Ratis 3.3.0, which loses a signal that comes between
- * a thread's look at what there is to do and its waiting: see design 015. This one keeps it until
- * somebody waits. For one waiting thread, as all uses in Ratis have it.
+ * Replaces the Ratis 3.3.0 class of the same name, which loses a signal that arrives after a thread
+ * has checked for work but before it waits (design 015). This version retains the signal until the
+ * next wait. It supports one waiting thread, which is all that Ratis needs.
  *
- * <p>It counts only if it is found first: the server's jar stands before Ratis' on the class path.
- * RATIS-2152 proposed a remedy. Held by {@code AwaitForSignalTest} and {@code ClassPathTest}.
+ * <p>The replacement takes effect only if the server's jar precedes Ratis' jars on the class path.
+ * RATIS-2152 proposed a fix. Tested by {@code AwaitForSignalTest} and {@code ClassPathTest}.
  */
 public class AwaitForSignal {
   private final String name;
-  private final Semaphore signalled = new Semaphore(0);
+  private final Semaphore signals = new Semaphore(0);
 
   public AwaitForSignal(Object name) {
     this.name = name + "-" + JavaUtils.getClassSimpleName(getClass());
   }
 
-  /** Until it is signalled; at once if it was since the last wait. */
+  /** Blocks until a signal arrives. Returns immediately if one has arrived since the last wait. */
   public void await() throws InterruptedException {
-    signalled.acquire();
-    signalled.drainPermits();
+    signals.acquire();
+    signals.drainPermits();
   }
 
-  /** Whether it was signalled since the last wait, or within the time. */
+  /**
+   * Waits up to the given time for a signal, and returns whether one has arrived since the last
+   * wait.
+   */
   public boolean await(long time, TimeUnit unit) throws InterruptedException {
-    boolean came = signalled.tryAcquire(time, unit);
-    signalled.drainPermits();
-    return came;
+    boolean signaled = signals.tryAcquire(time, unit);
+    signals.drainPermits();
+    return signaled;
   }
 
   public void signal() {
-    if (signalled.availablePermits() == 0) {
-      signalled.release();
+    if (signals.availablePermits() == 0) {
+      signals.release();
     }
   }
 

@@ -11,12 +11,12 @@ class RequestMemoryTest {
   private final RequestMemory memory = new RequestMemory(4 * MIB);
 
   @Test
-  void aRequestIsRefusedUntilOthersReleaseTheirMemory() {
+  void aRequestIsRejectedUntilOthersReleaseTheirMemory() {
     var first = memory.open();
     var second = memory.open();
     first.grow(3 * MIB);
-    var refused = assertThrows(RequestException.class, () -> second.grow(2 * MIB));
-    assertEquals(ErrorCode.OVERLOADED, refused.error().getCode());
+    var rejected = assertThrows(RequestException.class, () -> second.grow(2 * MIB));
+    assertEquals(ErrorCode.OVERLOADED, rejected.error().getCode());
     assertEquals(3 * MIB, memory.reserved());
     first.close();
     second.grow(2 * MIB);

@@ -50,7 +50,8 @@ class BackupHistoryTest {
   }
 
   /** A backup in the model, with the ids of the backups that preceded it on its timeline. */
-  private record Made(BackupManifest backup, int key, boolean scheduled, List<String> ancestors) {
+  private record ModelBackup(
+      BackupManifest backup, int key, boolean scheduled, List<String> ancestors) {
     String id() {
       return backup.id();
     }
@@ -64,7 +65,7 @@ class BackupHistoryTest {
     private long epoch = 1;
 
     // The model.
-    private final List<Made> existing = new ArrayList<>();
+    private final List<ModelBackup> existing = new ArrayList<>();
     private final List<String> timeline = new ArrayList<>();
     private int key;
 
@@ -95,25 +96,28 @@ class BackupHistoryTest {
       node.put("key", "step " + steps.size());
       BackupManifest backup = new BackupJob(open(key), node, options).run(node.asSource()).backup();
       steps.add("create %s with key %d".formatted(backup.id(), key));
-      existing.add(new Made(backup, key, options.scheduled(), List.copyOf(timeline)));
+      existing.add(new ModelBackup(backup, key, options.scheduled(), List.copyOf(timeline)));
       timeline.add(backup.id());
       return backup;
     }
 
     private void changeKey() throws Exception {
       key = (key + 1 + random.nextInt(KEYS - 1)) % KEYS;
-      var refused = assertThrows(RequestException.class, () -> create(false));
-      assertEquals(ErrorCode.REFUSED, refused.error().getCode());
+      var rejected = assertThrows(RequestException.class, () -> create(false));
+      assertEquals(ErrorCode.REFUSED, rejected.error().getCode());
       create(true);
     }
 
-    /** An unrecorded restore looks to the repository like a forced promotion or a recovery. */
+    /**
+     * Restores a random backup in place. If the restore is not recorded in the catalog, it looks to
+     * the repository like a forced promotion or a recovery.
+     */
     private void restoreInPlace(boolean recorded) throws Exception {
-      List<Made> own = existing.stream().filter(this::isOfThisCluster).toList();
-      if (own.isEmpty()) {
+      List<ModelBackup> candidates = existing.stream().filter(this::isOfThisCluster).toList();
+      if (candidates.isEmpty()) {
         return;
       }
-      Made chosen = own.get(random.nextInt(own.size()));
+      ModelBackup chosen = candidates.get(random.nextInt(candidates.size()));
       steps.add("restore %s in place, recorded: %b".formatted(chosen.id(), recorded));
       BackupStore backups = open(chosen.key);
       switchTo(SourceNode.inEpoch(++epoch, newDirectory(), backups, chosen.backup), chosen);
@@ -124,9 +128,12 @@ class BackupHistoryTest {
       }
     }
 
-    /** A restore from a read-only repository is unrecorded. */
+    /**
+     * Restores a random backup into a new cluster. A restore from a read-only repository is not
+     * recorded in the catalog.
+     */
     private void restoreIntoNewCluster(boolean recorded) throws Exception {
-      Made chosen = existing.get(random.nextInt(existing.size()));
+      ModelBackup chosen = existing.get(random.nextInt(existing.size()));
       steps.add("restore %s into a new cluster, recorded: %b".formatted(chosen.id(), recorded));
       Path data = newDirectory();
       var config =
@@ -146,7 +153,7 @@ class BackupHistoryTest {
       }
     }
 
-    private void switchTo(SourceNode restored, Made from) {
+    private void switchTo(SourceNode restored, ModelBackup from) {
       node.close();
       node = restored;
       timeline.clear();
@@ -155,13 +162,13 @@ class BackupHistoryTest {
     }
 
     private void createAndPruneScheduled() throws Exception {
-      BackupManifest made = create(BackupJob.Options.scheduled(0));
+      BackupManifest created = create(BackupJob.Options.scheduled(0));
       int keep = 1 + random.nextInt(2);
       steps.add("prune scheduled backups, keep " + keep);
       checkPruned(
-          open(key).pruneScheduled(keep, made),
+          open(key).pruneScheduled(keep, created),
           keep,
-          each -> each.scheduled && isOfThisCluster(each),
+          candidate -> candidate.scheduled && isOfThisCluster(candidate),
           false);
     }
 
@@ -172,54 +179,63 @@ class BackupHistoryTest {
       checkPruned(open(key).prune(keep, unreadable), keep, _ -> true, unreadable);
     }
 
-    /** A backup expires once {@code keep} later ones on the timeline can be restored. */
+    /**
+     * Checks the result of a prune against the model, in which a backup expires once {@code keep}
+     * later backups on the timeline are restorable.
+     */
     private void checkPruned(
-        BackupStore.Pruned pruned, int keep, Predicate<Made> scope, boolean unreadable) {
+        BackupStore.Pruned pruned, int keep, Predicate<ModelBackup> scope, boolean unreadable) {
       List<String> expected = new ArrayList<>();
       int later = 0;
-      for (Made each : existing.reversed()) {
-        if (scope.test(each) && later >= keep && (unreadable || each.key == key)) {
-          expected.add(each.id());
-        } else if (scope.test(each) && each.key == key && timeline.contains(each.id())) {
+      for (ModelBackup candidate : existing.reversed()) {
+        if (scope.test(candidate) && later >= keep && (unreadable || candidate.key == key)) {
+          expected.add(candidate.id());
+        } else if (scope.test(candidate)
+            && candidate.key == key
+            && timeline.contains(candidate.id())) {
           later++;
         }
       }
       assertEquals(expected.reversed(), pruned.backups());
-      existing.removeIf(each -> expected.contains(each.id()));
+      existing.removeIf(candidate -> expected.contains(candidate.id()));
     }
 
     void check() throws IOException {
-      Made latest =
+      ModelBackup latest =
           existing.stream()
-              .filter(each -> each.id().equals(timeline.getLast()))
+              .filter(candidate -> candidate.id().equals(timeline.getLast()))
               .findAny()
               .orElseThrow(() -> new AssertionError("the latest backup was pruned"));
       assertEquals(latest.backup, open(latest.key).newest());
       assertThrows(RequestException.class, () -> open((latest.key + 1) % KEYS).newest());
-      for (int with = 0; with < KEYS; with++) {
-        List<BackupStore.Listed> listed = open(with).list();
+      for (int keyNumber = 0; keyNumber < KEYS; keyNumber++) {
+        List<BackupStore.Listed> listed = open(keyNumber).list();
         assertEquals(existing.size(), listed.size());
         for (int i = 0; i < listed.size(); i++) {
-          Made made = existing.get(i);
-          assertEquals(made.id(), listed.get(i).id());
-          assertEquals(!timeline.contains(made.id()), listed.get(i).abandoned(), made.id());
-          assertTrue(listed.get(i).isWhole() == (made.key == with), listed.get(i)::problem);
+          ModelBackup created = existing.get(i);
+          assertEquals(created.id(), listed.get(i).id());
+          assertEquals(!timeline.contains(created.id()), listed.get(i).abandoned(), created.id());
+          assertTrue(
+              listed.get(i).isRestorable() == (created.key == keyNumber), listed.get(i)::problem);
         }
       }
     }
 
-    private boolean isOfThisCluster(Made made) {
-      return made.backup.groupId().equals(node.asSource().groupId());
+    private boolean isOfThisCluster(ModelBackup created) {
+      return created.backup.groupId().equals(node.asSource().groupId());
     }
 
     private Path newDirectory() throws IOException {
       return Files.createTempDirectory(temp, "node");
     }
 
-    private BackupStore open(int with) throws IOException {
+    private BackupStore open(int keyNumber) throws IOException {
       Path keyFile =
-          with == 0 ? null : Files.writeString(temp.resolve("key"), ("" + with).repeat(64));
-      return BackupStore.at(temp.resolve("repository").toString(), keyFile, ProgressListener.NONE);
+          keyNumber == 0
+              ? null
+              : Files.writeString(temp.resolve("key"), ("" + keyNumber).repeat(64));
+      return BackupStore.open(
+          temp.resolve("repository").toString(), keyFile, ProgressListener.NONE);
     }
 
     @Override

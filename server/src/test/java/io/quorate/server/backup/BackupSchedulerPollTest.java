@@ -26,11 +26,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Drives the schedule one poll at a time, with a clock that the test moves. */
+/** Drives the scheduler one poll at a time, with a clock that the test controls. */
 class BackupSchedulerPollTest {
-  private static final Duration EVERY = Duration.ofHours(6);
+  private static final Duration INTERVAL = Duration.ofHours(6);
 
-  /** The schedule's calls to the repository, such as "list objects/". */
+  /** The scheduler's calls to the repository, such as "list objects/". */
   private final List<String> calls = new ArrayList<>();
 
   @TempDir Path temp;
@@ -42,7 +42,7 @@ class BackupSchedulerPollTest {
   @BeforeEach
   void open() throws IOException {
     node = new SourceNode(temp.resolve("node"));
-    backups = BackupStore.at(temp.resolve("repository").toString(), null, ProgressListener.NONE);
+    backups = BackupStore.open(temp.resolve("repository").toString(), null, ProgressListener.NONE);
   }
 
   @AfterEach
@@ -53,74 +53,74 @@ class BackupSchedulerPollTest {
   @Test
   void prunesOnlyItsOwnBackupsEvenIfTheReportUrlIsUnusable() throws Exception {
     BackupManifest manual = manualBackup();
-    var schedule = schedule("hc-ping.com/check");
-    elapsed = EVERY.multipliedBy(2);
+    var scheduler = scheduler("hc-ping.com/check");
+    elapsed = INTERVAL.multipliedBy(2);
     for (int i = 0; i < 3; i++) {
       node.put("key", "round " + i);
-      assertTrue(schedule.poll());
+      assertTrue(scheduler.poll());
     }
-    assertEquals(List.of(manual.id(), status(schedule).getLatestId()), ids());
-    assertEquals(0, status(schedule).getFailures());
+    assertEquals(List.of(manual.id(), status(scheduler).getLatestId()), ids());
+    assertEquals(0, status(scheduler).getFailures());
   }
 
   @Test
   void anIdlePollReadsNothingAndDoesNotListObjects() throws Exception {
     manualBackup();
     BackupManifest latest = manualBackup();
-    var schedule = schedule("");
-    assertTrue(schedule.poll());
+    var scheduler = scheduler("");
+    assertTrue(scheduler.poll());
     calls.clear();
     elapsed = Duration.ofMinutes(1);
-    assertTrue(schedule.poll());
+    assertTrue(scheduler.poll());
     assertEquals(List.of("list backups/", "list catalog/"), calls);
-    assertEquals(latest.id(), status(schedule).getLatestId());
-    assertTrue(status(schedule).getAgeMs() >= elapsed.toMillis());
+    assertEquals(latest.id(), status(scheduler).getLatestId());
+    assertTrue(status(scheduler).getAgeMs() >= elapsed.toMillis());
   }
 
   @Test
   void aNodeWithoutTheKeyReportsAFailureAndWritesNothing() throws Exception {
     Path key = Files.writeString(temp.resolve("key"), "a".repeat(64));
-    backups = BackupStore.at(temp.resolve("repository").toString(), key, ProgressListener.NONE);
+    backups = BackupStore.open(temp.resolve("repository").toString(), key, ProgressListener.NONE);
     BackupManifest encrypted = manualBackup();
-    var schedule = schedule("");
-    elapsed = EVERY.multipliedBy(2);
-    assertFalse(schedule.poll());
-    assertEquals(1, status(schedule).getFailures());
-    assertTrue(status(schedule).getError().contains("backup.key_file"));
+    var scheduler = scheduler("");
+    elapsed = INTERVAL.multipliedBy(2);
+    assertFalse(scheduler.poll());
+    assertEquals(1, status(scheduler).getFailures());
+    assertTrue(status(scheduler).getError().contains("backup.key_file"));
     assertEquals(List.of(encrypted.id()), ids());
   }
 
   @Test
-  void backsUpAtOnceWhenAForcedPromotionLostTheLatestBackup() throws Exception {
+  void backsUpImmediatelyWhenAForcedPromotionLostTheLatestBackup() throws Exception {
     BackupManifest kept = manualBackup();
     BackupManifest lost = manualBackup();
     node.close();
     node = SourceNode.inEpoch(2, temp.resolve("promoted"), backups, kept);
     node.put("key", "in epoch 2");
     var first = new EpochHistory.Ancestor(SourceNode.GROUP, 1, kept.term(), kept.index(), false);
-    var founding = ReplicaSet.electing("n2", Set.of("n2"), true, 2);
-    var lineage =
-        new EpochHistory(UUID.randomUUID().toString(), List.of(first), founding, List.of());
-    group = new GroupSpec(SourceNode.GROUP, 2, List.of(), lineage);
+    var initialReplicas = ReplicaSet.ofVoters("n2", Set.of("n2"), true, 2);
+    var history =
+        new EpochHistory(UUID.randomUUID().toString(), List.of(first), initialReplicas, List.of());
+    group = new GroupSpec(SourceNode.GROUP, 2, List.of(), history);
 
-    var schedule = schedule("");
-    assertTrue(schedule.poll());
-    BackupManifest made = backups.newest();
-    assertNotEquals(lost, made);
+    var scheduler = scheduler("");
+    assertTrue(scheduler.poll());
+    BackupManifest created = backups.newest();
+    assertNotEquals(lost, created);
     assertEquals(List.of(lost.id()), backups.abandonedSince(kept));
     node.put("key", "later");
-    assertTrue(schedule.poll());
-    assertEquals(made, backups.newest());
+    assertTrue(scheduler.poll());
+    assertEquals(created, backups.newest());
   }
 
   @Test
-  void aRunningClusterTakesItsTimelineBackFromARestoreTest() throws Exception {
+  void aRunningClusterReclaimsTheTimelineAfterATestRestore() throws Exception {
     BackupManifest old = manualBackup();
     BackupManifest recent = manualBackup();
     assertTrue(new RestoreJob(backups, old).recordNewCluster(UUID.randomUUID().toString()));
     assertEquals(old, backups.newest());
 
-    assertTrue(schedule("").poll());
+    assertTrue(scheduler("").poll());
     assertEquals(recent.index(), backups.newest().index());
     assertEquals(List.of(), backups.abandonedSince(old));
   }
@@ -134,14 +134,14 @@ class BackupSchedulerPollTest {
     return backups.list().stream().map(BackupStore.Listed::id).toList();
   }
 
-  private static BackupStatus status(BackupScheduler schedule) {
-    return schedule.status().orElseThrow();
+  private static BackupStatus status(BackupScheduler scheduler) {
+    return scheduler.status().orElseThrow();
   }
 
-  private BackupScheduler schedule(String reportUrl) {
+  private BackupScheduler scheduler(String reportUrl) {
     return new BackupScheduler(
-        new NodeConfig.Backup("repository", EVERY, 1, 0, "", reportUrl),
-        () -> Optional.of(new BackupScheduler.Turn(node.asSource(), group, 0)),
+        new NodeConfig.Backup("repository", INTERVAL, 1, 0, "", reportUrl),
+        () -> Optional.of(new BackupScheduler.NodeState(node.asSource(), group, 0)),
         new BackupScheduler.Environment() {
           @Override
           public BackupStore open() {
@@ -149,7 +149,7 @@ class BackupSchedulerPollTest {
           }
 
           @Override
-          public BackupJob.Made run(
+          public BackupJob.Result run(
               BackupStore to, BackupJob.Source from, BackupJob.Options options)
               throws IOException, InterruptedException {
             return new BackupJob(to, node, options).run(from);

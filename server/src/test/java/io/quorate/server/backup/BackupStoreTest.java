@@ -40,14 +40,14 @@ class BackupStoreTest {
 
   @TempDir Path temp;
   private SourceNode node;
-  private Path place;
+  private Path repositoryDir;
   private BackupStore backups;
 
   @BeforeEach
   void open() throws IOException {
     node = new SourceNode(temp.resolve("n2"));
-    place = temp.resolve("place");
-    backups = BackupStore.at(place.toString(), null, ProgressListener.NONE);
+    repositoryDir = temp.resolve("place");
+    backups = BackupStore.open(repositoryDir.toString(), null, ProgressListener.NONE);
     for (int i = 0; i < 100; i++) {
       node.put("key" + i, "value".repeat(100));
     }
@@ -58,7 +58,7 @@ class BackupStoreTest {
     node.close();
   }
 
-  private BackupJob.Made backup() throws Exception {
+  private BackupJob.Result backup() throws Exception {
     return new BackupJob(backups, node).run(node.asSource());
   }
 
@@ -77,8 +77,8 @@ class BackupStoreTest {
             "n1=127.0.0.1:7400,n2=127.0.0.1:7410"));
   }
 
-  private static RequestException failure(org.junit.jupiter.api.function.Executable work) {
-    return assertThrows(RequestException.class, work);
+  private static RequestException failure(org.junit.jupiter.api.function.Executable action) {
+    return assertThrows(RequestException.class, action);
   }
 
   @Test
@@ -102,21 +102,23 @@ class BackupStoreTest {
       done.set(true);
       writer.join();
     }
-    assertEquals(UNDER_LOAD, backups.list().stream().filter(BackupStore.Listed::isWhole).count());
+    assertEquals(
+        UNDER_LOAD, backups.list().stream().filter(BackupStore.Listed::isRestorable).count());
   }
 
   @Test
-  void aRestoredNodeBeginsAnotherClusterWithTheSameData() throws Exception {
+  void aRestoreCreatesANewClusterWithTheSameData() throws Exception {
     BackupManifest backup = backup().backup();
     String group = new RestoreJob(backups, backup).into(List.of(config("n1"), config("n2")));
     backups.verify(backup);
-    DurableFiles.deleteTree(place); // the nodes need nothing of it
+    DurableFiles.deleteTree(repositoryDir); // the nodes must not depend on it
     for (String name : List.of("n1", "n2")) {
       try (var directory =
           DataDirectory.open(temp.resolve("restored").resolve(name), "quorate", name)) {
-        assertEquals(group, directory.formed().orElseThrow().groupId());
-        assertEquals(2, directory.formed().orElseThrow().voters().size());
-        try (Engine engine = Engine.open(directory.folder(group).state(), StoreOptions.SMALL);
+        assertEquals(group, directory.enteredGroup().orElseThrow().groupId());
+        assertEquals(2, directory.enteredGroup().orElseThrow().voters().size());
+        try (Engine engine =
+                Engine.open(directory.groupDirectory(group).state(), StoreOptions.SMALL);
             View view = engine.view()) {
           assertEquals(backup.index(), engine.applied().index());
           assertEquals(backup.digest(), engine.digest().root());
@@ -129,28 +131,28 @@ class BackupStoreTest {
   }
 
   @Test
-  void whateverIsDamagedOrMissingIsNamedAndNothingIsRestored() throws Exception {
+  void reportsACorruptOrMissingFileAndRestoresNothing() throws Exception {
     BackupManifest backup = backup().backup();
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     var random = new Random(seed);
     for (BackupManifest.Content file : backup.files()) {
-      Path object = place.resolve(file.object());
+      Path object = repositoryDir.resolve(file.object());
       byte[] good = Files.readAllBytes(object);
       byte[] bad = good.clone();
       bad[random.nextInt(bad.length)] ^= (byte) (1 + random.nextInt(255));
       Files.write(object, bad);
-      requireNamed(backup, file, "seed " + seed);
+      assertErrorNamesFile(backup, file, "seed " + seed);
       Files.write(object, Arrays.copyOf(good, good.length - 1));
-      requireNamed(backup, file, "its last byte is missing");
+      assertErrorNamesFile(backup, file, "its last byte is missing");
       Files.delete(object);
-      requireNamed(backup, file, "seed " + seed);
+      assertErrorNamesFile(backup, file, "seed " + seed);
       assertEquals(file.object() + " is missing", backups.list().getFirst().problem());
       Files.write(object, good);
     }
     backups.verify(backup);
   }
 
-  private void requireNamed(BackupManifest backup, BackupManifest.Content file, String seed)
+  private void assertErrorNamesFile(BackupManifest backup, BackupManifest.Content file, String seed)
       throws IOException {
     for (RequestException failure :
         List.of(
@@ -159,49 +161,50 @@ class BackupStoreTest {
       assertEquals(ErrorCode.DATA_CORRUPT, failure.error().getCode());
       assertTrue(failure.error().getMessage().contains(file.object()), seed + ": " + failure);
     }
-    try (var left = Files.list(temp.resolve("restored/n1"))) {
-      assertEquals(List.of(), left.toList());
+    try (var remaining = Files.list(temp.resolve("restored/n1"))) {
+      assertEquals(List.of(), remaining.toList());
     }
   }
 
   @Test
-  void aDamagedManifestIsNamed() throws Exception {
+  void reportsACorruptManifest() throws Exception {
     BackupManifest backup = backup().backup();
-    Path manifest = place.resolve(backups.list().getFirst().name());
+    Path manifest = repositoryDir.resolve(backups.list().getFirst().name());
     Files.writeString(
         manifest, Files.readString(manifest).replace("\"keys\" : 100", "\"keys\" : 101"));
-    assertFalse(backups.list().getFirst().isWhole());
+    assertFalse(backups.list().getFirst().isRestorable());
     RequestException failure = failure(backups::newest);
     assertTrue(failure.error().getMessage().contains(backup.id()), failure::toString);
   }
 
   @Test
-  void aManifestFromElsewhereNamesNoFileOutside() throws Exception {
+  void rejectsPathTraversalInManifestFileNames() throws Exception {
     BackupManifest backup = backup().backup();
     String json = new String(backup.toJson(), StandardCharsets.UTF_8);
     for (String name : List.of("../../evil", "/etc/passwd", "a/b")) {
       byte[] crafted =
           json.replace("\"CURRENT\"", "\"" + name + "\"").getBytes(StandardCharsets.UTF_8);
-      Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", crafted)), crafted);
+      Files.write(
+          repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", crafted)), crafted);
       var listed = backups.list().getLast();
       assertTrue(listed.problem().contains("not a plain file name"), listed.problem());
-      Files.delete(place.resolve(listed.name()));
+      Files.delete(repositoryDir.resolve(listed.name()));
     }
   }
 
   @Test
-  void aManifestFromElsewhereNamesNoObjectOutside() throws Exception {
+  void rejectsPathTraversalInManifestObjectNames() throws Exception {
     BackupManifest backup = backup().backup();
     for (String object : List.of("../../../etc/passwd", "http://169.254.169.254/")) {
       String sha256 = backup.files().getFirst().sha256();
-      var refused = assertThrows(IOException.class, () -> changed(backup, sha256, object));
-      assertTrue(refused.toString().contains("has no SHA-256"), refused::toString);
+      var rejected = assertThrows(IOException.class, () -> changed(backup, sha256, object));
+      assertTrue(rejected.toString().contains("has an invalid SHA-256"), rejected::toString);
     }
   }
 
-  /** All its files are sound. */
+  /** Every file passes its checksum, but the manifest's digest or index is wrong. */
   @Test
-  void aStateThatIsNotTheOneOfTheManifestIsNotRestored() throws Exception {
+  void doesNotRestoreAStateThatDiffersFromItsManifest() throws Exception {
     BackupManifest backup = backup().backup();
     for (BackupManifest other :
         List.of(
@@ -209,26 +212,27 @@ class BackupStoreTest {
             changed(backup, "\"index\" : 100", "\"index\" : 101"))) {
       RequestException failure =
           failure(() -> new RestoreJob(backups, other).into(List.of(config("n1"), config("n2"))));
-      assertTrue(failure.error().getMessage().contains("its manifest says"), failure::toString);
+      assertTrue(
+          failure.error().getMessage().contains("its manifest specifies"), failure::toString);
       for (String name : List.of("n1", "n2")) {
-        try (var left = Files.list(temp.resolve("restored").resolve(name))) {
-          assertEquals(List.of(), left.toList());
+        try (var remaining = Files.list(temp.resolve("restored").resolve(name))) {
+          assertEquals(List.of(), remaining.toList());
         }
       }
     }
   }
 
-  private static BackupManifest changed(BackupManifest backup, String text, String instead)
+  private static BackupManifest changed(BackupManifest backup, String text, String replacement)
       throws IOException {
     String json = new String(backup.toJson(), StandardCharsets.UTF_8);
-    return BackupManifest.parse(json.replace(text, instead).getBytes(StandardCharsets.UTF_8));
+    return BackupManifest.parse(json.replace(text, replacement).getBytes(StandardCharsets.UTF_8));
   }
 
   @Test
-  void aPlaceThatRunsFullKeepsItsBackupsAndGetsNoNewOne() throws Exception {
+  void aFullRepositoryFailsTheBackupAndKeepsExistingOnes() throws Exception {
     BackupManifest first = backup().backup();
     node.put("key", "later");
-    for (String refused : List.of(BackupManifest.OBJECTS, "backups/")) {
+    for (String rejected : List.of(BackupManifest.OBJECTS, "backups/")) {
       var full =
           (Repository)
               Proxy.newProxyInstance(
@@ -236,10 +240,10 @@ class BackupStoreTest {
                   new Class<?>[] {Repository.class},
                   (_, method, arguments) -> {
                     if (method.getName().equals("put")
-                        && arguments[0].toString().startsWith(refused)) {
+                        && arguments[0].toString().startsWith(rejected)) {
                       throw new IOException("No space left on device");
                     }
-                    return method.invoke(backups.place(), arguments);
+                    return method.invoke(backups.repository(), arguments);
                   });
       var run = new BackupJob(new BackupStore(full, ProgressListener.NONE), node);
       assertThrows(IOException.class, () -> run.run(node.asSource()));
@@ -251,23 +255,25 @@ class BackupStoreTest {
   }
 
   @Test
-  void aPlaceThatCannotBeWrittenIsNamed() throws Exception {
-    Files.createFile(place);
+  void reportsAnUnwritableRepository() throws Exception {
+    Files.createFile(repositoryDir);
     var failure = assertThrows(IOException.class, this::backup);
-    assertTrue(failure.toString().contains(place + " cannot be made a folder"), failure::toString);
+    assertTrue(
+        failure.toString().contains("cannot create backup directory " + repositoryDir),
+        failure::toString);
   }
 
   @Test
-  void oneOfALaterFormatIsRefused() throws Exception {
+  void rejectsABackupInANewerFormat() throws Exception {
     byte[] json = backup().backup().toJson();
     byte[] later =
         new String(json, StandardCharsets.UTF_8)
             .replace("\"format\" : 1", "\"format\" : 2")
             .getBytes(StandardCharsets.UTF_8);
-    Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", later)), later);
+    Files.write(repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", later)), later);
     RequestException failure = failure(backups::newest);
-    assertTrue(failure.error().getMessage().contains("newer program"), failure::toString);
-    assertEquals(0, backups.prune(1, false).files(), "what a manifest needs that cannot be read");
+    assertTrue(failure.error().getMessage().contains("newer version"), failure::toString);
+    assertEquals(0, backups.prune(1, false).files(), "an unreadable manifest may need any object");
     BackupManifest entries =
         BackupManifest.parse(
             new String(json, StandardCharsets.UTF_8)
@@ -277,40 +283,44 @@ class BackupStoreTest {
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
     assertEquals(
         failure.error(),
-        failure(() -> new RestoreJob(backups, entries).plan(config("n1"))).error());
+        failure(() -> new RestoreJob(backups, entries).dryRun(config("n1"))).error());
   }
 
   @Test
-  void anOlderOneCanBeChosenWhereTheNewestCannotBeRead() throws Exception {
+  void anOlderBackupCanBeChosenIfTheNewestIsUnreadable() throws Exception {
     BackupManifest backup = backup().backup();
     Files.write(
-        place.resolve(BackupStore.manifestName("29991231-000000-1", new byte[9])), new byte[9]);
+        repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", new byte[9])),
+        new byte[9]);
     assertThrows(RequestException.class, backups::newest);
-    assertEquals(backup.id(), backups.newest("--id", each -> each.id().equals(backup.id())).id());
+    assertEquals(backup.id(), backups.newest("--id", entry -> entry.id().equals(backup.id())).id());
   }
 
-  /** One that is founded anew after a loss begins with empty backups. */
+  /**
+   * The first backups of a cluster that was recreated after data loss are empty, and must not
+   * replace the old ones.
+   */
   @Test
-  void anotherClustersBackupsReplaceNone() throws Exception {
+  void backupsOfAnotherClusterDoNotReplaceExistingOnes() throws Exception {
     BackupManifest backup = backup().backup();
     byte[] other =
         new String(backup.toJson(), StandardCharsets.UTF_8)
             .replace(backup.id(), "29991231-000000-1")
             .replace("\"" + backup.groupId() + "\"", "\"00000000-0000-4000-8000-000000000000\"")
             .getBytes(StandardCharsets.UTF_8);
-    Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", other)), other);
+    Files.write(repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", other)), other);
     assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
     assertEquals(List.of(), backups.prune(1, false).backups());
   }
 
   @Test
-  void oneOfAClockThatWasAheadIsNotTheNewest() throws Exception {
+  void aBackupWithAFutureTimestampIsNotTheNewest() throws Exception {
     BackupManifest early = backup().backup();
     byte[] ahead =
         new String(early.toJson(), StandardCharsets.UTF_8)
             .replace(early.id(), "29991231-000000-1")
             .getBytes(StandardCharsets.UTF_8);
-    Files.write(place.resolve(BackupStore.manifestName("29991231-000000-1", ahead)), ahead);
+    Files.write(repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", ahead)), ahead);
     node.put("key", "later");
     BackupManifest last = backup().backup();
     assertEquals(last.id(), backups.newest().id());
@@ -319,62 +329,62 @@ class BackupStoreTest {
   }
 
   @Test
-  void nothingIsPrunedWhereTheListCannotBeRead() throws Exception {
+  void prunesNothingIfManifestsCannotBeListed() throws Exception {
     BackupManifest backup = backup().backup();
-    Path list = place.resolve("backups");
-    Files.move(list, place.resolve("elsewhere"));
+    Path list = repositoryDir.resolve("backups");
+    Files.move(list, repositoryDir.resolve("elsewhere"));
     assertEquals(0, backups.prune(1, false).files());
     Files.createFile(list);
     assertThrows(IOException.class, () -> backups.prune(1, false));
     Files.delete(list);
-    Files.move(place.resolve("elsewhere"), list);
+    Files.move(repositoryDir.resolve("elsewhere"), list);
     backups.verify(backup);
   }
 
   @Test
-  void aFileThatCannotBeReadIsNamed() throws Exception {
+  void reportsAnUnreadableFile() throws Exception {
     BackupManifest backup = backup().backup();
     BackupManifest.Content file = backup.files().getFirst();
-    Files.delete(place.resolve(file.object()));
-    Files.createDirectory(place.resolve(file.object()));
+    Files.delete(repositoryDir.resolve(file.object()));
+    Files.createDirectory(repositoryDir.resolve(file.object()));
     RequestException failure = failure(() -> backups.verify(backup));
     assertTrue(failure.error().getMessage().contains(file.object()), failure::toString);
   }
 
   @Test
-  void aPlanChangesNothingAndNamesWhatAnInterruptedRestoreHasLeft() throws Exception {
+  void aDryRunChangesNothingAndReportsAnInterruptedRestore() throws Exception {
     var restore = new RestoreJob(backups, backup().backup());
-    restore.plan(config("n1"));
+    restore.dryRun(config("n1"));
     assertFalse(Files.exists(temp.resolve("restored")));
 
     Files.createDirectories(temp.resolve("restored/n1/groups"));
-    RequestException failure = failure(() -> restore.plan(config("n1")));
+    RequestException failure = failure(() -> restore.dryRun(config("n1")));
     assertTrue(failure.error().getMessage().contains("an interrupted restore"), failure::toString);
   }
 
   @Test
-  void aFolderWithDataIsLeftAlone() throws Exception {
+  void doesNotRestoreIntoANonEmptyDirectory() throws Exception {
     BackupManifest backup = backup().backup();
-    Path folder = temp.resolve("restored/n1");
-    Files.createDirectories(folder);
-    Files.writeString(folder.resolve("node.json"), "{}");
+    Path dataDir = temp.resolve("restored/n1");
+    Files.createDirectories(dataDir);
+    Files.writeString(dataDir.resolve("node.json"), "{}");
     RequestException failure =
         failure(() -> new RestoreJob(backups, backup).into(List.of(config("n2"), config("n1"))));
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
-    assertEquals("{}", Files.readString(folder.resolve("node.json")));
+    assertEquals("{}", Files.readString(dataDir.resolve("node.json")));
     assertFalse(Files.exists(temp.resolve("restored/n2/groups")));
   }
 
   @Test
   void anUnchangedStateIsNotCopiedAgain() throws Exception {
     backup();
-    BackupJob.Made second = backup();
+    BackupJob.Result second = backup();
     assertTrue(
         second.copiedBytes() < second.backup().sizeBytes() / 10,
         second.copiedBytes() + " of " + second.backup().sizeBytes());
   }
 
-  /** As of a store that was just filled, whose files RocksDB would soon merge. */
+  /** Uses a freshly loaded store, whose files RocksDB would soon compact. */
   @Test
   void aChangeOfOnePercentAfterAnImportCopiesATenthAtMost() throws Exception {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
@@ -383,10 +393,10 @@ class BackupStoreTest {
     try (var filled =
         new SourceNode(temp.resolve("n3"), FULL ? StoreOptions.DEFAULT : StoreOptions.SMALL)) {
       putAll(filled, random, random.ints(0, 1 << 30).distinct().limit(keys).toArray());
-      BackupJob.Made first = new BackupJob(backups, filled).run(filled.asSource());
-      int[] some = random.ints(0, keys).distinct().limit(keys / 100).toArray();
-      putAll(filled, random, some);
-      BackupJob.Made second = new BackupJob(backups, filled).run(filled.asSource());
+      BackupJob.Result first = new BackupJob(backups, filled).run(filled.asSource());
+      int[] changedKeys = random.ints(0, keys).distinct().limit(keys / 100).toArray();
+      putAll(filled, random, changedKeys);
+      BackupJob.Result second = new BackupJob(backups, filled).run(filled.asSource());
       System.out.printf(
           "%d of %d bytes are new in the second backup, %d in the first%n",
           second.copiedBytes(), second.backup().sizeBytes(), first.copiedBytes());
@@ -411,22 +421,22 @@ class BackupStoreTest {
   }
 
   @Test
-  void aFileThatWasDamagedSinceIsCopiedAgain() throws Exception {
+  void theNextBackupReplacesACorruptFile() throws Exception {
     BackupManifest first = backup().backup();
     for (BackupManifest.Content file : first.files()) {
-      Files.write(place.resolve(file.object()), new byte[(int) file.sizeBytes()]);
+      Files.write(repositoryDir.resolve(file.object()), new byte[(int) file.sizeBytes()]);
     }
     backups.verify(backup().backup());
   }
 
   @Test
-  void anEncryptedFileThatWasDamagedSinceIsCopiedAgain() throws Exception {
-    backups = BackupStore.at(place.toString(), key("key", "a"), ProgressListener.NONE);
+  void theNextBackupReplacesACorruptEncryptedFile() throws Exception {
+    backups = BackupStore.open(repositoryDir.toString(), key("key", "a"), ProgressListener.NONE);
     backup();
-    for (String object : new FileRepository(place).list(BackupManifest.OBJECTS).keySet()) {
-      byte[] bytes = Files.readAllBytes(place.resolve(object));
+    for (String object : new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet()) {
+      byte[] bytes = Files.readAllBytes(repositoryDir.resolve(object));
       bytes[bytes.length / 2]++;
-      Files.write(place.resolve(object), bytes);
+      Files.write(repositoryDir.resolve(object), bytes);
     }
     backups.verify(backup().backup());
   }
@@ -441,27 +451,28 @@ class BackupStoreTest {
   }
 
   @Test
-  void noGoodOneIsPrunedForOneThatIsDamaged() throws Exception {
+  void prunesNothingIfTheLatestBackupIsCorrupt() throws Exception {
     node.put("round", "first");
     BackupManifest good = backup().backup();
     node.put("round", "second");
-    BackupManifest.Content own =
+    BackupManifest.Content newFile =
         backup().backup().files().stream()
             .filter(file -> file.name().endsWith(".sst") && !good.files().contains(file))
             .findFirst()
             .orElseThrow();
-    Files.write(place.resolve(own.object()), new byte[Math.toIntExact(own.sizeBytes())]);
+    Files.write(
+        repositoryDir.resolve(newFile.object()), new byte[Math.toIntExact(newFile.sizeBytes())]);
 
     RequestException failure = failure(() -> backups.prune(1, false));
 
-    assertTrue(failure.error().getMessage().contains(own.object()), failure::toString);
+    assertTrue(failure.error().getMessage().contains(newFile.object()), failure::toString);
     backups.verify(good);
     backups.verify(backup().backup());
     assertEquals(2, backups.prune(1, false).backups().size());
   }
 
   @Test
-  void pruningLeavesWhatTheOthersNeed() throws Exception {
+  void pruningKeepsTheObjectsOfRemainingBackups() throws Exception {
     for (int i = 0; i < 4; i++) {
       node.put("round", "number " + i);
       backup();
@@ -469,68 +480,74 @@ class BackupStoreTest {
     BackupStore.Pruned pruned = backups.prune(2, false);
     assertEquals(2, pruned.backups().size());
     assertTrue(pruned.files() > 0);
-    for (BackupStore.Listed left : backups.list()) {
-      backups.verify(java.util.Objects.requireNonNull(left.backup()));
+    for (BackupStore.Listed remaining : backups.list()) {
+      backups.verify(java.util.Objects.requireNonNull(remaining.backup()));
     }
     assertEquals(0, backups.prune(2, false).files());
   }
 
   @Test
-  void onlyTheHolderOfTheKeyReadsAnEncryptedOne() throws Exception {
+  void anEncryptedBackupRequiresItsKey() throws Exception {
     Path key = Files.writeString(temp.resolve("key"), "0123456789abcdef".repeat(4) + "\n");
     Path other = Files.writeString(temp.resolve("other"), "f".repeat(64));
     BackupStore plain = backups;
-    backups = BackupStore.at(place.toString(), key, ProgressListener.NONE);
+    backups = BackupStore.open(repositoryDir.toString(), key, ProgressListener.NONE);
     BackupManifest backup = backup().backup();
     backups.verify(backup);
     assertTrue(backup().copiedBytes() < backup.sizeBytes() / 10, "copied again");
     assertTrue(plain.list().getFirst().problem().contains("no key was given"));
     assertTrue(
-        failure(() -> plain.newest("--id " + backup.id(), each -> each.id().equals(backup.id())))
+        failure(() -> plain.newest("--id " + backup.id(), entry -> entry.id().equals(backup.id())))
             .error()
             .getMessage()
             .contains("no key was given"));
-    BackupStore stranger = BackupStore.at(place.toString(), other, ProgressListener.NONE);
-    assertTrue(stranger.list().getFirst().problem().contains("another key"));
-    assertEquals(ErrorCode.REFUSED, failure(() -> stranger.prune(1, false)).error().getCode());
-    for (String name : new FileRepository(place).list(BackupManifest.OBJECTS).keySet()) {
-      byte[] bytes = Files.readAllBytes(place.resolve(name));
+    BackupStore wrongKeyStore =
+        BackupStore.open(repositoryDir.toString(), other, ProgressListener.NONE);
+    assertTrue(wrongKeyStore.list().getFirst().problem().contains("another key"));
+    assertEquals(ErrorCode.REFUSED, failure(() -> wrongKeyStore.prune(1, false)).error().getCode());
+    for (String name : new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet()) {
+      byte[] bytes = Files.readAllBytes(repositoryDir.resolve(name));
       bytes[bytes.length / 2]++;
-      Files.write(place.resolve(name), bytes);
+      Files.write(repositoryDir.resolve(name), bytes);
     }
     assertEquals(ErrorCode.DATA_CORRUPT, failure(() -> backups.verify(backup)).error().getCode());
   }
 
   @Test
-  void backupsOfAnotherKeyGoOnlyWhenThatIsAskedFor() throws Exception {
-    backups = BackupStore.at(place.toString(), key("former", "a"), ProgressListener.NONE);
+  void prunesBackupsWithAnotherKeyOnlyOnRequest() throws Exception {
+    backups = BackupStore.open(repositoryDir.toString(), key("former", "a"), ProgressListener.NONE);
     backup();
-    Set<String> former = new FileRepository(place).list(BackupManifest.OBJECTS).keySet();
+    Set<String> former = new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet();
     node.put("key", "later"); // ids sort by second, and then by index
-    backups = BackupStore.at(place.toString(), key("present", "b"), ProgressListener.NONE);
+    backups =
+        BackupStore.open(repositoryDir.toString(), key("present", "b"), ProgressListener.NONE);
     new BackupJob(backups, node, new BackupJob.Options(false, true, 0)).run(node.asSource());
     assertEquals(0, backups.prune(2, true).files());
     BackupStore.Pruned pruned = backups.prune(1, false);
     assertEquals(List.of(), pruned.backups(), "they may be another cluster's");
     assertEquals(1, pruned.unreadable().size());
-    assertTrue(new FileRepository(place).list(BackupManifest.OBJECTS).keySet().containsAll(former));
+    assertTrue(
+        new FileRepository(repositoryDir)
+            .list(BackupManifest.OBJECTS)
+            .keySet()
+            .containsAll(former));
     assertEquals(former.size(), backups.prune(1, true).files());
     assertTrue(
         Collections.disjoint(
-            former, new FileRepository(place).list(BackupManifest.OBJECTS).keySet()));
+            former, new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet()));
     backups.verify(backups.newest());
   }
 
   @Test
-  void aKeyMismatchIsRefusedBeforeAnythingIsWritten() throws Exception {
+  void rejectsAKeyMismatchBeforeWritingAnything() throws Exception {
     Path[] keys = {null, key("first", "a"), key("second", "b")};
     for (int used = 0; used < keys.length; used++) {
       Path repository = temp.resolve("repository" + used);
-      backups = BackupStore.at(repository.toString(), keys[used], ProgressListener.NONE);
+      backups = BackupStore.open(repository.toString(), keys[used], ProgressListener.NONE);
       backup();
       var objects = new FileRepository(repository).list(BackupManifest.OBJECTS);
       for (int given : List.of((used + 1) % keys.length, (used + 2) % keys.length)) {
-        backups = BackupStore.at(repository.toString(), keys[given], ProgressListener.NONE);
+        backups = BackupStore.open(repository.toString(), keys[given], ProgressListener.NONE);
         assertEquals(ErrorCode.REFUSED, failure(this::backup).error().getCode());
         assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
         assertEquals(ErrorCode.REFUSED, failure(() -> backups.prune(1, true)).error().getCode());
@@ -543,8 +560,9 @@ class BackupStoreTest {
   @Test
   void anObjectThatAConcurrentBackupStoredIsNotUploadedAgain() throws Exception {
     backup();
-    Set<String> stored = new FileRepository(place).list(BackupManifest.OBJECTS).keySet();
-    Files.delete(place.resolve(backups.list().getFirst().name())); // as if it were not finished
+    Set<String> stored = new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet();
+    Files.delete(
+        repositoryDir.resolve(backups.list().getFirst().name())); // simulate an unfinished backup
     var guarded =
         (Repository)
             Proxy.newProxyInstance(
@@ -554,7 +572,7 @@ class BackupStoreTest {
                   if (method.getName().equals("put")) {
                     assertFalse(stored.contains(arguments[0].toString()), "uploaded again");
                   }
-                  return method.invoke(new FileRepository(place), arguments);
+                  return method.invoke(new FileRepository(repositoryDir), arguments);
                 });
     backups.verify(
         new BackupJob(new BackupStore(guarded, ProgressListener.NONE), node)
@@ -568,16 +586,17 @@ class BackupStoreTest {
     node.put("key", "damaged");
     backup();
     new RestoreJob(backups, good).recordInPlace(2);
-    Files.writeString(place.resolve(new FileRepository(place).list("catalog/").lastKey()), "{}");
+    Files.writeString(
+        repositoryDir.resolve(new FileRepository(repositoryDir).list("catalog/").lastKey()), "{}");
 
-    backups = BackupStore.at(place.toString(), null, ProgressListener.NONE);
+    backups = BackupStore.open(repositoryDir.toString(), null, ProgressListener.NONE);
     assertEquals(ErrorCode.DATA_CORRUPT, failure(backups::newest).error().getCode());
     assertEquals(ErrorCode.DATA_CORRUPT, failure(() -> backups.prune(1, false)).error().getCode());
-    assertEquals(good, backups.newest("--id", each -> each.id().equals(good.id())));
+    assertEquals(good, backups.newest("--id", entry -> entry.id().equals(good.id())));
   }
 
   @Test
-  void theDefaultIsRefusedWhileAClusterAndItsRestoredCopyBothWriteBackups() throws Exception {
+  void thereIsNoDefaultBackupWhileAClusterAndItsRestoredCopyBothWriteBackups() throws Exception {
     var restore = new RestoreJob(backups, backup().backup());
     String group = restore.into(List.of(config("n1")));
     try (var copy = new SourceNode(temp.resolve("restored/n1/groups").resolve(group), group, 2)) {

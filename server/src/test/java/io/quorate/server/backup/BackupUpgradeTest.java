@@ -39,23 +39,23 @@ class BackupUpgradeTest {
     assertEquals(2, second.index());
     backups.verify(second);
 
-    BackupManifest first = backups.newest("--index 1", each -> each.index() == 1);
+    BackupManifest first = backups.newest("--index 1", entry -> entry.index() == 1);
     try (var node = SourceNode.inEpoch(2, temp.resolve("node"), backups, first)) {
       new RestoreJob(backups, first).recordInPlace(2);
       assertEquals(first, backups.newest());
       assertEquals(List.of(second.id()), backups.abandonedSince(first));
       node.put("key", "after the upgrade");
       var run = new BackupJob(backups, node, BackupJob.Options.scheduled(0));
-      BackupManifest made = run.run(node.asSource()).backup();
+      BackupManifest created = run.run(node.asSource()).backup();
 
-      assertEquals(List.of(), backups.pruneScheduled(1, made).backups());
+      assertEquals(List.of(), backups.pruneScheduled(1, created).backups());
       assertEquals(List.of(first.id(), second.id()), backups.prune(1, false).backups());
-      assertEquals(made, backups.newest());
+      assertEquals(created, backups.newest());
     }
   }
 
   @Test
-  void anOldRepositoryKnowsItsKey() throws Exception {
+  void detectsAKeyMismatchInAnOldRepository() throws Exception {
     BackupStore encrypted = open("encrypted", "a");
     encrypted.verify(encrypted.newest());
     try (var node = SourceNode.inEpoch(2, temp.resolve("node"), encrypted, encrypted.newest())) {
@@ -66,17 +66,17 @@ class BackupUpgradeTest {
       }
       BackupStore changed = open("encrypted", "b");
       var run = new BackupJob(changed, node, new BackupJob.Options(false, true, 0));
-      BackupManifest made = run.run(node.asSource()).backup();
+      BackupManifest created = run.run(node.asSource()).backup();
 
-      assertEquals(made, changed.newest());
+      assertEquals(created, changed.newest());
       assertEquals(0, changed.prune(1, false).files());
       assertEquals(1, changed.prune(1, true).backups().size());
-      changed.verify(made);
+      changed.verify(created);
     }
   }
 
   private BackupStore open(String name, @Nullable String digit) throws IOException {
     Path key = digit == null ? null : Files.writeString(temp.resolve("key"), digit.repeat(64));
-    return BackupStore.at(temp.resolve(name).toString(), key, ProgressListener.NONE);
+    return BackupStore.open(temp.resolve(name).toString(), key, ProgressListener.NONE);
   }
 }

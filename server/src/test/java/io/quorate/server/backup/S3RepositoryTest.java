@@ -65,38 +65,43 @@ class S3RepositoryTest {
   private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
   private final Map<String, Instant> written = new ConcurrentSkipListMap<>();
 
-  /** The server's clock, which is not ours. */
+  /** The fake server's clock, which deliberately differs from the local clock. */
   private volatile Instant now = Instant.parse("2013-05-24T00:00:00Z");
 
-  /** Of the next answers, so many are bad. */
-  private final AtomicInteger bad = new AtomicInteger();
+  /**
+   * The number of upcoming requests that fail, alternately with status 503 and a truncated body.
+   */
+  private final AtomicInteger failuresLeft = new AtomicInteger();
 
-  /** Of the next requests, so many are never answered. */
+  /** The number of upcoming requests that get no response. */
   private final AtomicInteger unanswered = new AtomicInteger();
 
-  /** Of the next answers, so many stop in the middle, and their connection stays open. */
+  /** The number of upcoming responses that stall midway while their connection stays open. */
   private final AtomicInteger stalled = new AtomicInteger();
 
-  /** Requests that match it, as in {@code PUT my cluster/objects/1}, are refused. */
+  /**
+   * A pattern for the requests to deny, matched against text such as {@code PUT my
+   * cluster/objects/1}.
+   */
   private volatile String denied = "";
 
   @TempDir Path temp;
   private HttpServer server;
-  private S3Repository place;
+  private S3Repository repository;
 
   @BeforeEach
   void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/bucket", this::answer);
+    server.createContext("/bucket", this::handle);
     server.start();
-    place = place(Duration.ofSeconds(5));
+    repository = repository(Duration.ofSeconds(5));
   }
 
-  private S3Repository place(Duration timeout) {
-    return place("s3://bucket/my cluster", timeout);
+  private S3Repository repository(Duration timeout) {
+    return repository("s3://bucket/my cluster", timeout);
   }
 
-  private S3Repository place(String location, Duration timeout) {
+  private S3Repository repository(String location, Duration timeout) {
     var endpoint = Map.of("AWS_ENDPOINT_URL", "http://127.0.0.1:" + server.getAddress().getPort());
     return new S3Repository(
         location,
@@ -109,58 +114,58 @@ class S3RepositoryTest {
     server.stop(0);
   }
 
-  private void answer(HttpExchange call) throws IOException {
-    if (unanswered.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+  private void handle(HttpExchange exchange) throws IOException {
+    if (unanswered.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
       return;
     }
-    if (stalled.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
-      call.sendResponseHeaders(200, 7);
-      call.getResponseBody().write(new byte[3]);
-      call.getResponseBody().flush();
+    if (stalled.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
+      exchange.sendResponseHeaders(200, 7);
+      exchange.getResponseBody().write(new byte[3]);
+      exchange.getResponseBody().flush();
       return;
     }
-    try (call) {
-      byte[] body = call.getRequestBody().readAllBytes();
-      String name = call.getRequestURI().getPath().replaceFirst("/bucket/?", "");
-      String query = Objects.requireNonNullElse(call.getRequestURI().getQuery(), "");
+    try (exchange) {
+      byte[] body = exchange.getRequestBody().readAllBytes();
+      String name = exchange.getRequestURI().getPath().replaceFirst("/bucket/?", "");
+      String query = Objects.requireNonNullElse(exchange.getRequestURI().getQuery(), "");
       Uninterruptibles.sleepUninterruptibly(
           partDelay.multipliedBy(body.length).dividedBy(PART_BYTES));
-      int trouble = bad.getAndUpdate(left -> Math.max(0, left - 1));
-      if (trouble % 2 == 1) {
-        call.sendResponseHeaders(503, -1);
-      } else if (trouble > 0) {
-        call.sendResponseHeaders(200, 1000);
-        call.getResponseBody().write(new byte[500]); // and no more
-      } else if ((call.getRequestMethod() + " " + name).matches(denied)) {
-        call.sendResponseHeaders(403, -1);
+      int failureNumber = failuresLeft.getAndUpdate(remaining -> Math.max(0, remaining - 1));
+      if (failureNumber % 2 == 1) {
+        exchange.sendResponseHeaders(503, -1);
+      } else if (failureNumber > 0) {
+        exchange.sendResponseHeaders(200, 1000);
+        exchange.getResponseBody().write(new byte[500]); // truncated body
+      } else if ((exchange.getRequestMethod() + " " + name).matches(denied)) {
+        exchange.sendResponseHeaders(403, -1);
       } else if (query.contains("upload")) {
-        multipart(call, name, query, body);
-      } else if (call.getRequestMethod().equals("HEAD")) {
-        call.sendResponseHeaders(objects.containsKey(name) ? 200 : 404, -1);
-      } else if (call.getRequestMethod().equals("PUT")) {
+        multipart(exchange, name, query, body);
+      } else if (exchange.getRequestMethod().equals("HEAD")) {
+        exchange.sendResponseHeaders(objects.containsKey(name) ? 200 : 404, -1);
+      } else if (exchange.getRequestMethod().equals("PUT")) {
         written.put(name, now);
         objects.put(name, body);
-        call.sendResponseHeaders(200, -1);
-      } else if (call.getRequestMethod().equals("DELETE")) {
+        exchange.sendResponseHeaders(200, -1);
+      } else if (exchange.getRequestMethod().equals("DELETE")) {
         objects.remove(name);
-        call.sendResponseHeaders(204, -1);
+        exchange.sendResponseHeaders(204, -1);
       } else {
-        byte[] found = name.isEmpty() ? page(call.getRequestURI()) : objects.get(name);
-        call.sendResponseHeaders(found == null ? 404 : 200, found == null ? -1 : found.length);
+        byte[] found = name.isEmpty() ? page(exchange.getRequestURI()) : objects.get(name);
+        exchange.sendResponseHeaders(found == null ? 404 : 200, found == null ? -1 : found.length);
         if (found != null) {
-          call.getResponseBody().write(found);
+          exchange.getResponseBody().write(found);
         }
       }
     }
   }
 
-  private void multipart(HttpExchange call, String name, String query, byte[] body)
+  private void multipart(HttpExchange exchange, String name, String query, byte[] body)
       throws IOException {
     int status = 200;
-    if (call.getRequestMethod().equals("PUT")) {
+    if (exchange.getRequestMethod().equals("PUT")) {
       parts.put(Integer.valueOf(query.replaceFirst(".*partNumber=(\\d+).*", "$1")), body);
-      call.getResponseHeaders().set("ETag", "tag");
-    } else if (call.getRequestMethod().equals("DELETE")) {
+      exchange.getResponseHeaders().set("ETag", "tag");
+    } else if (exchange.getRequestMethod().equals("DELETE")) {
       parts.clear();
     } else if (query.contains("uploadId") && parts.isEmpty()) {
       status = 404;
@@ -171,11 +176,14 @@ class S3RepositoryTest {
       status = losesCompletion ? 503 : 200;
     }
     byte[] xml = "<Result><UploadId>1</UploadId></Result>".getBytes(StandardCharsets.UTF_8);
-    call.sendResponseHeaders(status, xml.length);
-    call.getResponseBody().write(xml);
+    exchange.sendResponseHeaders(status, xml.length);
+    exchange.getResponseBody().write(xml);
   }
 
-  /** Three names at most, as a server may choose to. */
+  /**
+   * Returns one page of a bucket listing. S3 lets the server choose the page size, and this one
+   * returns at most three objects.
+   */
   private byte[] page(URI request) {
     var query = new TreeMap<String, String>();
     for (String part : request.getQuery().split("&", -1)) {
@@ -204,28 +212,28 @@ class S3RepositoryTest {
     byte[] content = new byte[6 * PART_BYTES + 1];
     new Random(1).nextBytes(content);
     partDelay = Duration.ofMillis(200);
-    place(Duration.ofSeconds(1)).put("objects/1", Files.write(temp.resolve("file"), content));
+    repository(Duration.ofSeconds(1)).put("objects/1", Files.write(temp.resolve("file"), content));
     assertArrayEquals(content, objects.get("my cluster/objects/1"));
   }
 
   @Test
   void aMultipartUploadSucceedsWhenTheResponseToItsCompletionIsLost() throws IOException {
     losesCompletion = true;
-    place.put("objects/1", Files.write(temp.resolve("file"), new byte[PART_BYTES + 1]));
-    assertEquals(Map.of("objects/1", PART_BYTES + 1L), place.list("objects/"));
+    repository.put("objects/1", Files.write(temp.resolve("file"), new byte[PART_BYTES + 1]));
+    assertEquals(Map.of("objects/1", PART_BYTES + 1L), repository.list("objects/"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"team#1", "my cluster", "a?b", "100%", "a%20b", "a+b=c:d"})
   void everyCharacterAfterTheBucketBelongsToThePrefix(String prefix) throws IOException {
-    place("s3://bucket/" + prefix, Duration.ofSeconds(5)).write("name", new byte[1]);
+    repository("s3://bucket/" + prefix, Duration.ofSeconds(5)).write("name", new byte[1]);
     assertEquals(Set.of(prefix + "/name"), objects.keySet());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"s3://", "s3:///prefix", "s3://my bucket/prefix"})
   void aLocationNeedsABucket(String location) {
-    assertThrows(IllegalArgumentException.class, () -> place(location, Duration.ofSeconds(5)));
+    assertThrows(IllegalArgumentException.class, () -> repository(location, Duration.ofSeconds(5)));
   }
 
   @ParameterizedTest
@@ -249,47 +257,48 @@ class S3RepositoryTest {
   }
 
   @Test
-  void badMomentsPass() throws IOException {
+  void retriesTransientFailures() throws IOException {
     byte[] content = new byte[2000];
     for (int i = 0; i < 7; i++) {
-      place.put("objects/" + i, Files.write(temp.resolve("file"), content));
+      repository.put("objects/" + i, Files.write(temp.resolve("file"), content));
     }
-    bad.set(3);
-    place.put("objects/7", Files.write(temp.resolve("file"), content));
-    assertFalse(Files.exists(temp.resolve("file")), "the disk need not have it twice");
-    bad.set(3);
-    assertEquals(8, place.list("objects/").size());
-    bad.set(3);
-    place.get("objects/7", temp.resolve("copy"));
+    failuresLeft.set(3);
+    repository.put("objects/7", Files.write(temp.resolve("file"), content));
+    assertFalse(
+        Files.exists(temp.resolve("file")), "the local file must be deleted after the upload");
+    failuresLeft.set(3);
+    assertEquals(8, repository.list("objects/").size());
+    failuresLeft.set(3);
+    repository.get("objects/7", temp.resolve("copy"));
     assertArrayEquals(content, Files.readAllBytes(temp.resolve("copy")));
-    place.delete("objects/7");
-    assertEquals(7, place.list("objects/").size());
+    repository.delete("objects/7");
+    assertEquals(7, repository.list("objects/").size());
   }
 
   @Test
-  void whatIsNotAnsweredInTimeIsAskedAgain() throws IOException {
-    place.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
+  void retriesARequestThatTimesOut() throws IOException {
+    repository.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
     unanswered.set(1);
-    assertArrayEquals(new byte[7], place(Duration.ofSeconds(1)).read("objects/1"));
+    assertArrayEquals(new byte[7], repository(Duration.ofSeconds(1)).read("objects/1"));
   }
 
   @Test
   @Timeout(30)
-  void anAnswerThatStallsIsAskedForAgain() throws IOException {
-    place.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
+  void retriesAStalledResponse() throws IOException {
+    repository.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
     stalled.set(1);
-    place(Duration.ofSeconds(1)).get("objects/1", temp.resolve("copy"));
+    repository(Duration.ofSeconds(1)).get("objects/1", temp.resolve("copy"));
     assertArrayEquals(new byte[7], Files.readAllBytes(temp.resolve("copy")));
   }
 
-  /** So no number of failures fills a node's disk. */
+  /** Repeated backup failures must not fill up the node's disk. */
   @Test
-  void aBackupThatTheBucketDoesNotTakeLeavesNothingOnTheNode() throws Exception {
-    var backups = new BackupStore(place, ProgressListener.NONE);
+  void aFailedUploadLeavesNoFilesOnTheNode() throws Exception {
+    var backups = new BackupStore(repository, ProgressListener.NONE);
     denied = "PUT .*/objects/.*";
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
-      Path scratch = place.scratch();
+      Path scratch = repository.scratch();
       assertThrows(IOException.class, () -> new BackupJob(backups, node).run(node.asSource()));
       assertFalse(Files.exists(scratch));
       try (var checkpoints = Files.list(temp.resolve("n2/checkpoints"))) {
@@ -301,23 +310,23 @@ class S3RepositoryTest {
 
   @Test
   void aBackupInABucketRestores() throws Exception {
-    var backups = new BackupStore(place, ProgressListener.NONE);
+    var backups = new BackupStore(repository, ProgressListener.NONE);
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
       BackupManifest backup = new BackupJob(backups, node).run(node.asSource()).backup();
       assertEquals(node.digests.get(backup.index()), backup.digest());
       backups.verify(backup);
       node.put("key", "another");
-      BackupJob.Made second = new BackupJob(backups, node).run(node.asSource());
+      BackupJob.Result second = new BackupJob(backups, node).run(node.asSource());
       assertTrue(second.copiedBytes() < second.backup().sizeBytes());
       objects.keySet().removeIf(name -> name.endsWith(backup.files().getFirst().sha256()));
-      assertEquals(1, backups.list().stream().filter(BackupStore.Listed::isWhole).count());
+      assertEquals(1, backups.list().stream().filter(BackupStore.Listed::isRestorable).count());
     }
   }
 
   @Test
   void aDamagedObjectIsReplacedByTheNextBackup() throws Exception {
-    var backups = new BackupStore(place, ProgressListener.NONE);
+    var backups = new BackupStore(repository, ProgressListener.NONE);
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
       BackupManifest first = new BackupJob(backups, node).run(node.asSource()).backup();
@@ -332,86 +341,92 @@ class S3RepositoryTest {
   void pruneDeletesTheObjectsOfAFormerKey() throws Exception {
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
-      var _ = new BackupJob(sealed("a"), node).run(node.asSource());
-      Set<String> former = Set.copyOf(place.list(BackupManifest.OBJECTS).keySet());
+      var _ = new BackupJob(encryptedStore("a"), node).run(node.asSource());
+      Set<String> former = Set.copyOf(repository.list(BackupManifest.OBJECTS).keySet());
       node.put("key", "later"); // ids sort by second, and then by index
-      BackupStore present = sealed("b");
+      BackupStore present = encryptedStore("b");
       var _ =
           new BackupJob(present, node, new BackupJob.Options(false, true, 0)).run(node.asSource());
       assertEquals(former.size(), present.prune(1, true).files());
-      assertTrue(Collections.disjoint(former, place.list(BackupManifest.OBJECTS).keySet()));
+      assertTrue(Collections.disjoint(former, repository.list(BackupManifest.OBJECTS).keySet()));
       present.verify(present.newest());
     }
   }
 
   @Test
-  void aBackupWhoseFilesAreDeletedWhileItIsMadeIsNone() throws Exception {
-    BackupStore robbed =
-        before("put", ".*json", () -> place.delete(place.list(BackupManifest.OBJECTS).firstKey()));
+  void aBackupFailsIfItsFilesAreDeletedConcurrently() throws Exception {
+    BackupStore racingStore =
+        withHook(
+            "put",
+            ".*json",
+            () -> repository.delete(repository.list(BackupManifest.OBJECTS).firstKey()));
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
-      assertThrows(RequestException.class, () -> backup(robbed, node));
-      assertEquals(List.of(), another().list());
+      assertThrows(RequestException.class, () -> backup(racingStore, node));
+      assertEquals(List.of(), openStore().list());
     }
   }
 
-  /** The backup of n2 shares files with its last one, which the prune would delete. */
+  /** The new backup of n2 shares files with its previous backup, which the prune would delete. */
   @Test
-  void aPruneTakesNoFileOfABackupThatIsBeingMade() throws Exception {
+  void aPruneDoesNotDeleteFilesOfARunningBackup() throws Exception {
     try (var n2 = new SourceNode(temp.resolve("n2"));
         var n3 = new SourceNode(temp.resolve("n3"))) {
       backUpBoth(n2, n3);
-      BackupStore disturbed =
-          before(
+      BackupStore racingStore =
+          withHook(
               "put",
               ".*json",
-              () -> assertThrows(RepositoryLockedException.class, () -> another().prune(1, false)));
-      another().verify(backup(disturbed, n2));
-      assertEquals(2, another().prune(1, false).backups().size());
-      another().verify(another().newest());
+              () ->
+                  assertThrows(RepositoryLockedException.class, () -> openStore().prune(1, false)));
+      openStore().verify(backup(racingStore, n2));
+      assertEquals(2, openStore().prune(1, false).backups().size());
+      openStore().verify(openStore().newest());
     }
   }
 
-  /** It would store files anew that the prune has already chosen. */
+  /** The backup could otherwise upload files that the prune has already selected for deletion. */
   @Test
   void noBackupBeginsWhileAPruneDeletes() throws Exception {
     try (var n2 = new SourceNode(temp.resolve("n2"));
         var n3 = new SourceNode(temp.resolve("n3"))) {
       backUpBoth(n2, n3);
-      BackupStore disturbed =
-          before(
+      BackupStore racingStore =
+          withHook(
               "withoutKey",
               "",
-              () -> assertThrows(RepositoryLockedException.class, () -> backup(another(), n2)));
-      assertTrue(disturbed.prune(1, false).files() > 0);
-      another().verify(backup(another(), n2));
+              () -> assertThrows(RepositoryLockedException.class, () -> backup(openStore(), n2)));
+      assertTrue(racingStore.prune(1, false).files() > 0);
+      openStore().verify(backup(openStore(), n2));
     }
   }
 
   @Test
-  void whoMayNotDeleteMakesBackupsAndHindersNoPrune() throws Exception {
+  void backupsWithoutDeletePermissionSucceedAndDoNotBlockPruning() throws Exception {
     try (var n2 = new SourceNode(temp.resolve("n2"));
         var n3 = new SourceNode(temp.resolve("n3"))) {
       denied = "DELETE .*";
       backUpBoth(n2, n3);
       denied = "";
-      assertEquals(1, another().prune(1, false).backups().size());
-      assertEquals(Map.of(), place.list(RepositoryLock.FOLDER));
+      assertEquals(1, openStore().prune(1, false).backups().size());
+      assertEquals(Map.of(), repository.list(RepositoryLock.PREFIX));
     }
   }
 
   @Test
-  void theNextPruneDeletesWhatAFailedOneHasLeft() throws Exception {
+  void theNextPruneCleansUpAfterAFailedPrune() throws Exception {
     try (var n2 = new SourceNode(temp.resolve("n2"));
         var n3 = new SourceNode(temp.resolve("n3"))) {
       backUpBoth(n2, n3);
       denied = "DELETE .*/objects/.*";
-      assertThrows(IOException.class, () -> another().prune(1, false));
+      assertThrows(IOException.class, () -> openStore().prune(1, false));
       denied = "";
-      another().prune(1, false);
+      openStore().prune(1, false);
       assertEquals(
-          another().newest().files().stream().map(BackupManifest.Content::object).collect(toSet()),
-          place.list(BackupManifest.OBJECTS).keySet());
+          openStore().newest().files().stream()
+              .map(BackupManifest.Content::object)
+              .collect(toSet()),
+          repository.list(BackupManifest.OBJECTS).keySet());
     }
   }
 
@@ -421,48 +436,48 @@ class S3RepositoryTest {
         var node = new SourceNode(temp.resolve("n3"))) {
       failing.put("key", "never backed up");
       denied = "PUT .*/backups/.*";
-      assertThrows(IOException.class, () -> backup(another(), failing));
+      assertThrows(IOException.class, () -> backup(openStore(), failing));
       denied = "";
       node.put("key", "value");
-      BackupManifest good = backup(another(), node);
-      place.write(BackupManifest.OBJECTS + "README", new byte[1]);
-      assertTrue(another().prune(1, false).files() > 0);
-      assertEquals(good.files().size() + 1, place.list(BackupManifest.OBJECTS).size());
-      another().verify(good);
+      BackupManifest good = backup(openStore(), node);
+      repository.write(BackupManifest.OBJECTS + "README", new byte[1]);
+      assertTrue(openStore().prune(1, false).files() > 0);
+      assertEquals(good.files().size() + 1, repository.list(BackupManifest.OBJECTS).size());
+      openStore().verify(good);
     }
   }
 
   @Test
-  void aMarkerThatNobodyRenewsRunsOut() throws Exception {
+  void aLockExpiresIfItIsNotRenewed() throws Exception {
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");
-      place.put(
-          RepositoryLock.FOLDER + "backup-killed", Files.write(temp.resolve("file"), new byte[1]));
-      backup(another(), node);
-      assertThrows(RepositoryLockedException.class, () -> another().prune(1, false));
-      now = now.plus(RepositoryLock.LIFE);
-      another().prune(1, false);
-      assertEquals(Map.of(), place.list(RepositoryLock.FOLDER));
+      repository.put(
+          RepositoryLock.PREFIX + "backup-killed", Files.write(temp.resolve("file"), new byte[1]));
+      backup(openStore(), node);
+      assertThrows(RepositoryLockedException.class, () -> openStore().prune(1, false));
+      now = now.plus(RepositoryLock.TTL);
+      openStore().prune(1, false);
+      assertEquals(Map.of(), repository.list(RepositoryLock.PREFIX));
     }
   }
 
   @Test
-  void whoseMarkerMayHaveRunOutDoesNoMore() throws Exception {
+  void theOwnerStopsOnceItsLockMayHaveExpired() throws Exception {
     var nanos = new AtomicLong();
-    try (var marker = RepositoryLock.set(place, Repository.Work.PRUNE, nanos::get)) {
-      marker.requireAlive();
-      nanos.set(RepositoryLock.LIFE.toNanos() / 2);
-      assertThrows(IOException.class, marker::requireAlive);
+    try (var lock = RepositoryLock.acquire(repository, Repository.Operation.PRUNE, nanos::get)) {
+      lock.requireAlive();
+      nanos.set(RepositoryLock.TTL.toNanos() / 2);
+      assertThrows(IOException.class, lock::requireAlive);
     }
   }
 
-  /** That of n3 is the newer one. */
+  /** Backs up both nodes, so that the backup of n3 is the newer one. */
   private void backUpBoth(SourceNode n2, SourceNode n3) throws Exception {
     n2.put("key", "value");
-    backup(another(), n2);
+    backup(openStore(), n2);
     n3.put("key", "value");
     n3.put("key", "later");
-    backup(another(), n3);
+    backup(openStore(), n3);
     n2.put("key", "later");
     n2.put("key", "last");
   }
@@ -471,25 +486,28 @@ class S3RepositoryTest {
     return new BackupJob(backups, node).run(node.asSource()).backup();
   }
 
-  /** The same bucket, as another process has it. */
-  private BackupStore another() {
-    return new BackupStore(place(Duration.ofSeconds(5)), ProgressListener.NONE);
+  /** Opens the same bucket independently, as another process would. */
+  private BackupStore openStore() {
+    return new BackupStore(repository(Duration.ofSeconds(5)), ProgressListener.NONE);
   }
 
-  /** Where something happens before each call of a method whose first argument matches. */
-  private BackupStore before(String called, String name, Executable meanwhile) {
+  /**
+   * Returns a store that runs an action before each call to the named repository method whose first
+   * argument matches the pattern.
+   */
+  private BackupStore withHook(String methodName, String name, Executable hook) {
     return new BackupStore(
         (Repository)
             Proxy.newProxyInstance(
                 Repository.class.getClassLoader(),
                 new Class<?>[] {Repository.class},
                 (_, method, arguments) -> {
-                  if (method.getName().equals(called)
+                  if (method.getName().equals(methodName)
                       && (arguments == null || arguments[0].toString().matches(name))) {
-                    meanwhile.execute();
+                    hook.execute();
                   }
                   try {
-                    return method.invoke(place, arguments);
+                    return method.invoke(repository, arguments);
                   } catch (InvocationTargetException e) {
                     throw e.getCause();
                   }
@@ -497,29 +515,29 @@ class S3RepositoryTest {
         ProgressListener.NONE);
   }
 
-  private BackupStore sealed(String digit) throws IOException {
+  private BackupStore encryptedStore(String digit) throws IOException {
     Path key = Files.writeString(temp.resolve("key"), digit.repeat(64));
     return new BackupStore(
-        new EncryptedRepository(place, BackupCipher.read(key)), ProgressListener.NONE);
+        new EncryptedRepository(repository, BackupCipher.read(key)), ProgressListener.NONE);
   }
 
   @Test
-  void whatIsRefusedIsNotTriedAgain() {
+  void doesNotRetryADeniedRequest() {
     server.removeContext("/bucket");
     server.createContext(
         "/",
-        call -> {
-          try (call) {
-            bad.incrementAndGet();
-            byte[] why =
+        exchange -> {
+          try (exchange) {
+            failuresLeft.incrementAndGet();
+            byte[] errorBody =
                 "<Error><Code>AccessDenied</Code><Message>no</Message></Error>"
                     .getBytes(StandardCharsets.UTF_8);
-            call.sendResponseHeaders(403, why.length);
-            call.getResponseBody().write(why);
+            exchange.sendResponseHeaders(403, errorBody.length);
+            exchange.getResponseBody().write(errorBody);
           }
         });
-    var failure = assertThrows(IOException.class, () -> place.list("objects/"));
+    var failure = assertThrows(IOException.class, () -> repository.list("objects/"));
     assertTrue(String.valueOf(failure.getMessage()).endsWith("403 AccessDenied: no"));
-    assertEquals(1, bad.get());
+    assertEquals(1, failuresLeft.get());
   }
 }

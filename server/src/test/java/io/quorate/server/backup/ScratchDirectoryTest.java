@@ -15,19 +15,20 @@ import org.junit.jupiter.api.io.TempDir;
 class ScratchDirectoryTest {
   @TempDir Path temp;
 
-  /** Another process, which has a folder until it is killed. */
+  /** A separate process that holds a scratch directory until it is killed. */
   static final class Holder {
     private Holder() {}
 
     public static void main(String[] args) throws IOException {
-      Files.writeString(new ScratchDirectory(Path.of(args[0])).folder().resolve("file"), "content");
+      Files.writeString(
+          new ScratchDirectory(Path.of(args[0])).directory().resolve("file"), "content");
       System.out.println("ready");
       var _ = System.in.read();
     }
   }
 
   @Test
-  void onlyWhatAKilledProcessHasLeftIsDeleted() throws Exception {
+  void deletesOnlyTheDirectoriesOfKilledProcesses() throws Exception {
     Process holder =
         new ProcessBuilder(
                 ProcessHandle.current().info().command().orElse("java"),
@@ -40,29 +41,29 @@ class ScratchDirectoryTest {
     try (var own = new ScratchDirectory(temp);
         var later = new ScratchDirectory(temp)) {
       assertEquals("ready", holder.inputReader(StandardCharsets.US_ASCII).readLine());
-      Path mine = own.folder();
-      assertEquals(2, folders(), "another process still has its own");
+      Path ownDirectory = own.directory();
+      assertEquals(2, countDirectories(), "the directory of a running process must not be deleted");
       holder.destroyForcibly().waitFor();
-      assertEquals(mine, own.folder());
-      assertTrue(Files.isDirectory(later.folder()));
-      assertTrue(Files.isDirectory(mine));
-      assertEquals(2, folders());
+      assertEquals(ownDirectory, own.directory());
+      assertTrue(Files.isDirectory(later.directory()));
+      assertTrue(Files.isDirectory(ownDirectory));
+      assertEquals(2, countDirectories());
     } finally {
       holder.destroyForcibly();
     }
-    assertEquals(0, folders());
+    assertEquals(0, countDirectories());
   }
 
-  private long folders() throws IOException {
+  private long countDirectories() throws IOException {
     try (Stream<Path> all = Files.list(temp)) {
       return all.count();
     }
   }
 
   @Test
-  void tooLittleRoomIsSaidBefore() {
+  void reportsInsufficientSpaceUpFront() {
     var failure =
         assertThrows(IOException.class, () -> BackupStore.requireSpace(temp, Long.MAX_VALUE));
-    assertTrue(String.valueOf(failure.getMessage()).startsWith(temp + " has room for"));
+    assertTrue(String.valueOf(failure.getMessage()).startsWith(temp + " has only"));
   }
 }

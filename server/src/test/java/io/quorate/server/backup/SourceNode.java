@@ -23,7 +23,9 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A state that takes writes, and remembers the digest that it had at each index. */
+/**
+ * A test node that accepts writes, serves checkpoints, and records its state digest at every index.
+ */
 final class SourceNode implements CheckpointSource, AutoCloseable {
   static final String GROUP = "11111111-2222-3333-4444-555555555555";
 
@@ -34,15 +36,15 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   private final Engine engine;
   private final CheckpointServer checkpoints;
 
-  /** Files are sent before whoever copies them dies. */
+  /** The number of files that can still be read before the backup process is simulated to crash. */
   final AtomicInteger filesLeft = new AtomicInteger(Integer.MAX_VALUE);
 
-  SourceNode(Path folder) throws IOException {
-    this(folder, StoreOptions.SMALL);
+  SourceNode(Path directory) throws IOException {
+    this(directory, StoreOptions.SMALL);
   }
 
-  SourceNode(Path folder, StoreOptions options) throws IOException {
-    this(folder, options, GROUP, 7);
+  SourceNode(Path directory, StoreOptions options) throws IOException {
+    this(directory, options, GROUP, 7);
   }
 
   /** Opens the state in {@code directory/state} as a member that writes entries of this term. */
@@ -51,7 +53,8 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   }
 
   /**
-   * Returns a node that continues from a backup in a later epoch, without telling the repository.
+   * Returns a node that continues from a backup in a later epoch, without recording the restore in
+   * the repository.
    */
   static SourceNode inEpoch(long epoch, Path directory, BackupStore backups, BackupManifest backup)
       throws IOException {
@@ -59,30 +62,31 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
     new RestoreJob(backups, backup).copyTo(copy, 0);
     new StateDirectory(directory.resolve("state")).install(Checkpoint.read(copy));
     return new SourceNode(
-        directory, backup.groupId(), (epoch - 1) * TermHistory.TERMS_OF_AN_EPOCH + 1);
+        directory, backup.groupId(), (epoch - 1) * TermHistory.TERMS_PER_EPOCH + 1);
   }
 
-  private SourceNode(Path folder, StoreOptions options, String groupId, long term)
+  private SourceNode(Path directory, StoreOptions options, String groupId, long term)
       throws IOException {
     this.groupId = groupId;
     this.term = term;
-    engine = Engine.open(folder.resolve("state"), options);
+    engine = Engine.open(directory.resolve("state"), options);
     var origin =
         new CheckpointServer.Origin(
             new StateCheckpoints(
                 (target, member) -> engine.checkpoint(target), (into, member) -> List.of()),
             new StateCheckpoints(
-                (target, member) -> engine.settledCheckpoint(target), (into, member) -> List.of()),
+                (target, member) -> engine.compactedCheckpoint(target),
+                (into, member) -> List.of()),
             () -> Long.MIN_VALUE);
     checkpoints =
-        new CheckpointServer(folder, group -> Optional.of(origin), TransferConfig.DEFAULT);
+        new CheckpointServer(directory, group -> Optional.of(origin), TransferConfig.DEFAULT);
   }
 
   void put(String key, String value) {
     put(List.of(new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value))));
   }
 
-  /** In one entry. */
+  /** Applies the puts as a single log entry. */
   void put(List<KvOperation.Put> puts) {
     long index = Math.max(0, engine.applied().index()) + 1;
     engine.apply(

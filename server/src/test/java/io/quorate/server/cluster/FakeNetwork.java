@@ -18,37 +18,46 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
-/** Addresses that answer Hello and Join as the test says; all others do not answer. */
+/**
+ * A fake network in which configured addresses respond to Hello and Join requests and all other
+ * addresses are unresponsive.
+ */
 public final class FakeNetwork implements HelloClient, StatusProbe {
   private final Map<String, Function<HelloRequest, HelloReply>> nodes = new ConcurrentHashMap<>();
   private final Map<String, Function<JoinRequest, JoinReply>> leaders = new ConcurrentHashMap<>();
 
-  /** By peer id; who is not in here has applied everything. */
+  /**
+   * The applied index that each peer reports, keyed by peer ID. A peer without an entry has applied
+   * everything.
+   */
   public final Map<String, Long> applied = new ConcurrentHashMap<>();
 
   public final List<String> joined = new CopyOnWriteArrayList<>();
 
-  public FakeNetwork answers(String address, Function<HelloRequest, HelloReply> node) {
+  public FakeNetwork onHello(String address, Function<HelloRequest, HelloReply> node) {
     nodes.put(address, node);
     return this;
   }
 
-  /** At its address, this peer; {@code groupId} empty = it belongs to nothing yet. */
-  public FakeNetwork runs(PeerAddress peer, String groupId) {
+  /**
+   * Makes the peer respond at its address. An empty {@code groupId} means that the peer has not
+   * entered a group yet.
+   */
+  public FakeNetwork startNode(PeerAddress peer, String groupId) {
     Identity.Builder identity = identity(peer).toBuilder();
     if (!groupId.isEmpty()) {
       identity.getGroupBuilder().setGroupId(groupId);
     }
     HelloReply reply = HelloReply.newBuilder().setSelf(identity).build();
-    return answers(peer.grpc(), request -> reply);
+    return onHello(peer.grpc(), request -> reply);
   }
 
-  public FakeNetwork stops(PeerAddress peer) {
+  public FakeNetwork stopNode(PeerAddress peer) {
     nodes.remove(peer.grpc());
     return this;
   }
 
-  public FakeNetwork admits(String address, Function<JoinRequest, JoinReply> leader) {
+  public FakeNetwork onJoin(String address, Function<JoinRequest, JoinReply> leader) {
     leaders.put(address, leader);
     return this;
   }
@@ -71,7 +80,9 @@ public final class FakeNetwork implements HelloClient, StatusProbe {
   public CompletableFuture<HelloReply> hello(
       String address, HelloRequest request, Duration timeout) {
     Function<HelloRequest, HelloReply> node = nodes.get(address);
-    return node == null ? silent(address) : CompletableFuture.completedFuture(node.apply(request));
+    return node == null
+        ? noResponse(address)
+        : CompletableFuture.completedFuture(node.apply(request));
   }
 
   @Override
@@ -79,12 +90,12 @@ public final class FakeNetwork implements HelloClient, StatusProbe {
     joined.add(address);
     Function<JoinRequest, JoinReply> leader = leaders.get(address);
     return leader == null
-        ? silent(address)
+        ? noResponse(address)
         : CompletableFuture.completedFuture(leader.apply(request));
   }
 
   @Override
-  public CompletableFuture<NodeStatus> ask(String peerId, Duration timeout) {
+  public CompletableFuture<NodeStatus> fetchStatus(String peerId, Duration timeout) {
     boolean runs =
         nodes.values().stream()
             .map(node -> node.apply(HelloRequest.getDefaultInstance()).getSelf())
@@ -94,11 +105,11 @@ public final class FakeNetwork implements HelloClient, StatusProbe {
             NodeStatus.newBuilder()
                 .setAppliedIndex(applied.getOrDefault(peerId, Long.MAX_VALUE))
                 .build())
-        : silent(peerId);
+        : noResponse(peerId);
   }
 
-  private static <T> CompletableFuture<T> silent(String address) {
+  private static <T> CompletableFuture<T> noResponse(String address) {
     return CompletableFuture.failedFuture(
-        RequestException.unavailable("nobody answers at " + address));
+        RequestException.unavailable("no response from " + address));
   }
 }

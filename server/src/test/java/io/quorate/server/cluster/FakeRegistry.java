@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A replicated registry whose log is a list; proposals are applied at once, on a leader only. */
+/**
+ * An in-memory cluster registry that applies proposals immediately and records them in a list.
+ * Proposals fail unless the node is the leader.
+ */
 public final class FakeRegistry implements ClusterRegistry, Proposals {
   public final List<Command> log = new CopyOnWriteArrayList<>();
   private final Map<String, RegisterNode> nodes = new ConcurrentHashMap<>();
@@ -76,7 +79,7 @@ public final class FakeRegistry implements ClusterRegistry, Proposals {
               }
             }
             case RecordElection election -> elections.addFirst(election);
-            default -> throw new AssertionError("topology does not propose " + command);
+            default -> throw new AssertionError("unexpected command: " + command);
           }
           return new AppliedCommand(new Result.Done(), log.size(), false);
         },

@@ -23,29 +23,35 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One node's consensus, played by the test: what it says is set, what it is told is recorded. */
+/**
+ * A fake of one node's Raft layer. Tests set the state that it reports and inspect the calls that
+ * it records.
+ */
 public final class FakeReplicator implements Replicator {
   public static final Duration RECENT = Duration.ofMillis(50);
 
-  /** "voters | learners", by name, of every change, in order. */
+  /** Every requested configuration change, in order, formatted as "voters | learners" by name. */
   public final List<String> changes = new CopyOnWriteArrayList<>();
 
-  /** The longest time that a target was given to take over. */
+  /** The longest timeout passed to a leadership transfer. */
   public volatile Duration longestTransfer = Duration.ZERO;
 
-  /** Ids of the targets of every transfer, in order. */
+  /** The target IDs of all leadership transfers, in order. */
   public final List<String> transfers = new CopyOnWriteArrayList<>();
 
   public final Map<String, Long> matchIndexes = new ConcurrentHashMap<>();
-  public final Map<String, Duration> silences = new ConcurrentHashMap<>();
+  public final Map<String, Duration> lastReplyAges = new ConcurrentHashMap<>();
 
-  /** Voters that do not take leadership although they are asked. */
-  public final Set<String> unwilling = ConcurrentHashMap.newKeySet();
+  /** The voters that reject a leadership transfer. */
+  public final Set<String> rejectingTargets = ConcurrentHashMap.newKeySet();
 
-  /** Who wins the election, and how the transfer fails, by whom was asked to take over. */
-  public final Map<String, Upset> upsets = new ConcurrentHashMap<>();
+  /** The simulated outcomes of failed leadership transfers, keyed by target ID. */
+  public final Map<String, FailedTransfer> failedTransfers = new ConcurrentHashMap<>();
 
-  /** Every change fails with this, and is recorded nevertheless. */
+  /**
+   * The exception with which every configuration change fails, if set. The change is still
+   * recorded.
+   */
   public volatile @Nullable RequestException changeFailure;
 
   public volatile long commitIndex = 100;
@@ -54,10 +60,10 @@ public final class FakeReplicator implements Replicator {
   private final String self;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  /** How long the leader that is followed has been silent. */
-  public volatile Duration leaderSilence = Duration.ZERO;
+  /** The time since this node last heard from its leader. */
+  public volatile Duration leaderContactAge = Duration.ZERO;
 
-  /** Of a group with a primary. */
+  /** The in-sync set, or null if the group has no primary. */
   public volatile @Nullable ReplicaSet replicas;
 
   public volatile @Nullable ReplicaSet nextReplicas;
@@ -66,17 +72,17 @@ public final class FakeReplicator implements Replicator {
   private volatile Membership membership = new Membership(Set.of(), Set.of(), Set.of(), List.of());
 
   /**
-   * A transfer that goes wrong.
+   * The outcome of a failed leadership transfer.
    *
-   * @param winner empty = the old leader stays
+   * @param winner the node that wins the election, or empty if the old leader remains the leader
    */
-  public record Upset(String winner, RequestException failure) {}
+  public record FailedTransfer(String winner, RequestException failure) {}
 
   public FakeReplicator(String self) {
     this.self = self;
   }
 
-  /** Id = name, addresses derived from it. */
+  /** Returns a peer whose ID equals its name and whose addresses are derived from the name. */
   public static PeerAddress peer(String name) {
     return peer(name, name);
   }
@@ -109,7 +115,7 @@ public final class FakeReplicator implements Replicator {
     return members(Stream.of(names).map(FakeReplicator::peer).toList(), List.of());
   }
 
-  /** While a joint configuration is in force. */
+  /** Sets a joint configuration with the given new and old voters. */
   public FakeReplicator joint(Set<String> voters, Set<String> previous) {
     membership =
         new Membership(
@@ -137,18 +143,18 @@ public final class FakeReplicator implements Replicator {
     return this;
   }
 
-  /** These peers answer appends and have everything. */
-  public FakeReplicator current(String... ids) {
+  /** Marks the peers as responsive and fully caught up. */
+  public FakeReplicator caughtUp(String... ids) {
     for (String id : ids) {
-      silences.put(id, RECENT);
+      lastReplyAges.put(id, RECENT);
       matchIndexes.put(id, commitIndex);
     }
     return this;
   }
 
-  public FakeReplicator silent(String... ids) {
+  public FakeReplicator unresponsive(String... ids) {
     for (String id : ids) {
-      silences.put(id, Duration.ofMinutes(1));
+      lastReplyAges.put(id, Duration.ofMinutes(1));
     }
     return this;
   }
@@ -180,8 +186,8 @@ public final class FakeReplicator implements Replicator {
   }
 
   @Override
-  public boolean isTakingOver() {
-    return leadership().leads() && !leadership().ready();
+  public boolean isBecomingLeader() {
+    return leadership().isLeader() && !leadership().ready();
   }
 
   @Override
@@ -207,7 +213,7 @@ public final class FakeReplicator implements Replicator {
   @Override
   public CompletableFuture<CommittedEntry> propose(Entry entry) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException("topology proposes through Proposals"));
+        new UnsupportedOperationException("cluster code must propose through Proposals"));
   }
 
   @Override
@@ -226,18 +232,19 @@ public final class FakeReplicator implements Replicator {
   public CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
     transfers.add(target);
     longestTransfer = timeout.compareTo(longestTransfer) > 0 ? timeout : longestTransfer;
-    if (unwilling.contains(target)) {
-      return CompletableFuture.failedFuture(RequestException.refused(target + " did not take it"));
+    if (rejectingTargets.contains(target)) {
+      return CompletableFuture.failedFuture(
+          RequestException.refused(target + " rejected the transfer"));
     }
-    Upset upset = upsets.get(target);
-    if (upset == null) {
+    FailedTransfer failedTransfer = failedTransfers.get(target);
+    if (failedTransfer == null) {
       follow(target, leadership.term() + 1);
       return CompletableFuture.completedFuture(null);
     }
-    if (!upset.winner().isEmpty()) {
-      follow(upset.winner(), leadership.term() + 1);
+    if (!failedTransfer.winner().isEmpty()) {
+      follow(failedTransfer.winner(), leadership.term() + 1);
     }
-    return CompletableFuture.failedFuture(upset.failure());
+    return CompletableFuture.failedFuture(failedTransfer.failure());
   }
 
   @Override
@@ -246,13 +253,13 @@ public final class FakeReplicator implements Replicator {
   }
 
   @Override
-  public Optional<Duration> sinceLeaderHeard() {
-    return Optional.of(leaderSilence);
+  public Optional<Duration> sinceLeaderContact() {
+    return Optional.of(leaderContactAge);
   }
 
   @Override
   public Optional<Duration> sinceLastReply(String peer) {
-    return Optional.ofNullable(silences.get(peer));
+    return Optional.ofNullable(lastReplyAges.get(peer));
   }
 
   @Override

@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class StateClusterRegistryTest {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
-  void aStateThatIsReplacedUnderTheQuestionIsUnavailableAndNoDefect() {
-    var engine = Engine.open(folder, StoreOptions.SMALL);
-    var whole = new StateClusterRegistry(engine::view);
-    assertEquals(Map.of(), whole.nodes());
-    assertEquals(List.of(), whole.elections(1));
+  void reportsUnavailableIfTheStateIsReplacedDuringARead() {
+    var engine = Engine.open(directory, StoreOptions.SMALL);
+    var intact = new StateClusterRegistry(engine::view);
+    assertEquals(Map.of(), intact.nodes());
+    assertEquals(List.of(), intact.elections(1));
     var replaced =
         new StateClusterRegistry(
             () -> {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class BlockingTasksTest {
   @Test
-  void interruptsWhatRunsAndRefusesWhatComesOnceClosed() throws Exception {
+  void closeInterruptsRunningTasksAndRejectsNewOnes() throws Exception {
     var tasks = new BlockingTasks("test-");
     var running = new CountDownLatch(1);
     var interrupted = new CompletableFuture<Boolean>();
@@ -29,9 +29,9 @@ class BlockingTasksTest {
     assertTrue(running.await(10, TimeUnit.SECONDS));
     tasks.close();
     assertTrue(interrupted.get(10, TimeUnit.SECONDS));
-    var refusal =
+    var rejection =
         assertThrows(
             RequestException.class, () -> CompletableFuture.supplyAsync(() -> 1, tasks).join());
-    assertEquals(ErrorCode.UNAVAILABLE, refusal.error().getCode());
+    assertEquals(ErrorCode.UNAVAILABLE, rejection.error().getCode());
   }
 }

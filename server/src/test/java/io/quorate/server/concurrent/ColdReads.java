@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Virtual threads that wait inside of native code, as where RocksDB reads a cold disk: each keeps
- * its processor, so that no other virtual thread runs for five seconds.
+ * Simulates slow RocksDB reads from a cold disk by blocking virtual threads in native code. Each
+ * thread pins its carrier thread, so no other virtual thread can run for five seconds.
  */
 public final class ColdReads {
   private final List<Thread> threads = new ArrayList<>();
 
-  /** Returns when all processors are taken. */
+  /** Starts one blocking thread per CPU, and returns once all carrier threads are occupied. */
   @SuppressWarnings("restricted")
   public ColdReads() throws InterruptedException {
     var linker = Linker.nativeLinker();
@@ -39,7 +39,7 @@ public final class ColdReads {
     asleep.await();
   }
 
-  public boolean goOn() {
+  public boolean areStillBlocking() {
     return threads.stream().allMatch(Thread::isAlive);
   }
 }

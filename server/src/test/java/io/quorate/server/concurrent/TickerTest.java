@@ -19,40 +19,40 @@ class TickerTest {
   }
 
   @Test
-  void oneThatFailsDoesNotKeepTheOthersFromTheirTurn() {
-    var turns = new AtomicInteger();
-    ticker.each(
+  void aFailingTaskDoesNotStopTheOthers() {
+    var runs = new AtomicInteger();
+    ticker.register(
         () -> {
-          throw new IllegalStateException("on purpose");
+          throw new IllegalStateException("injected");
         });
-    ticker.each(turns::incrementAndGet);
-    await().until(() -> turns.get() > 3);
+    ticker.register(runs::incrementAndGet);
+    await().until(() -> runs.get() > 3);
   }
 
   @Test
-  void closingWaitsForTheLookUnderWayAndEndsTheLooks() throws InterruptedException {
+  void closeWaitsForTheRunningTaskAndStopsFurtherRuns() throws InterruptedException {
     var entered = new CountDownLatch(1);
     var leave = new CountDownLatch(1);
     var left = new AtomicBoolean();
-    var turns = new AtomicInteger();
-    var look =
-        ticker.each(
+    var runs = new AtomicInteger();
+    var registration =
+        ticker.register(
             () -> {
-              turns.incrementAndGet();
+              runs.incrementAndGet();
               entered.countDown();
               leave.await();
               left.set(true);
             });
     entered.await();
-    var closer = Thread.ofVirtual().start(look::close);
+    var closer = Thread.ofVirtual().start(registration::close);
     assertFalse(closer.join(java.time.Duration.ofMillis(20)));
     leave.countDown();
     closer.join();
     assertEquals(true, left.get());
-    var before = turns.get();
+    var before = runs.get();
     var later = new AtomicInteger();
-    ticker.each(later::incrementAndGet);
+    ticker.register(later::incrementAndGet);
     await().until(() -> later.get() > 3);
-    assertEquals(before, turns.get());
+    assertEquals(before, runs.get());
   }
 }

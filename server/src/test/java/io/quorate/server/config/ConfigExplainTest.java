@@ -19,14 +19,14 @@ class ConfigExplainTest {
   private static final Map<String, String> ENVIRONMENT = Map.of("QUORATE_CLUSTER", "shop");
   private static final long MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path file;
 
   @BeforeEach
   void writeFile() throws IOException {
     file =
         Files.writeString(
-            folder.resolve("n1.yaml"),
+            directory.resolve("n1.yaml"),
             """
             node:
               name: n1
@@ -36,7 +36,7 @@ class ConfigExplainTest {
   }
 
   @Test
-  void everyRowSaysWhereItsValueCameFrom() {
+  void showsTheSourceOfEveryValue() {
     String text = explain(Map.of("raft.log_keep_time", "12h"), MIB);
     assertRow(text, "cluster", "shop", "QUORATE_CLUSTER");
     assertRow(text, "node.name", "n1", file + ":2");
@@ -51,26 +51,26 @@ class ConfigExplainTest {
   }
 
   @Test
-  void itSaysWhatTheSettingsMean() {
+  void explainsTheEffectOfTheSettings() {
     String text = explain(Map.of(), MIB);
-    assertContains(text, "is missed after 100ms to 600ms");
+    assertContains(text, "is detected after 100ms to 600ms");
     assertContains(text, "steps down after 300ms");
     assertContains(text, "3 initial voters, a majority is 2: 1 may fail.");
-    assertContains(text, "The log keeps 512MiB, at most 1d old: at 1MiB of writes per second");
-    assertContains(text, "may be away for 8 min");
-    assertContains(text, "Up to 252MiB by these settings");
+    assertContains(text, "The log retains 512MiB for up to 1d: at 1MiB of writes per second");
+    assertContains(text, "can be offline for 8 min");
+    assertContains(text, "These settings use up to 252MiB");
   }
 
   @Test
-  void anEvenNumberOfVotersIsRemarked() {
+  void pointsOutAnEvenNumberOfVoters() {
     assertContains(
         explain(
             Map.of(
                 "members",
                 "n1=127.0.0.1:7400,n2=127.0.0.1:7410,n3=127.0.0.1:7420,n4=127.0.0.1:7430"),
             MIB),
-        "4 initial voters, a majority is 3: 1 may fail. An even number tolerates no more than 3"
-            + " would.");
+        "4 initial voters, a majority is 3: 1 may fail. An even number of voters tolerates no more"
+            + " failures than 3 would.");
     assertContains(explain(Map.of("members", ""), MIB), "waits until it is added");
     assertContains(
         explain(Map.of("members", "n1=127.0.0.1:7400"), MIB),
@@ -81,29 +81,29 @@ class ConfigExplainTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "async | a write waits for no replica. What none has yet is lost",
-        "semi-sync | on the disks of the primary and 1 replica before it is answered. With fewer in"
-            + " reach writes are refused; until the first replica has caught up",
-        "sync | on the disks of the primary and 1 replica before it is answered. With fewer in"
-            + " reach writes are refused, from the first start on.",
+        "async | writes do not wait for replicas. Unreplicated writes are lost",
+        "semi-sync | once the primary and 1 replica have it on disk. With fewer replicas"
+            + " reachable, writes are rejected; until the first replica has caught up",
+        "sync | once the primary and 1 replica have it on disk. With fewer replicas"
+            + " reachable, writes are rejected, even right after the first start.",
       })
-  void withAPrimaryItSaysWhatItsDeathMeans(String mode, String expected) {
+  void explainsAPrimaryFailureInEachMode(String mode, String expected) {
     String text =
         ConfigExplain.explain(
             null, Map.of(), Map.of("replication.role", "primary", "replication.mode", mode), MIB);
     assertContains(text, "Failures Mode " + mode + ": ");
     assertContains(text, expected);
-    assertContains(text, "no replica takes over by itself");
+    assertContains(text, "no replica is promoted automatically");
     assertTrue(text.lines().allMatch(line -> line.equals(line.stripTrailing())), text);
   }
 
   @Test
-  void theOutageIsLimitedByTimeWhenWritesAreFew() {
-    assertContains(explain(Map.of(), 1024), "may be away for 24 h");
+  void limitsTheOutageByRetentionTimeAtALowWriteRate() {
+    assertContains(explain(Map.of(), 1024), "can be offline for 24 h");
   }
 
   @Test
-  void whatHasNoEffectAnyMoreIsSaid() throws IOException {
+  void reportsObsoleteSettings() throws IOException {
     Map<String, String> old = Map.of("raft.step_down_wait", "2s");
     assertContains(explain(old, MIB), "raft.step_down_wait (--set raft.step_down_wait) has no");
     JsonNode json =
@@ -112,7 +112,7 @@ class ConfigExplainTest {
   }
 
   @Test
-  void jsonSaysTheSame() throws IOException {
+  void reportsTheSameValuesAsJson() throws IOException {
     JsonNode json =
         new ObjectMapper().readTree(ConfigExplain.explainJson(file, ENVIRONMENT, Map.of(), MIB));
     assertEquals(SettingCatalog.ALL.size(), json.get("settings").size());
@@ -153,7 +153,7 @@ class ConfigExplainTest {
   @Test
   void aReplicaIsNotToldToWaitUntilItIsAdded() throws IOException {
     Files.writeString(file, "replication: {role: replica, primary_address: '127.0.0.1:7500'}\n");
-    assertContains(explain(Map.of(), MIB), "no replica takes over");
+    assertContains(explain(Map.of(), MIB), "no replica is promoted");
     String text = explain(Map.of("replication.auto_failover", "true"), MIB);
     assertContains(text, "joins the cluster at replication.primary_address");
     assertContains(text, "With automatic failover");

@@ -8,26 +8,26 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** docs/configuration.md ends with every key as it is. */
+/** Checks that the table at the end of docs/configuration.md matches {@link SettingCatalog}. */
 class ConfigurationPageTest {
-  private static final String HEAD = "| key | if it is not set | meaning |\n|---|---|---|\n";
+  private static final String TABLE_HEADER = "| Key | Default | Description |\n|---|---|---|\n";
 
-  /** When this fails, take the table from its message. */
+  /** If this test fails, copy the expected table from the failure message into the page. */
   @Test
   void theTableOfKeysIsComplete() throws IOException {
     String page = Files.readString(Path.of("..", "docs", "configuration.md"));
     assertEquals(
         SettingCatalog.ALL.stream().map(ConfigurationPageTest::row).collect(Collectors.joining()),
-        page.substring(page.indexOf(HEAD) + HEAD.length()));
+        page.substring(page.indexOf(TABLE_HEADER) + TABLE_HEADER.length()));
   }
 
   private static <T> String row(Setting<T> key) {
     return "| `%s` | %s | %s |\n"
-        .formatted(key.name(), fallback(key, key.fallback()), key.meaning());
+        .formatted(key.name(), formatDefault(key, key.defaultValue()), key.description());
   }
 
-  private static <T> String fallback(Setting<T> key, DefaultValue<T> fallback) {
-    return switch (fallback) {
+  private static <T> String formatDefault(Setting<T> key, DefaultValue<T> defaultValue) {
+    return switch (defaultValue) {
       case DefaultValue.Required<T> _ -> "required";
       case DefaultValue.Constant<T>(T value) -> print(key, value);
       case DefaultValue.ByPreset<T>(T lan, T wan, T ci) ->
@@ -35,8 +35,8 @@ class ConfigurationPageTest {
               ? print(key, lan)
               : "%s; wan %s; ci %s".formatted(print(key, lan), print(key, wan), print(key, ci));
       case DefaultValue.ByRole<T>(DefaultValue<T> without, DefaultValue<T> with) ->
-          fallback(key, without) + "; with a role: " + fallback(key, with);
-      case DefaultValue.Derived<T> derived -> "from " + derived.how();
+          formatDefault(key, without) + "; with a role: " + formatDefault(key, with);
+      case DefaultValue.Derived<T> derived -> "from " + derived.description();
     };
   }
 

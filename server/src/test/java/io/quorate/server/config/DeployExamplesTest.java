@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What deploy/ shows must work as it stands there. */
+/** Checks that the example configurations in {@code deploy/} load without modification. */
 class DeployExamplesTest {
   @ParameterizedTest
   @CsvSource({"three-nodes,3", "five-nodes,5"})
@@ -50,11 +50,11 @@ class DeployExamplesTest {
   }
 
   @Test
-  void theNodesOfComposeLoadFromTheSharedFileAndTheirEnvironment() throws IOException {
-    Path folder = Path.of("..", "deploy", "compose");
+  void composeNodesLoadFromTheSharedFileAndTheirEnvironment() throws IOException {
+    Path directory = Path.of("..", "deploy", "compose");
     JsonNode services =
         new ObjectMapper(new YAMLFactory())
-            .readTree(folder.resolve("compose.yaml").toFile())
+            .readTree(directory.resolve("compose.yaml").toFile())
             .get("services");
     Set<String> addresses = new HashSet<>();
     for (JsonNode service : services) {
@@ -64,7 +64,8 @@ class DeployExamplesTest {
           .properties()
           .forEach(entry -> environment.put(entry.getKey(), entry.getValue().asText()));
       if (environment.containsKey("QUORATE_NODE_NAME")) {
-        NodeConfig config = NodeConfig.load(folder.resolve("quorate.yaml"), environment, Map.of());
+        NodeConfig config =
+            NodeConfig.load(directory.resolve("quorate.yaml"), environment, Map.of());
         addresses.add(config.grpcAddress());
         assertEquals(3, config.members().size());
       }

@@ -22,10 +22,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class NodeConfigTest {
   private static final Map<String, String> NO_ENVIRONMENT = Map.of();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void twoKeysAreEnough() {
+  void requiresOnlyANameAndADataDirectory() {
     NodeConfig config = NodeConfig.load(null, NO_ENVIRONMENT, minimal());
     assertEquals("quorate", config.cluster());
     assertEquals("127.0.0.1:7400", config.grpcAddress());
@@ -104,7 +104,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void membersAreAListOrCommas() throws IOException {
+  void acceptsMembersAsAListOrCommaSeparated() throws IOException {
     Path file = write("members:\n  - n1=127.0.0.1:7400\n  - n2=[::1]:7410\n");
     List<InitialMember> fromFile = NodeConfig.load(file, NO_ENVIRONMENT, minimal()).members();
     assertEquals(
@@ -119,7 +119,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void anUnknownKeyNamesItsPlaceAndTheNearest() throws IOException {
+  void reportsAnUnknownKeyWithItsSourceAndASuggestion() throws IOException {
     Path file = write("node:\n  name: n1\n  datadir: /d\n");
     List<String> problems = problems(file, NO_ENVIRONMENT, with("election_timeout_min", "1s"));
     assertProblem(
@@ -131,14 +131,14 @@ class NodeConfigTest {
   }
 
   @Test
-  void anUnknownVariableNamesTheNearest() {
+  void reportsAnUnknownVariableWithASuggestion() {
     assertProblem(
         problems(null, Map.of("QUORATE_NODE_DATADIR", "/d"), minimal()),
         "QUORATE_NODE_DATADIR: unknown environment variable; did you mean QUORATE_NODE_DATA_DIR?");
   }
 
   @Test
-  void variablesThatAreNoSettingsAreLeftAlone() {
+  void ignoresVariablesThatAreNotSettings() {
     Map<String, String> environment =
         Map.of(
             "QUORATE_ENDPOINTS", "127.0.0.1:7400",
@@ -146,7 +146,7 @@ class NodeConfigTest {
             "QUORATE_SERVICE_HOST", "10.0.0.1",
             "QUORATE_PORT", "tcp://10.0.0.1:7400",
             "QUORATE_N1_PORT_7400_TCP_ADDR", "10.0.0.1",
-            "QUORATER", "of somebody else");
+            "QUORATER", "unrelated");
     assertEquals("n1", NodeConfig.load(null, environment, minimal()).node().name());
   }
 
@@ -160,19 +160,19 @@ class NodeConfigTest {
         "limits.value_bytes        | 1MB    | units B, KiB, MiB, GiB, TiB",
         "raft.log_segment_size     | 256MiB | a size from 4MiB to 128MiB",
         "raft.log_keep_bytes       | 99999999999999TiB | a size from 8MiB",
-        "listen.base_port          | 70000  | a whole number from 1 to 65533",
-        "listen.grpc_port          | http   | a whole number from 1 to 65535",
+        "listen.base_port          | 70000  | an integer from 1 to 65533",
+        "listen.grpc_port          | http   | an integer from 1 to 65535",
         "insecure                  | yes    | true or false",
         "preset                    | LAN    | one of lan, wan, ci",
         "node.intended             | leader | one of voter, learner",
         "node.name                 | a b    | a name of 1 to 63",
         "listen.host               | h:7400 | or an IP address, without port",
         "advertise_host            | my_host | a host name of letters, digits, '-' and '.'",
-        "members                   | n1=my_host:7400 | the host of letters, digits, '-' and '.'",
+        "members                   | n1=my_host:7400 | hosts of letters, digits, '-' and '.'",
         "members                   | n1     | name=host:grpc_port",
         "members                   | n1=::1:7400 | name=host:grpc_port",
       })
-  void aWrongValueSaysWhatWasExpectedAndFound(String key, String value, String expected) {
+  void reportsTheExpectedAndActualValue(String key, String value, String expected) {
     List<String> problems = problems(null, NO_ENVIRONMENT, with(key, value));
     assertEquals(1, problems.size(), problems.toString());
     assertTrue(problems.getFirst().startsWith(key + ": expected "), problems.getFirst());
@@ -183,7 +183,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void allProblemsAreToldAtOnce() throws IOException {
+  void reportsAllProblemsTogether() throws IOException {
     Path file = write("preset: fast\nlisten:\n  base_port: x\n  host: 0.0.0.0\nsurprise: 1\n");
     List<String> problems = problems(file, NO_ENVIRONMENT, Map.of());
     assertProblem(problems, "surprise: unknown key");
@@ -191,14 +191,14 @@ class NodeConfigTest {
         problems, "preset: expected one of lan, wan, ci, found \"fast\" (" + file + ":1)");
     assertProblem(
         problems,
-        "listen.base_port: expected a whole number from 1 to 65533, found \"x\" (" + file + ":3)");
+        "listen.base_port: expected an integer from 1 to 65533, found \"x\" (" + file + ":3)");
     assertProblem(
         problems,
-        "node.name: required, found nothing; set it in the file, as QUORATE_NODE_NAME or with"
+        "node.name: required but not set; set it in the file, as QUORATE_NODE_NAME or with"
             + " --set");
     assertProblem(problems, "node.data_dir: required");
     assertProblem(problems, "listen.host: other machines can reach this address");
-    assertProblem(problems, "advertise_host: nobody can call a wildcard address");
+    assertProblem(problems, "advertise_host: a wildcard address cannot be connected to");
     assertEquals(7, problems.size(), String.join("\n", problems));
   }
 
@@ -222,50 +222,54 @@ class NodeConfigTest {
         "raft.heartbeat_interval     | 75ms   | must be below half of raft.election_timeout_min"
             + " 150ms",
         "state.flush_bytes           | 1GiB   | must be at most raft.log_keep_bytes 512MiB",
-        "listen.http_port            | 7401   | listen.raft_port is the same port",
-        "members                     | n1=127.0.0.1:9 | names this node at 127.0.0.1:9, but it"
-            + " advertises 127.0.0.1:7400",
-        "members                     | a=h:1,b=h:1 | the address h:1 is there twice",
-        "members                     | a=h:1,a=i:1 | the name a is there twice",
+        "listen.http_port            | 7401   | listen.raft_port uses the same port",
+        "members                     | n1=127.0.0.1:9 | lists this node at 127.0.0.1:9, but the"
+            + " node advertises 127.0.0.1:7400",
+        "members                     | a=h:1,b=h:1 | the address h:1 is listed twice",
+        "members                     | a=h:1,a=i:1 | the name a is listed twice",
       })
-  void valuesThatDoNotFitTogetherSayWhy(String key, String value, String expected) {
+  void explainsConflictingValues(String key, String value, String expected) {
     List<String> problems = problems(null, NO_ENVIRONMENT, with(key, value));
     assertEquals(1, problems.size(), problems.toString());
     assertTrue(problems.getFirst().contains(expected), problems.getFirst());
   }
 
-  /** Ratis opens no log with an entry above that, whoever wrote it. */
+  /**
+   * Ratis cannot open a log with an entry larger than its appender buffer, regardless of which node
+   * wrote it.
+   */
   @ParameterizedTest
   @EnumSource(Preset.class)
-  void anyNodeReadsTheEntriesOfAnyOther(Preset preset) {
-    int mostEver = 2 << 20; // proposals.max_entry_bytes could be set until 0.2.0
-    assertTrue(Tuning.of(preset).appenderBytes() >= 2L * mostEver);
-    assertTrue(mostEver >= Math.max(Tuning.ENTRY_BYTES, Limits.TRANSACTION_BYTES));
+  void everyPresetCanReadTheLargestLogEntry(Preset preset) {
+    int largestEntryBytes = 2 << 20; // configurable before 0.2.0
+    assertTrue(Tuning.of(preset).appenderBytes() >= 2L * largestEntryBytes);
+    assertTrue(largestEntryBytes >= Math.max(Tuning.ENTRY_BYTES, Limits.TRANSACTION_BYTES));
     assertTrue(Tuning.ENTRY_OPERATIONS <= Limits.ENTRY_COMMANDS);
   }
 
   @Test
-  void keysOfEarlierVersionsKeepNoNodeFromItsStart() throws IOException {
+  void obsoleteKeysDoNotPreventStartup() throws IOException {
     Path file = write("raft:\n  log_cache_bytes: nonsense\n");
     Map<String, String> environment = Map.of("QUORATE_TRANSFER_CHUNK_BYTES", "1MiB");
     NodeConfig config = NodeConfig.load(file, environment, with("raft.staging_timeout", "30s"));
     assertEquals(
         List.of(
             "raft.staging_timeout (--set raft.staging_timeout) has no effect since 0.2.0 and may be"
-                + " removed: new members are learners, for which no change waits",
+                + " removed: new members join as learners, which do not delay membership changes",
             "transfer.chunk_bytes (QUORATE_TRANSFER_CHUNK_BYTES) has no effect since 0.2.0 and may"
-                + " be removed: checkpoints are sent in pieces of 1 MiB",
+                + " be removed: checkpoints are sent in chunks of 1 MiB",
             "raft.log_cache_bytes ("
                 + file
-                + ":2) has no effect since 0.2.0 and may be removed: the preset decides"),
-        config.ineffective());
+                + ":2) has no effect since 0.2.0 and may be removed: the preset determines this"
+                + " value"),
+        config.warnings());
     assertTrue(
         SettingCatalog.ALL.stream()
             .noneMatch(key -> ObsoleteSettings.REASONS.containsKey(key.name())));
   }
 
   @Test
-  void theLogKeepsAtLeastTwoFiles() {
+  void requiresRetentionOfAtLeastTwoSegments() {
     Map<String, String> both = with("raft.log_segment_size", "64MiB");
     both.put("raft.log_keep_bytes", "100MiB");
     List<String> problems = problems(null, NO_ENVIRONMENT, both);
@@ -276,10 +280,10 @@ class NodeConfigTest {
   }
 
   @Test
-  void aMemberIsNoLearner() {
+  void rejectsAnInitialMemberThatIsALearner() {
     Map<String, String> both = with("members", "n1=127.0.0.1:7400");
     both.put("node.intended", "learner");
-    assertProblem(problems(null, NO_ENVIRONMENT, both), "node.intended: members names this node");
+    assertProblem(problems(null, NO_ENVIRONMENT, both), "node.intended: must be voter");
   }
 
   @ParameterizedTest
@@ -295,7 +299,7 @@ class NodeConfigTest {
         "a: 1\\n---\\nb: 2     | expected one document",
         "cluster: &c x\\nnode: {name: *c} | node.name: YAML aliases are not supported",
       })
-  void aBrokenFileIsToldWithItsLine(String yaml, String expected) throws IOException {
+  void reportsAMalformedFileWithItsLine(String yaml, String expected) throws IOException {
     Path file = write(yaml.replace("\\n", "\n"));
     List<String> problems = problems(file, NO_ENVIRONMENT, minimal());
     assertProblem(problems, expected);
@@ -304,8 +308,8 @@ class NodeConfigTest {
   }
 
   @Test
-  void aMissingFileIsToldByName() {
-    Path file = folder.resolve("none.yaml");
+  void reportsAMissingFileByName() {
+    Path file = directory.resolve("none.yaml");
     assertEquals(List.of(file + ": no such file"), problems(file, NO_ENVIRONMENT, minimal()));
   }
 
@@ -341,7 +345,7 @@ class NodeConfigTest {
   }
 
   private Path write(String yaml) throws IOException {
-    return Files.writeString(Files.createTempFile(folder, "node", ".yaml"), yaml);
+    return Files.writeString(Files.createTempFile(directory, "node", ".yaml"), yaml);
   }
 
   @Test
@@ -369,6 +373,6 @@ class NodeConfigTest {
     assertEquals(
         List.of(file + ": line 5: tabs are not allowed in YAML; indent with spaces"),
         problems(file, NO_ENVIRONMENT, Map.of()));
-    assertEquals(1, problems(folder.resolve("none.yaml"), NO_ENVIRONMENT, Map.of()).size());
+    assertEquals(1, problems(directory.resolve("none.yaml"), NO_ENVIRONMENT, Map.of()).size());
   }
 }

@@ -19,13 +19,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A primary and replicas, by our names and by those of the guides, whose lines stand here as they
- * are.
+ * Tests primary-replica configuration with Quorate's keys and with examples copied verbatim from
+ * other products' guides.
  */
 class ReplicationConfigTest {
-  private static final Map<String, String> NOTHING = Map.of();
+  private static final Map<String, String> EMPTY = Map.of();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void twoVariablesStartAPrimary() {
@@ -53,7 +53,7 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_PRIMARY_ADDRESS=127.0.0.1:15475
             """);
     assertEquals(Optional.of("127.0.0.1:15475"), config.replication().primary());
-    assertEquals(IntendedRole.WITNESS, config.node().intended());
+    assertEquals(IntendedRole.WITNESS, config.node().role());
   }
 
   @Test
@@ -65,13 +65,13 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:15475
             """);
     assertEquals(Optional.of("127.0.0.1:15475"), config.replication().primary());
-    assertEquals(IntendedRole.LEARNER, config.node().intended());
+    assertEquals(IntendedRole.LEARNER, config.node().role());
     assertEquals(List.of(), config.members());
     assertEquals("127.0.0.1:7400", config.grpcAddress());
   }
 
   @Test
-  void allVariablesOfNexusAreKnown() {
+  void acceptsAllNexusVariables() {
     NodeConfig config =
         variables(
             """
@@ -88,13 +88,13 @@ class ReplicationConfigTest {
     assertEquals(Duration.ofMillis(50), config.raft().heartbeatInterval());
     assertEquals("0.0.0.0", config.listen().host());
     assertTrue(!Hosts.isWildcard(config.advertiseHost()), config.advertiseHost());
-    assertEquals(List.of(), config.ineffective());
+    assertEquals(List.of(), config.warnings());
     assertTrue(config.replication().autoFailover());
     assertFalse(config.replication().hasPrimary(), "replicas vote");
   }
 
   @Test
-  void theFilesOfSynapStartBoth() throws IOException {
+  void acceptsSynapFilesForPrimaryAndReplica() throws IOException {
     String common =
         """
         insecure: true
@@ -135,7 +135,7 @@ class ReplicationConfigTest {
   }
 
   @Test
-  void filesAndVariablesOfVectorizerSayTheSame() throws IOException {
+  void vectorizerFilesAndVariablesAreEquivalent() throws IOException {
     String insecure = "insecure: true\n";
     Map<String, String> open = Map.of("QUORATE_INSECURE", "true");
     NodeConfig primary =
@@ -183,7 +183,7 @@ class ReplicationConfigTest {
   }
 
   @Test
-  void aGuidesNameAndOursForTheSameThingAreOneTooMany() {
+  void rejectsAKeyTogetherWithItsAlias() {
     assertEquals(
         "replication.master_addr (QUORATE_REPLICATION_MASTER_ADDR) and replication.primary_address"
             + " (QUORATE_REPLICATION_PRIMARY_ADDRESS) both set replication.primary_address: keep"
@@ -208,36 +208,36 @@ class ReplicationConfigTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "replication.enabled=false | cannot be switched off: a node takes replicas",
-        "persistence.wal.enabled=false | cannot be switched off: every write is synced to disk",
-        "replication.auto_reconnect=false | cannot be switched off: nodes reconnect",
-        "replication.heartbeat_interval_secs=5s | expected a whole number, of the unit s; found"
+        "replication.enabled=false | cannot be disabled: a node always accepts replicas",
+        "persistence.wal.enabled=false | cannot be disabled: every write is synced to disk",
+        "replication.auto_reconnect=false | cannot be disabled: nodes reconnect",
+        "replication.heartbeat_interval_secs=5s | expected an integer in the unit s; found"
             + " \"5s\" (--set replication.heartbeat_interval_secs)",
         "replication.bind_address=7001 | expected host:port",
         "replication.role=slave | expected one of none, primary, replica",
         "replication.mode=eventual | expected one of consensus, async, semi-sync, sync",
-        "replication.sync_quorum=2 | it counts in mode sync only",
-        "replication.sync_quorum=31 | expected a whole number from 1 to 30",
+        "replication.sync_quorum=2 | applies only in sync mode",
+        "replication.sync_quorum=31 | expected an integer from 1 to 30",
         "replication.mode=consensus | for consensus remove replication.role",
-        "replication.primary_address=127.0.0.1:1 | there is only one",
+        "replication.primary_address=127.0.0.1:1 | must not be set on the primary",
         "members=a=127.0.0.1:1,b=127.0.0.1:2 | there is only one primary",
         "replication.role=replica | a replica needs the address of its primary",
         "replication.heartbeat_interval=50s | at most half of replication.replica_timeout 1m",
         "replication.port=7001 | unknown key",
       })
-  void whatAPrimaryCannotBeIsSaid(String setting, String expected) {
+  void rejectsInvalidSettingsOnAPrimary(String setting, String expected) {
     int equals = setting.indexOf('=');
     Map<String, String> overrides = new HashMap<>(Map.of("replication.role", "primary"));
     overrides.put(setting.substring(0, equals), setting.substring(equals + 1));
     List<String> problems =
-        assertThrows(ConfigException.class, () -> NodeConfig.load(null, NOTHING, overrides))
+        assertThrows(ConfigException.class, () -> NodeConfig.load(null, EMPTY, overrides))
             .problems();
     assertEquals(1, problems.size(), problems.toString());
     assertTrue(problems.getFirst().contains(expected), problems.getFirst());
   }
 
   @Test
-  void aReplicaNamesNoMembersAndHasNoVote() {
+  void rejectsMembersAndAVoterRoleOnAReplica() {
     List<String> problems =
         assertThrows(
                 ConfigException.class,
@@ -254,7 +254,7 @@ class ReplicationConfigTest {
   }
 
   @Test
-  void withoutARoleAnAddressOfAPrimaryIsAMistake() {
+  void rejectsAPrimaryAddressWithoutARole() {
     assertTrue(
         problem(
                 """
@@ -267,19 +267,19 @@ class ReplicationConfigTest {
 
   @Test
   void aNodeKeepsItsNameWhenItsAddressChanges() throws IOException {
-    Files.writeString(folder.resolve("node.json"), "{\"name\": \"first\"}");
+    Files.writeString(directory.resolve("node.json"), "{\"name\": \"first\"}");
     Map<String, String> moved =
-        Map.of("replication.role", "primary", "node.data_dir", folder.toString());
-    assertEquals("first", NodeConfig.load(null, NOTHING, moved).node().name());
+        Map.of("replication.role", "primary", "node.data_dir", directory.toString());
+    assertEquals("first", NodeConfig.load(null, EMPTY, moved).node().name());
   }
 
   @Test
-  void explainSaysOurNamesAndWhereTheValuesCameFrom() {
+  void explainShowsCanonicalKeysAndTheirSources() {
     String text =
         ConfigExplain.explain(
             null,
             environment("REPLICATION_ROLE=master\nREPLICATION_HEARTBEAT_INTERVAL=5"),
-            NOTHING,
+            EMPTY,
             1);
     assertTrue(text.matches("(?s).*\nreplication.role +primary +REPLICATION_ROLE\n.*"), text);
     assertTrue(
@@ -296,21 +296,20 @@ class ReplicationConfigTest {
   }
 
   private NodeConfig file(String yaml) throws IOException {
-    return NodeConfig.load(
-        Files.writeString(folder.resolve("config.yaml"), yaml), NOTHING, NOTHING);
+    return NodeConfig.load(Files.writeString(directory.resolve("config.yaml"), yaml), EMPTY, EMPTY);
   }
 
   private static NodeConfig variables(String lines) {
-    return variables(NOTHING, lines);
+    return variables(EMPTY, lines);
   }
 
   private static NodeConfig variables(Map<String, String> more, String lines) {
     Map<String, String> environment = environment(lines);
     environment.putAll(more);
-    return NodeConfig.load(null, environment, NOTHING);
+    return NodeConfig.load(null, environment, EMPTY);
   }
 
-  /** As a shell takes them. */
+  /** Parses lines of the form {@code NAME=value} into environment variables. */
   private static Map<String, String> environment(String lines) {
     Map<String, String> environment = new HashMap<>();
     lines

@@ -18,30 +18,30 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicationConfiguratorTest {
-  private static final Map<String, String> NOTHING = Map.of();
+  private static final Map<String, String> EMPTY = Map.of();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Map<String, String> flags = new HashMap<>();
-  private Optional<ReplicationRole> present = Optional.empty();
+  private Optional<ReplicationRole> currentRole = Optional.empty();
 
   private NodeConfig start() {
     flags.put("node.name", "n1");
-    flags.put("node.data_dir", folder.toString());
+    flags.put("node.data_dir", directory.toString());
     return NodeConfig.load(null, Map.of("QUORATE_INSECURE", "true"), flags);
   }
 
   private ReplicationConfigurator.Reply configure(String json) {
-    return new ReplicationConfigurator(start(), () -> present).configure(json);
+    return new ReplicationConfigurator(start(), () -> currentRole).configure(json);
   }
 
-  private List<String> refused(String json) {
+  private List<String> assertRejected(String json) {
     List<String> problems = assertThrows(ConfigException.class, () -> configure(json)).problems();
-    assertFalse(Files.exists(folder.resolve("configured.yaml")));
+    assertFalse(Files.exists(directory.resolve("configured.yaml")));
     return problems;
   }
 
   @Test
-  void theNextStartHasWhatWasConfigured() {
+  void appliesSavedSettingsAtTheNextStart() {
     ReplicationConfigurator.Reply reply =
         configure(
             """
@@ -66,8 +66,8 @@ class ReplicationConfiguratorTest {
   }
 
   @Test
-  void aPrimaryThatGetsAnotherPortKeepsItsFolder() {
-    NodeConfig config = NodeConfig.load(null, NOTHING, Map.of("replication.role", "primary"));
+  void keepsTheDataDirectoryWhenThePortChanges() {
+    NodeConfig config = NodeConfig.load(null, EMPTY, Map.of("replication.role", "primary"));
     ConfigSources sources = config.sources();
     ResolvedSettings next =
         SettingResolver.resolve(
@@ -79,7 +79,7 @@ class ReplicationConfiguratorTest {
   }
 
   @Test
-  void whatIsConfiguredReplacesWhatWas() {
+  void replacesPreviouslySavedSettings() {
     configure("{\"role\": \"master\", \"log_size\": 5000}");
     assertEquals(5000, start().replication().logSize());
     configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
@@ -88,10 +88,10 @@ class ReplicationConfiguratorTest {
   }
 
   @Test
-  void itWinsOverTheFileAndNotOverVariablesAndFlags() throws Exception {
+  void overridesTheFileButNotVariablesOrFlags() throws Exception {
     configure("{\"role\": \"master\", \"log_size\": 5000}");
-    Path file = Files.writeString(folder.resolve("n1.yaml"), "replication.log_size: 6000\n");
-    assertEquals(5000, NodeConfig.load(file, NOTHING, flags).replication().logSize());
+    Path file = Files.writeString(directory.resolve("n1.yaml"), "replication.log_size: 6000\n");
+    assertEquals(5000, NodeConfig.load(file, EMPTY, flags).replication().logSize());
     assertEquals(
         7000,
         NodeConfig.load(file, Map.of("REPLICATION_LOG_SIZE", "7000"), flags)
@@ -108,36 +108,38 @@ class ReplicationConfiguratorTest {
         "[1]                                           | expected a JSON object, found [1]",
         "{}                                            | role: expected \"master\" or \"replica\"",
         "{\"role\": \"none\"}                          | role: expected \"master\" or \"replica\"",
-        "{\"role\": \"master\", \"log_size\": \"9999\"}| log_size: expected a whole number, found"
+        "{\"role\": \"master\", \"log_size\": \"9999\"}| log_size: expected an integer, found"
             + " \"9999\"",
-        "{\"role\": \"master\", \"log_size\": 1}       | expected a whole number from 1000",
-        "{\"role\": \"master\", \"bind_address\": 7001}| bind_address: expected a text, found 7001",
-        "{\"role\": \"master\", \"heartbeat\": 5}      | heartbeat: unknown field; there are"
+        "{\"role\": \"master\", \"log_size\": 1}       | expected an integer from 1000",
+        "{\"role\": \"master\", \"bind_address\": 7001}| bind_address: expected a string, found"
+            + " 7001",
+        "{\"role\": \"master\", \"heartbeat\": 5}      | heartbeat: unknown field; valid fields are"
             + " bind_address, heartbeat_interval,",
         "{\"role\": \"replica\"}                       | a replica needs the address of its"
             + " primary",
       })
-  void aWrongRequestIsToldWhatIsWrongAndChangesNothing(String json, String expected) {
-    List<String> problems = refused(json);
+  void rejectsAnInvalidRequestWithoutSavingIt(String json, String expected) {
+    List<String> problems = assertRejected(json);
     assertEquals(1, problems.size(), problems.toString());
     assertTrue(problems.getFirst().contains(expected), problems.getFirst());
   }
 
   @Test
-  void whatAFlagSetsCannotBeConfigured() {
+  void rejectsASettingThatAFlagOverrides() {
     flags.put("replication.role", "primary");
     flags.put("replication.log_size", "4000");
     assertEquals(
         List.of(
-            "replication.log_size: it is 4000 by --set replication.log_size, which wins over what"
-                + " is configured here: change it there; found 5000"),
-        refused("{\"role\": \"master\", \"log_size\": 5000}"));
+            "replication.log_size: the value 4000 from --set replication.log_size takes precedence"
+                + " over this request; change it there; found 5000"),
+        assertRejected("{\"role\": \"master\", \"log_size\": 5000}"));
   }
 
   @Test
-  void noSettingMakesAPrimaryOfAReplica() {
-    present = Optional.of(ReplicationRole.REPLICA);
-    assertTrue(refused("{\"role\": \"master\"}").getFirst().contains("POST /replication/promote"));
+  void rejectsTurningAReplicaIntoAPrimary() {
+    currentRole = Optional.of(ReplicationRole.REPLICA);
+    assertTrue(
+        assertRejected("{\"role\": \"master\"}").getFirst().contains("POST /replication/promote"));
     configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
   }
 }

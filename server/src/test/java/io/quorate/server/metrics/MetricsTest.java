@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 
 class MetricsTest {
   private static final String TAGS = "{cluster=\"shop\",node=\"n1\"}";
-  private static final RequestContext CALL = RequestContext.own(Duration.ofMinutes(1));
+  private static final RequestContext CONTEXT = RequestContext.internal(Duration.ofMinutes(1));
   private final Metrics metrics = new Metrics("shop", "n1", "id-1");
 
   @AfterEach
@@ -63,7 +63,7 @@ class MetricsTest {
   }
 
   @Test
-  void raftIsReadWhenScraped() {
+  void raftGaugesAreReadOnEachScrape() {
     FakeRaft raft = new FakeRaft();
     metrics.raft(raft, raft);
     assertSample("quorate_raft_term" + TAGS, "3.0");
@@ -77,7 +77,7 @@ class MetricsTest {
   }
 
   @Test
-  void lagIsToldPerPeerWhileThisNodeLeads() {
+  void theLeaderReportsLagPerPeer() {
     var n2 =
         ReplicaStatus.newBuilder()
             .setId("n2")
@@ -118,7 +118,8 @@ class MetricsTest {
     assertFalse(text.contains("lag_bytes{cluster=\"shop\",node=\"n1\",peer=\"n3\"}"), text);
     replicas.set(List.of());
     assertFalse(
-        metrics.scrape().contains("peer=\"n2\""), "the lag of a peer that is no longer followed");
+        metrics.scrape().contains("peer=\"n2\""),
+        "the lag of a peer that is no longer tracked must be removed");
   }
 
   @Test
@@ -126,7 +127,7 @@ class MetricsTest {
     WriteApi writes =
         metrics.metered(
             (WriteApi)
-                (requests, call, answering) ->
+                (requests, call, replyExecutor) ->
                     List.of(
                         CompletableFuture.completedFuture(WriteReply.getDefaultInstance()),
                         CompletableFuture.failedFuture(RequestException.overloaded(20, "full")),
@@ -136,7 +137,7 @@ class MetricsTest {
         WriteRequest.newBuilder()
             .setOperation(Operation.newBuilder().setPut(Put.getDefaultInstance()))
             .build();
-    var _ = writes.writeAll(Collections.nCopies(4, put), CALL, Runnable::run);
+    var _ = writes.writeAll(Collections.nCopies(4, put), CONTEXT, Runnable::run);
     for (String outcome : List.of("ok", "overloaded", "unavailable", "internal")) {
       assertSample(
           "quorate_write_seconds_count{cluster=\"shop\",node=\"n1\",operation=\"put\",outcome=\""
@@ -170,8 +171,8 @@ class MetricsTest {
             .setGet(Get.getDefaultInstance())
             .setOptions(ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL))
             .build();
-    assertSame(reply, reads.read(eventual, CALL).join());
-    var _ = reads.scan(ScanRequest.getDefaultInstance(), CALL);
+    assertSame(reply, reads.read(eventual, CONTEXT).join());
+    var _ = reads.scan(ScanRequest.getDefaultInstance(), CONTEXT);
     assertSample(
         "quorate_read_seconds_count{cluster=\"shop\",consistency=\"eventual\",node=\"n1\",operation=\"get\",outcome=\"ok\"}",
         "1");
@@ -180,9 +181,12 @@ class MetricsTest {
         "1");
   }
 
-  /** Micrometer holds what it reads weakly; a counter then stands still, a gauge is NaN. */
+  /**
+   * Micrometer holds meter sources weakly. If a source is garbage collected, its counter freezes or
+   * its gauge becomes NaN.
+   */
   @Test
-  void noMeterLosesItsSource() {
+  void meterSourcesSurviveGarbageCollection() {
     FakeRaft raft = new FakeRaft();
     AtomicInteger value = new AtomicInteger(50);
     metrics.raft(raft, raft);
@@ -219,7 +223,7 @@ class MetricsTest {
   }
 
   @Test
-  void alertsGoByMetricsThatAreThere() throws IOException {
+  void alertRulesUseOnlyExistingMetrics() throws IOException {
     var behind =
         ReplicaStatus.newBuilder().setId("n2").setReplicaState("lagging").setLagMs(2_000).build();
     metrics.replication(() -> List.of(behind), () -> 0, () -> 0, () -> 0);
@@ -246,7 +250,7 @@ class MetricsTest {
   }
 
   @Test
-  void theRestIsThereToo() {
+  void exportsProposalSnapshotTransferAndJvmMetrics() {
     metrics.proposals(() -> 17, () -> true);
     metrics.entryProposed(100, 5000);
     metrics.pinnedPages(() -> 3);
@@ -260,12 +264,13 @@ class MetricsTest {
     assertSample("quorate_transfer_sent_bytes_total" + TAGS, "1024.0");
     assertSample("quorate_transfer_received_bytes_total" + TAGS, "2048.0");
     assertSample("quorate_transfer_completed_total" + TAGS, "1.0");
-    assertTrue(metrics.scrape().contains("jvm_memory_used_bytes"), "the JVM's own");
-    assertTrue(metrics.scrape().contains("process_files_open_files"), "the process's own");
+    assertTrue(metrics.scrape().contains("jvm_memory_used_bytes"), "JVM metrics are missing");
+    assertTrue(
+        metrics.scrape().contains("process_files_open_files"), "process metrics are missing");
   }
 
   @Test
-  void onlyOurOwnRatisMemberIsShown() {
+  void exportsRatisMetricsOnlyForThisNode() {
     String member = "id-1@group-A";
     Counter.builder("quorate.ratis.test")
         .tag(Metrics.RATIS_MEMBER, member)
@@ -284,7 +289,7 @@ class MetricsTest {
         () -> "in\n" + text.lines().filter(it -> it.startsWith("quorate")).toList());
   }
 
-  /** Only what gauges read. */
+  /** A fake that implements only the methods that the gauges call. */
   private static final class FakeRaft implements Consensus, StateAccess {
     volatile Leadership leadership = new Leadership(Role.LEADER, 3, "id-1", true);
 
@@ -304,7 +309,7 @@ class MetricsTest {
     }
 
     @Override
-    public boolean isTakingOver() {
+    public boolean isBecomingLeader() {
       return false;
     }
 

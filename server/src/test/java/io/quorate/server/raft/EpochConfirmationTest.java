@@ -44,7 +44,7 @@ class EpochConfirmationTest {
   }
 
   @Test
-  void aChangeThatMayBeInForceCounts() {
+  void considersEveryInSyncSetThatMayBeInEffect() {
     assertFalse(isConfirmed(3, 1, set(3, 2), set(3, 3)));
   }
 

@@ -3,7 +3,7 @@ package io.quorate.server.raft;
 import static io.quorate.server.raft.ModelScenario.ACCEPTED_LOSS;
 import static io.quorate.server.raft.ModelScenario.CRASH;
 import static io.quorate.server.raft.ModelScenario.NEW_MEMBERS;
-import static io.quorate.server.raft.ModelScenario.NEW_RULE;
+import static io.quorate.server.raft.ModelScenario.NEW_WRITE_QUORUM;
 import static io.quorate.server.raft.ModelScenario.WRITE;
 
 import io.quorate.server.raft.ModelInvariants.Violation;
@@ -18,28 +18,33 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /*
- * A group with one primary that asks `Rules`: its states, and the steps from each to the next ones.
+ * A state machine model of a primary-replica group that makes its decisions with QuorumRules. It
+ * defines the states and the transitions between them.
  *
- * Steps: append; fsync; each message to each member (a partition is a message that does not come);
- * restart of a primary, without what it had not fsynced; change of rule or members; seal, with its
- * answer or without; founding, free or by force, also with another rule or other members; return of
- * a member. A promoter that dies takes no further step.
+ * The transitions are: an append; an fsync; the delivery of one message to one member (a partition
+ * is a message that is never delivered); a restart of the primary, which loses entries that were
+ * not fsynced; a change of the write quorum or the members; a seal, whose response may be lost;
+ * the start of an epoch, lossless or forced, optionally with a different write quorum or members;
+ * and the rejoining of a member. A coordinator that crashes simply takes no further step.
  *
- * Smaller than the real thing, but no violation is lost:
- * - What the primary learns to be held is applied, shown and acknowledged at once. Doing so later
- *   promises less.
- * - No message is kept on its way. A late one is refused, or does what it would have done earlier.
- * - Reads are no steps. Each state is asked whether a read that begins now could be confirmed and
- *   be wrong. Promises only rise: a later confirmation is never easier.
- * - A replica that restarts loses nothing that counts.
+ * The model is simpler than the implementation, but the simplifications hide no violation:
+ * - An entry is applied, readable and acknowledged as soon as the primary learns that it has
+ * reached the write quorum. Doing so later would only guarantee less.
+ * - Messages are never in flight. A delayed message is either rejected or has the same effect as
+ * if it had arrived earlier.
+ * - Reads are not transitions. Instead, each state is checked for whether a read that starts in it
+ * could be confirmed and still be stale. Promised ballots only increase, so a later confirmation
+ * is never easier.
+ * - A replica loses no relevant state when it restarts.
  *
- * Not modelled: checkpoints and purge, wiped nodes, the change between consensus and a primary.
+ * Not modeled: checkpoints and log purging, wiped nodes, and switching between consensus and
+ * primary-replica mode.
  */
 final class EpochModel {
   private final ModelScenario scenario;
-  private final PlantedBug bug;
-  private final int n;
-  private final int takeovers;
+  private final InjectedBug bug;
+  private final int nodeCount;
+  private final int promotions;
   private final List<Ballot> ballots;
   private final ModelLog empty;
   private final ModelDecisions decisions;
@@ -47,28 +52,29 @@ final class EpochModel {
   private final Set<Long> recovered = new HashSet<>(); // hashes of the nodes' logs
   private final Set<List<ModelLog>> resolved = new HashSet<>();
 
-  EpochModel(ModelScenario scenario, PlantedBug bug) {
+  EpochModel(ModelScenario scenario, InjectedBug bug) {
     this.scenario = scenario;
     this.bug = bug;
-    n = scenario.nodes();
-    takeovers = scenario.epochs().size();
+    nodeCount = scenario.nodes();
+    promotions = scenario.epochs().size();
     ballots = scenario.ballots();
-    empty = new ModelLog(ballots, scenario.names());
+    empty = new ModelLog(ballots, scenario.permutations());
     decisions = new ModelDecisions(bug, ballots);
     invariants = new ModelInvariants(decisions);
   }
 
   ModelState start() {
     Configuration all =
-        new Configuration(0, QuorumRules.bit(scenario.members()) - 1, scenario.rule(), false);
-    Node[] nodes = new Node[n];
+        new Configuration(
+            0, QuorumRules.bit(scenario.members()) - 1, scenario.writeQuorum(), false);
+    Node[] nodes = new Node[nodeCount];
     Arrays.fill(nodes, Node.of(empty.then(0, 0, all), 0, 0));
     for (int i = 1; i < scenario.members(); i++) {
       nodes[0] = nodes[0].ack(i, 1);
     }
-    int[] budgets = scenario.budgets().stream().mapToInt(each -> each).toArray();
-    ModelState state = new ModelState(nodes, epochs(takeovers + 1), budgets);
-    learn(state, 0);
+    int[] budgets = scenario.budgets().stream().mapToInt(budget -> budget).toArray();
+    ModelState state = new ModelState(nodes, epochs(promotions + 1), budgets);
+    advanceHighWatermark(state, 0);
     return state;
   }
 
@@ -80,68 +86,73 @@ final class EpochModel {
 
   // ---- Steps of a primary ----
 
-  /** Hands out every state that may come next. */
-  void steps(ModelState t, Consumer<ModelState> out) {
-    for (int i = 0; i < n; i++) {
-      Node node = t.nodes[i];
+  /** Passes every possible successor of the state to {@code out}. */
+  void steps(ModelState state, Consumer<ModelState> out) {
+    for (int i = 0; i < nodeCount; i++) {
+      Node node = state.nodes[i];
       if (node.isPrimary(i)) {
-        primary(t, i, out);
-      } else if (bug == PlantedBug.SEAL_NOT_DURABLE
+        primary(state, i, out);
+      } else if (bug == InjectedBug.SEAL_NOT_DURABLE
           && node.log().ballot != node.promised()
-          && t.has(CRASH)) {
-        ModelState x = t.step(i, "restarts and has forgotten its seal").pay(CRASH);
-        x.nodes[i] = Node.of(node.log(), node.log().ballot, 0);
-        out.accept(x);
+          && state.has(CRASH)) {
+        ModelState successor = state.step(i, "restarts and loses its seal").spend(CRASH);
+        successor.nodes[i] = Node.of(node.log(), node.log().ballot, 0);
+        out.accept(successor);
       }
     }
-    for (int b = 1; b <= takeovers; b++) {
-      if (!t.epochs[b].founded()) {
-        seal(t, b, out);
-        found(t, b, out);
+    for (int b = 1; b <= promotions; b++) {
+      if (!state.epochs[b].started()) {
+        seal(state, b, out);
+        tryStartEpoch(state, b, out);
       }
     }
   }
 
-  private void primary(ModelState t, int p, Consumer<ModelState> out) {
-    Node me = t.nodes[p];
-    ModelLog log = me.log();
-    boolean inForce = decisions.inForce(me, p);
-    if (inForce && me.open() && t.has(WRITE)) {
-      ModelState x = t.step(p, "appends a write").pay(WRITE);
-      x.nodes[p] = me.append(log.then(me.promised(), me.restarts(), ModelLog.WRITE));
-      out.accept(x);
+  private void primary(ModelState state, int p, Consumer<ModelState> out) {
+    Node self = state.nodes[p];
+    ModelLog log = self.log();
+    boolean inEffect = decisions.isInEffect(self, p);
+    if (inEffect && self.open() && state.has(WRITE)) {
+      ModelState successor = state.step(p, "appends a write").spend(WRITE);
+      successor.nodes[p] = self.append(log.then(self.promised(), self.restarts(), ModelLog.WRITE));
+      out.accept(successor);
     }
-    if (inForce) {
-      Configuration now = log.configuration;
+    if (inEffect) {
+      Configuration current = log.configuration;
       for (Configuration next :
-          changes(t, new Configuration(p, now.members(), now.rule(), false))) {
-        ModelState x = t.step(p, "logs", next).pay(budget(now, next));
-        x.nodes[p] = me.append(log.then(me.promised(), me.restarts(), next));
-        out.accept(x);
+          changes(state, new Configuration(p, current.members(), current.writeQuorum(), false))) {
+        ModelState successor = state.step(p, "logs", next).spend(budget(current, next));
+        successor.nodes[p] = self.append(log.then(self.promised(), self.restarts(), next));
+        out.accept(successor);
       }
     }
-    if (me.fsynced() < log.length) {
-      ModelState x = t.step(p, "fsyncs its log");
-      x.nodes[p] = me.fsync();
-      learn(x, p);
-      out.accept(x);
+    if (self.fsynced() < log.length) {
+      ModelState successor = state.step(p, "fsyncs its log");
+      successor.nodes[p] = self.fsync();
+      advanceHighWatermark(successor, p);
+      out.accept(successor);
     }
-    if (t.has(CRASH)) {
-      ModelState x = t.step(p, "restarts, without what it had not fsynced").pay(CRASH);
-      x.nodes[p] = Node.of(log.prefix(me.fsynced()), me.promised(), me.restarts() + 1);
-      out.accept(x);
+    if (state.has(CRASH)) {
+      ModelState successor =
+          state.step(p, "restarts and loses the entries that it had not fsynced").spend(CRASH);
+      successor.nodes[p] =
+          Node.of(log.prefix(self.fsynced()), self.promised(), self.restarts() + 1);
+      out.accept(successor);
     }
-    for (int r = 0; r < n; r++) {
-      if (r != p && QuorumRules.has(audience(log, inForce), r)) {
-        deliver(t, p, r, out);
+    for (int r = 0; r < nodeCount; r++) {
+      if (r != p && QuorumRules.has(recipients(log, inEffect), r)) {
+        deliver(state, p, r, out);
       }
     }
   }
 
-  /** To whom the primary sends its log: the old members, too, until a change is in force. */
-  private long audience(ModelLog log, boolean inForce) {
+  /**
+   * Returns the nodes that the primary replicates to. This includes the old members until a
+   * configuration change is in effect.
+   */
+  private long recipients(ModelLog log, boolean inEffect) {
     long nodes = log.configuration.members();
-    if (!inForce && bug != PlantedBug.FORGET_REMOVED) {
+    if (!inEffect && bug != InjectedBug.FORGET_REMOVED) {
       for (Configuration old : log.before.inDoubt) {
         nodes |= old.members();
       }
@@ -149,241 +160,264 @@ final class EpochModel {
     return nodes;
   }
 
-  private List<Configuration> changes(ModelState t, Configuration now) {
+  private List<Configuration> changes(ModelState state, Configuration current) {
     List<Configuration> list = new ArrayList<>();
-    for (int rule = 1; t.has(NEW_RULE) && rule <= Long.bitCount(now.members()); rule++) {
-      if (rule != now.rule()) {
-        list.add(new Configuration(now.primary(), now.members(), rule, now.forced()));
+    for (int writeQuorum = 1;
+        state.has(NEW_WRITE_QUORUM) && writeQuorum <= Long.bitCount(current.members());
+        writeQuorum++) {
+      if (writeQuorum != current.writeQuorum()) {
+        list.add(
+            new Configuration(current.primary(), current.members(), writeQuorum, current.forced()));
       }
     }
-    for (int i = 0; t.has(NEW_MEMBERS) && i < n; i++) {
-      long members = now.members() ^ QuorumRules.bit(i);
-      if (i != now.primary()) {
-        int rule = Math.min(now.rule(), Long.bitCount(members));
-        list.add(new Configuration(now.primary(), members, rule, now.forced()));
+    for (int i = 0; state.has(NEW_MEMBERS) && i < nodeCount; i++) {
+      long members = current.members() ^ QuorumRules.bit(i);
+      if (i != current.primary()) {
+        int writeQuorum = Math.min(current.writeQuorum(), Long.bitCount(members));
+        list.add(new Configuration(current.primary(), members, writeQuorum, current.forced()));
       }
     }
     return list;
   }
 
-  private static int budget(Configuration now, Configuration next) {
-    return next.members() == now.members() ? NEW_RULE : NEW_MEMBERS;
+  private static int budget(Configuration current, Configuration next) {
+    return next.members() == current.members() ? NEW_WRITE_QUORUM : NEW_MEMBERS;
   }
 
-  /** What the primary learns to be held is applied, shown and acknowledged at once. */
-  private void learn(ModelState t, int p) {
-    Node me = t.nodes[p];
-    ModelLog held = decisions.held(me, p);
-    if (held == me.log()) {
-      t.nodes[p] = me.serve(); // all that it had when it started is held
+  /**
+   * Advances the primary's high watermark. Entries up to it are applied, readable and acknowledged
+   * immediately.
+   */
+  private void advanceHighWatermark(ModelState state, int p) {
+    Node self = state.nodes[p];
+    ModelLog replicated = decisions.replicatedPrefix(self, p);
+    if (replicated == self.log()) {
+      state.nodes[p] = self.serve(); // its entire initial log has reached the write quorum
     }
-    Epoch epoch = t.epochs[me.promised()];
-    if (held.length > epoch.held().length) {
-      t.epochs[me.promised()] = new Epoch(held, epoch.best(), epoch.sealed(), epoch.founded());
+    Epoch epoch = state.epochs[self.promised()];
+    if (replicated.length > epoch.replicated().length) {
+      state.epochs[self.promised()] =
+          new Epoch(replicated, epoch.best(), epoch.sealed(), epoch.started());
     }
   }
 
-  /** One message of the primary reaches a node, and the answer the primary. */
-  private void deliver(ModelState t, int p, int r, Consumer<ModelState> out) {
-    Node me = t.nodes[r];
-    ModelLog mine = me.log();
-    ModelLog theirs = t.nodes[p].log();
-    int ballot = t.nodes[p].promised();
-    int split = decisions.split(mine, theirs);
+  /** Delivers one message from the primary to a node, and the node's response to the primary. */
+  private void deliver(ModelState state, int p, int r, Consumer<ModelState> out) {
+    Node self = state.nodes[r];
+    ModelLog mine = self.log();
+    ModelLog theirs = state.nodes[p].log();
+    int ballot = state.nodes[p].promised();
+    int split = decisions.lastCommonIndex(mine, theirs);
     if (split == ModelDecisions.CONFLICT) {
-      resolve(t);
+      checkResolvable(state);
       return;
     }
-    boolean accepts = decisions.accepts(me.promised(), ballot);
-    if (accepts && me.promised() != ballot) {
-      ModelState x = t.step(r, "follows", ModelState.name(p));
-      x.nodes[r] = Node.of(mine, ballot, 0);
-      out.accept(x);
+    boolean accepts = decisions.accepts(self.promised(), ballot);
+    if (accepts && self.promised() != ballot) {
+      ModelState successor = state.step(r, "follows", ModelState.name(p));
+      successor.nodes[r] = Node.of(mine, ballot, 0);
+      out.accept(successor);
       return;
     }
-    if (!accepts && bug != PlantedBug.SEAL_REFUSES_NOTHING) {
+    if (!accepts && bug != InjectedBug.SEAL_REJECTS_NOTHING) {
       return;
     }
-    boolean returns = split < mine.length;
-    if (returns) {
-      invariants.checkDrop(t, r, theirs);
+    boolean rejoins = split < mine.length;
+    if (rejoins) {
+      invariants.checkDrop(state, r, theirs);
     }
-    // A member returns in one step, through the first entry of the current epoch.
+    // A rejoining member switches its log atomically, up to and including the first entry of the
+    // current epoch.
     int first =
-        bug == PlantedBug.RETURN_PIECEMEAL ? split : Math.max(split, theirs.founding.length);
+        bug == InjectedBug.NON_ATOMIC_REJOIN ? split : Math.max(split, theirs.epochStart.length);
     ModelLog log =
-        returns ? theirs.prefix(first) : split < theirs.length ? theirs.prefix(split + 1) : mine;
-    if (log == mine && t.nodes[p].acked(r) >= log.length) {
+        rejoins ? theirs.prefix(first) : split < theirs.length ? theirs.prefix(split + 1) : mine;
+    if (log == mine && state.nodes[p].acked(r) >= log.length) {
       return;
     }
-    ModelState x = t.step(r, "answers", ModelState.name(p), "that it has", log);
-    x.nodes[r] = Node.of(log, me.promised(), 0);
-    x.nodes[p] = x.nodes[p].ack(r, log.length);
-    learn(x, p);
-    out.accept(x);
+    ModelState successor = state.step(r, "reports to", ModelState.name(p), "that it has", log);
+    successor.nodes[r] = Node.of(log, self.promised(), 0);
+    successor.nodes[p] = successor.nodes[p].ack(r, log.length);
+    advanceHighWatermark(successor, p);
+    out.accept(successor);
   }
 
-  // ---- Steps of a promoter. It may die after each: then no other step of it follows. ----
+  // ---- Steps of a coordinator, which may crash after any of them ----
 
-  private void seal(ModelState t, int b, Consumer<ModelState> out) {
-    Epoch epoch = t.epochs[b];
-    for (int r = 0; r < n; r++) {
-      Node node = t.nodes[r];
+  private void seal(ModelState state, int b, Consumer<ModelState> out) {
+    Epoch epoch = state.epochs[b];
+    for (int r = 0; r < nodeCount; r++) {
+      Node node = state.nodes[r];
       ModelLog log = node.log();
       boolean idle = node.promised() == log.ballot || node.promised() == b;
       if (QuorumRules.has(epoch.sealed(), r)
           || !decisions.accepts(node.promised(), b)
-          || (bug == PlantedBug.NO_OUTBID && !idle)) {
+          || (bug == InjectedBug.NO_PREEMPTION && !idle)) {
         continue;
       }
-      if (epoch.best() != empty && decisions.split(log, epoch.best()) == ModelDecisions.CONFLICT) {
-        resolve(t);
+      if (epoch.best() != empty
+          && decisions.lastCommonIndex(log, epoch.best()) == ModelDecisions.CONFLICT) {
+        checkResolvable(state);
         continue;
       }
       Node sealed = node.promised() == b ? node : Node.of(log, b, 0);
       if (node.promised() != b) {
-        ModelState x = t.step(r, "seals, its answer is lost:", ballots.get(b));
-        x.nodes[r] = sealed;
-        out.accept(x);
+        ModelState successor =
+            state.step(r, "is sealed, but its response is lost:", ballots.get(b));
+        successor.nodes[r] = sealed;
+        out.accept(successor);
       }
-      ModelState x = t.step(r, "seals and has", log, "for", ballots.get(b));
-      x.nodes[r] = sealed;
-      ModelLog best = decisions.isBetter(log, epoch.best()) ? log : epoch.best();
-      x.epochs[b] = new Epoch(epoch.held(), best, epoch.sealed() | QuorumRules.bit(r), false);
-      out.accept(x);
+      ModelState successor = state.step(r, "is sealed with log", log, "for", ballots.get(b));
+      successor.nodes[r] = sealed;
+      ModelLog best = decisions.isMoreUpToDate(log, epoch.best()) ? log : epoch.best();
+      successor.epochs[b] =
+          new Epoch(epoch.replicated(), best, epoch.sealed() | QuorumRules.bit(r), false);
+      out.accept(successor);
     }
   }
 
-  private void found(ModelState t, int b, Consumer<ModelState> out) {
-    long sealed = t.epochs[b].sealed();
-    ModelLog best = t.epochs[b].best();
-    for (int f = 0; f < n; f++) {
-      Node founder = t.nodes[f];
+  private void tryStartEpoch(ModelState state, int b, Consumer<ModelState> out) {
+    long sealed = state.epochs[b].sealed();
+    ModelLog best = state.epochs[b].best();
+    for (int f = 0; f < nodeCount; f++) {
+      Node firstPrimary = state.nodes[f];
       if (!QuorumRules.has(sealed, f)
-          || founder.promised() != b
-          || founder.log() != best
-          || founder.isPrimary(f)) {
+          || firstPrimary.promised() != b
+          || firstPrimary.log() != best
+          || firstPrimary.isPrimary(f)) {
         continue;
       }
-      boolean free = decisions.mayFound(best, sealed);
-      if (free) {
-        for (int r = 0; r < n; r++) {
-          if (QuorumRules.has(sealed, r) && t.nodes[r].promised() == b) {
-            invariants.checkDrop(t, r, best);
+      boolean lossless = decisions.canStartEpoch(best, sealed);
+      if (lossless) {
+        for (int r = 0; r < nodeCount; r++) {
+          if (QuorumRules.has(sealed, r) && state.nodes[r].promised() == b) {
+            invariants.checkDrop(state, r, best);
           }
         }
-      } else if (t.has(ACCEPTED_LOSS)) {
-        invariants.checkLoss(t, best, sealed);
+      } else if (state.has(ACCEPTED_LOSS)) {
+        invariants.checkLoss(state, best, sealed);
       } else {
         continue;
       }
-      long members = withFounder(best, f);
+      long members = membersWithFirstPrimary(best, f);
       if (!QuorumRules.has(members, f)) {
         continue;
       }
       Configuration same =
-          new Configuration(f, members, free ? best.configuration.rule() : 1, !free);
-      out.accept(founded(t, b, same));
-      for (Configuration next : changes(t, same)) {
-        out.accept(founded(t, b, next).pay(budget(same, next)));
+          new Configuration(f, members, lossless ? best.configuration.writeQuorum() : 1, !lossless);
+      out.accept(startEpoch(state, b, same));
+      for (Configuration next : changes(state, same)) {
+        out.accept(startEpoch(state, b, next).spend(budget(same, next)));
       }
     }
   }
 
-  private long withFounder(ModelLog best, int founder) {
-    boolean staysOut = bug == PlantedBug.FOUNDER_STAYS_OUT;
-    return best.configuration.members() | (staysOut ? 0 : QuorumRules.bit(founder));
+  private long membersWithFirstPrimary(ModelLog best, int firstPrimary) {
+    boolean staysOut = bug == InjectedBug.FIRST_PRIMARY_NOT_ADDED;
+    return best.configuration.members() | (staysOut ? 0 : QuorumRules.bit(firstPrimary));
   }
 
-  private ModelState founded(ModelState t, int b, Configuration configuration) {
+  private ModelState startEpoch(ModelState state, int b, Configuration configuration) {
     int f = configuration.primary();
-    ModelState x = t.step(f, "founds", configuration);
+    ModelState successor = state.step(f, "starts an epoch with", configuration);
     if (configuration.forced()) {
-      x.pay(ACCEPTED_LOSS);
+      successor.spend(ACCEPTED_LOSS);
     }
-    x.nodes[f] = Node.of(x.nodes[f].log().then(b, 0, configuration), b, 0);
-    if (bug != PlantedBug.TWO_FOUNDERS) {
-      x.epochs[b] = new Epoch(x.epochs[b].held(), empty, 0, true);
+    successor.nodes[f] = Node.of(successor.nodes[f].log().then(b, 0, configuration), b, 0);
+    if (bug != InjectedBug.TWO_FIRST_PRIMARIES) {
+      successor.epochs[b] = new Epoch(successor.epochs[b].replicated(), empty, 0, true);
     }
-    learn(x, f);
-    return x;
+    advanceHighWatermark(successor, f);
+    return successor;
   }
 
-  // ---- The way out ----
+  // ---- Recoverability ----
 
-  /** All nodes are up and connected: one takeover leads to a primary that all members follow. */
-  void recover(ModelState t) {
+  /**
+   * Checks that, once all nodes are up and connected, a single promotion yields a primary that all
+   * members follow.
+   */
+  void checkRecoverable(ModelState state) {
     long key = 0;
-    ModelLog best = t.nodes[0].log();
+    ModelLog best = state.nodes[0].log();
     long sealed = 0;
-    for (int i = 0; i < n; i++) {
-      Node node = t.nodes[i];
-      boolean free = bug != PlantedBug.NO_OUTBID || node.promised() == node.log().ballot;
-      sealed |= free ? QuorumRules.bit(i) : 0;
-      best = decisions.isBetter(node.log(), best) ? node.log() : best;
-      key = ModelLog.mix(ModelLog.mix(key, node.log().hash(0)), free ? 0 : 1);
+    for (int i = 0; i < nodeCount; i++) {
+      Node node = state.nodes[i];
+      boolean lossless = bug != InjectedBug.NO_PREEMPTION || node.promised() == node.log().ballot;
+      sealed |= lossless ? QuorumRules.bit(i) : 0;
+      best = decisions.isMoreUpToDate(node.log(), best) ? node.log() : best;
+      key = ModelLog.mix(ModelLog.mix(key, node.log().hash(0)), lossless ? 0 : 1);
     }
     if (!recovered.add(key)) {
       return;
     }
-    int ballot = takeovers + 1;
-    Node[] nodes = t.nodes.clone();
-    int founder = -1;
-    for (int i = 0; i < n; i++) {
+    int ballot = promotions + 1;
+    Node[] nodes = state.nodes.clone();
+    int firstPrimary = -1;
+    for (int i = 0; i < nodeCount; i++) {
       ModelLog log = nodes[i].log();
-      if (decisions.split(log, best) == ModelDecisions.CONFLICT) {
+      if (decisions.lastCommonIndex(log, best) == ModelDecisions.CONFLICT) {
         return;
       }
       nodes[i] = Node.of(log, QuorumRules.has(sealed, i) ? ballot : nodes[i].promised(), 0);
-      founder = QuorumRules.has(sealed, i) && log == best ? i : founder;
+      firstPrimary = QuorumRules.has(sealed, i) && log == best ? i : firstPrimary;
     }
-    long members = founder < 0 ? 0 : withFounder(best, founder);
-    if (founder < 0 || !QuorumRules.has(members, founder) || !decisions.mayFound(best, sealed)) {
-      throw new Violation(4, "no takeover without accepted loss from " + best);
+    long members = firstPrimary < 0 ? 0 : membersWithFirstPrimary(best, firstPrimary);
+    if (firstPrimary < 0
+        || !QuorumRules.has(members, firstPrimary)
+        || !decisions.canStartEpoch(best, sealed)) {
+      throw new Violation(4, "no lossless promotion is possible from " + best);
     }
-    var configuration = new Configuration(founder, members, best.configuration.rule(), false);
+    var configuration =
+        new Configuration(firstPrimary, members, best.configuration.writeQuorum(), false);
     var all = new ModelState(nodes, epochs(ballot + 1), new int[0]);
-    var x = new ModelState[] {founded(all, ballot, configuration)};
-    for (ModelState before = t; before != x[0]; ) {
-      before = x[0];
-      for (int r = 0; r < n; r++) {
-        Node primary = x[0].nodes[founder];
-        if (r != founder
-            && QuorumRules.has(audience(primary.log(), decisions.inForce(primary, founder)), r)) {
-          deliver(x[0], founder, r, next -> x[0] = next);
+    var successor = new ModelState[] {startEpoch(all, ballot, configuration)};
+    for (ModelState before = state; before != successor[0]; ) {
+      before = successor[0];
+      for (int r = 0; r < nodeCount; r++) {
+        Node primary = successor[0].nodes[firstPrimary];
+        if (r != firstPrimary
+            && QuorumRules.has(
+                recipients(primary.log(), decisions.isInEffect(primary, firstPrimary)), r)) {
+          deliver(successor[0], firstPrimary, r, next -> successor[0] = next);
         }
       }
     }
-    boolean fine = x[0].nodes[founder].open();
-    for (int r = 0; r < n; r++) {
-      fine &= !QuorumRules.has(members, r) || x[0].nodes[r].log() == x[0].nodes[founder].log();
+    boolean recoveredFully = successor[0].nodes[firstPrimary].open();
+    for (int r = 0; r < nodeCount; r++) {
+      recoveredFully &=
+          !QuorumRules.has(members, r)
+              || successor[0].nodes[r].log() == successor[0].nodes[firstPrimary].log();
     }
-    if (!fine) {
-      throw new Violation(4, "the epoch founded on " + best + " does not open");
+    if (!recoveredFully) {
+      throw new Violation(4, "the epoch that starts from " + best + " never accepts writes");
     }
   }
 
-  /** In a conflict the operator may choose any member's history: the others then return to it. */
-  private void resolve(ModelState t) {
-    List<ModelLog> all = Arrays.stream(t.nodes).map(Node::log).toList();
+  /**
+   * Checks that the operator can resolve a conflict by choosing any member's history, and that the
+   * other members can then rejoin it.
+   */
+  private void checkResolvable(ModelState state) {
+    List<ModelLog> all = Arrays.stream(state.nodes).map(Node::log).toList();
     if (!resolved.add(all)) {
       return;
     }
     for (ModelLog kept : all) {
       Set<String> dropped = new HashSet<>();
       for (ModelLog other : all) {
-        ModelLog fork = other.fork(kept);
+        ModelLog fork = other.commonPrefix(kept);
         for (ModelLog log = other; log != fork; log = log.before) {
           if (log.ballot != fork.ballot) {
             dropped.add(ballots.get(log.ballot).id());
           }
         }
       }
-      List<QuorumRules.Mark> chosen = kept.marks();
-      var founding = new QuorumRules.Founding(ballots.getLast(), true, dropped);
-      chosen.add(new QuorumRules.Mark(founding, 0, kept.length + 1));
-      if (all.stream().anyMatch(other -> QuorumRules.conflict(other.marks(), chosen))) {
-        throw new Violation(4, "the conflict remains after a choice");
+      List<QuorumRules.TermStart> chosen = kept.termStarts();
+      var epochStart = new QuorumRules.EpochStart(ballots.getLast(), true, dropped);
+      chosen.add(new QuorumRules.TermStart(epochStart, 0, kept.length + 1));
+      if (all.stream().anyMatch(other -> QuorumRules.isConflict(other.termStarts(), chosen))) {
+        throw new Violation(4, "the conflict remains after the operator chose a history");
       }
     }
   }

@@ -12,48 +12,52 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** {@link QuorumRules} in all orders of events within small bounds. */
+/** Model-checks {@link QuorumRules} against all interleavings of events within small bounds. */
 class EpochModelTest {
   private static final String SMALL = "io.quorate.server.raft.ModelScenario#small";
   private static final String LARGE = "io.quorate.server.raft.ModelScenario#large";
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void findsThePlantedBug(PlantedBug bug) {
+  void findsTheInjectedBug(InjectedBug bug) {
     var found = new ModelSearch(bug.scenario, bug).search();
     assertEquals(Optional.of(bug.invariant), found.map(Counterexample::invariant), found::toString);
   }
 
   @ParameterizedTest
   @MethodSource(SMALL)
-  void keepsThePromises(ModelScenario scenario) {
-    assertTrue(search(scenario) < 500_000, "too large for each build");
+  void satisfiesTheInvariants(ModelScenario scenario) {
+    assertTrue(
+        search(scenario) < 500_000, "the scenario has too many states to run in every build");
   }
 
   @ParameterizedTest
   @MethodSource(LARGE)
   @Tag("soak")
-  void keepsThePromisesWithinLargerBounds(ModelScenario scenario) {
+  void satisfiesTheInvariantsWithinLargerBounds(ModelScenario scenario) {
     System.out.printf("%,d states: %s%n", search(scenario), scenario);
   }
 
-  /** Returns the number of states. */
+  /**
+   * Searches the scenario exhaustively, asserts that no invariant is violated, and returns the
+   * number of states.
+   */
   private static int search(ModelScenario scenario) {
-    ModelSearch search = new ModelSearch(scenario, PlantedBug.NONE);
+    ModelSearch search = new ModelSearch(scenario, InjectedBug.NONE);
     assertEquals(Optional.empty(), search.search());
     return search.states();
   }
 
-  /** Far beyond the bounds of a search. */
+  /** Random walks cover scenarios that are far too large for an exhaustive search. */
   @Test
-  void keepsThePromisesOnRandomWalks() {
+  void satisfiesTheInvariantsOnRandomWalks() {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("seed " + seed + " (repeat with -Dquorate.seed=" + seed + ")");
     SplittableRandom random = new SplittableRandom(seed);
     long steps = 0;
     for (int round = 0; round < (Boolean.getBoolean("quorate.full") ? 100 : 1); round++) {
-      for (ModelScenario scenario : ModelScenario.endless()) {
-        ModelSearch search = new ModelSearch(scenario, PlantedBug.NONE);
+      for (ModelScenario scenario : ModelScenario.forRandomWalks()) {
+        ModelSearch search = new ModelSearch(scenario, InjectedBug.NONE);
         for (int walk = 0; walk < 100; walk++) {
           steps += search.walk(random);
         }

@@ -3,97 +3,100 @@ package io.quorate.server.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.server.cluster.FakeReplicator;
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** On a of {a, b, c}. Time stands still unless a test moves it. */
+/**
+ * Tests the history of node a in a group of a, b and c. The clock advances only when a test moves
+ * it.
+ */
 class LeaderHistoryTest {
   private static final long MS = 1_000_000;
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c");
   private long nanos = 1000 * MS;
-  private Duration sinceHeard = Duration.ofMillis(30);
+  private Duration sinceContact = Duration.ofMillis(30);
   private long uncommitted = 3;
   private final LeaderHistory history =
-      new LeaderHistory(raft, () -> Optional.of(sinceHeard), () -> uncommitted, () -> nanos);
+      new LeaderHistory(raft, () -> Optional.of(sinceContact), () -> uncommitted, () -> nanos);
 
   private void lead(long term) {
     raft.become(new Leadership(Role.LEADER, term, "a", false));
-    history.leads("a", term);
+    history.onLeaderChanged("a", term);
     raft.lead(term);
     history.ready();
-    history.look();
+    history.poll();
   }
 
   @Test
-  void anElectionHasItsInstantsAndWhatWasInherited() {
+  void recordsElectionTimestampsAndInheritedEntries() {
     follow("b", 5);
-    history.look();
+    history.poll();
     nanos += 300 * MS;
     raft.become(new Leadership(Role.CANDIDATE, 6, "", false));
-    history.look();
+    history.poll();
     nanos += 20 * MS;
     lead(6);
-    LeaderHistory.Change won = history.last();
-    assertEquals(new Led(5, "b"), won.before());
-    assertEquals(970 * MS, won.lastHeardNanos());
+    LeaderHistory.WonElection won = history.last();
+    assertEquals(new LeaderTerm(5, "b"), won.before());
+    assertEquals(970 * MS, won.lastContactNanos());
     assertEquals(1300 * MS, won.candidateSinceNanos());
     assertEquals(1320 * MS, won.electedNanos());
     assertEquals(3, won.inheritedEntries());
   }
 
   @Test
-  void aNodeThatIsHandedLeadershipBackDoesNotSeemToHaveLedBefore() {
+  void aNodeThatRegainsLeadershipIsNotItsOwnPredecessor() {
     lead(5);
     raft.follow("b", 6);
-    history.leads("b", 6);
-    // Ratis has made us the leader already and not told us yet.
+    history.onLeaderChanged("b", 6);
+    // Ratis has already made this node the leader but has not reported the election yet.
     raft.become(new Leadership(Role.LEADER, 7, "a", false));
-    history.look();
-    history.leads("a", 7);
-    assertEquals(new Led(6, "b"), history.last().before());
-    assertEquals(new Led(6, "b"), history.before(7));
+    history.poll();
+    history.onLeaderChanged("a", 7);
+    assertEquals(new LeaderTerm(6, "b"), history.last().before());
+    assertEquals(new LeaderTerm(6, "b"), history.before(7));
   }
 
   @Test
-  void aSampleThatPairsTheOldLeaderWithTheNewTermMakesItNoLeaderOfThat() {
+  void ignoresASampleThatPairsTheOldLeaderWithTheNewTerm() {
     follow("b", 5);
-    raft.follow("b", 6); // the term is raised before the leader is forgotten
-    history.look();
-    assertEquals(new Led(5, "b"), history.before(9));
-    history.told(new Led(7, "c"));
-    assertEquals(new Led(7, "c"), history.before(9));
+    raft.follow("b", 6); // the term is raised before the leader is cleared
+    history.poll();
+    assertEquals(new LeaderTerm(5, "b"), history.before(9));
+    history.onLeaderReported(new LeaderTerm(7, "c"));
+    assertEquals(new LeaderTerm(7, "c"), history.before(9));
   }
 
   private void follow(String leader, long term) {
     raft.follow(leader, term);
-    history.leads(leader, term);
+    history.onLeaderChanged(leader, term);
   }
 
   @Test
-  void aLeaderThatWasHeardOfForAnInstantOnlyIsRemembered() {
-    history.leads("b", 5);
-    history.leads("c", 7);
+  void recordsAShortLivedLeader() {
+    history.onLeaderChanged("b", 5);
+    history.onLeaderChanged("c", 7);
     raft.follow("c", 7);
-    history.look();
+    history.poll();
     lead(9);
-    assertEquals(List.of(new Led(7, "c")), history.between(5, 9));
+    assertEquals(List.of(new LeaderTerm(7, "c")), history.between(5, 9));
     assertEquals(List.of(), history.between(8, 9));
-    assertEquals(Led.NOBODY, history.before(5));
+    assertEquals(LeaderTerm.UNKNOWN, history.before(5));
   }
 
   @Test
-  void itKnowsWhenItCeasedToLead() {
+  void recordsWhenLeadershipEnded() {
     lead(5);
-    history.look();
+    history.poll();
     assertEquals(0, history.endNanos(5));
     nanos += 10 * MS;
     raft.follow("b", 6);
-    history.look();
+    history.poll();
     nanos += 10 * MS;
-    history.look();
+    history.poll();
     assertEquals(1010 * MS, history.endNanos(5));
     lead(7);
     assertEquals(0, history.endNanos(7));
@@ -101,14 +104,14 @@ class LeaderHistoryTest {
   }
 
   @Test
-  void whatWasBeforeItsElectionDidNotCostItTheTerm() {
+  void stallWindowStartsNoEarlierThanTheElection() {
     nanos += 5000 * MS;
     lead(5);
-    history.look();
+    history.poll();
     nanos += 100 * MS;
     raft.follow("b", 6);
-    history.look();
-    assertEquals(6000 * MS, history.ailingFromNanos(5, Duration.ofSeconds(4)));
-    assertEquals(6090 * MS, history.ailingFromNanos(5, Duration.ofMillis(10)));
+    history.poll();
+    assertEquals(6000 * MS, history.stallWindowStartNanos(5, Duration.ofSeconds(4)));
+    assertEquals(6090 * MS, history.stallWindowStartNanos(5, Duration.ofMillis(10)));
   }
 }

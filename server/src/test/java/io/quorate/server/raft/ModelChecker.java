@@ -15,35 +15,42 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Follows a run of the server's code with the logs of `EpochModel`, and asks the guards of the
- * model's steps (`ModelDecisions`, `Rules`) whether each transition may happen. It works out for
- * itself who is sealed, what is in force and what is held: it believes no conclusion of the server.
+ * Mirrors a run of the server's code using the logs of EpochModel, and checks each transition
+ * against the model's guards (ModelDecisions and QuorumRules). The checker computes the sealed
+ * members, the configuration in effect and the high watermark itself, and trusts none of the
+ * server's conclusions.
  *
- * The server's steps are not the model's one for one. They are read like this:
- * - An epoch begins with an empty entry, and its configuration comes second. The first one stands
- *   for the configuration, the second for a write.
- * - A primary appends behind a configuration that is not in force yet. Such entries prove nothing
- *   and are not held until it is. What stands before may be held under the configuration before.
- * - A member that follows cuts its log before it has an entry of the new epoch, but knows of that
- *   epoch. What is founded on its log gives that epoch up knowingly, and inherits an accepted loss.
- *   It may also cut less than the model does, and the rest when the primary's entries come.
- * - Members that are given up within an epoch are an ordinary change, with no loss accepted.
- * - A wiped node takes no step any more. The one in its place has a new number.
+ * The server's steps do not map one to one to the model's. They are interpreted as follows:
+ * - In the server, an epoch starts with an empty entry followed by its configuration. The first
+ * entry is treated as the configuration and the second as a write.
+ * - The server's primary appends after a configuration that is not yet in effect. Such entries
+ * prove nothing and stay above the high watermark until it is. Earlier entries may reach the write
+ * quorum of the previous configuration.
+ * - A member that enters an epoch truncates its log before it has any entry of that epoch, but it
+ * knows of the epoch. An epoch that starts from its log knowingly discards that epoch and inherits
+ * any accepted data loss. The member may also truncate less than the model does, and the rest when
+ * the primary's entries arrive.
+ * - Dropping members within an epoch is an ordinary configuration change without accepted data
+ * loss.
+ * - A wiped node takes no further steps. Its replacement gets a new number.
  */
-/** Is told of each transition of a played cluster; throws AssertionError unless it is allowed. */
+/**
+ * Observes each transition of a simulated cluster and throws an {@code AssertionError} if the model
+ * does not allow it.
+ */
 public final class ModelChecker {
   private final List<Ballot> ballots = new ArrayList<>();
-  private final ModelDecisions decisions = new ModelDecisions(PlantedBug.NONE, ballots);
+  private final ModelDecisions decisions = new ModelDecisions(InjectedBug.NONE, ballots);
   private final ModelLog empty = new ModelLog(ballots, List.of());
   private final List<String> ids = new ArrayList<>();
   private final Map<String, Node> nodes = new HashMap<>();
   private final Map<String, Epoch> epochs = new HashMap<>();
 
-  /** Each entry that was ever appended, with the log before it. */
+  /** The log up to and including each entry that was ever appended, by the entry's position. */
   private final Map<TermIndex, ModelLog> logs = new HashMap<>();
 
-  /** Logs that end in a configuration which has come into force. */
-  private final Set<ModelLog> inForce = new HashSet<>();
+  /** The logs that end in a configuration that has taken effect. */
+  private final Set<ModelLog> inEffect = new HashSet<>();
 
   private final class Node {
     final int number;
@@ -58,271 +65,319 @@ public final class ModelChecker {
     }
 
     boolean isPrimary() {
-      return entered.founding.configuration.primary() == number;
+      return entered.initialLog.configuration.primary() == number;
     }
   }
 
-  /** Where a node stood when it was sealed. */
+  /** A node's log and epoch at the time it was sealed. */
   private record Sealed(ModelLog log, Epoch entered) {}
 
-  /** A take-over, and the epoch that it may found. */
+  /** A promotion attempt and the epoch that it may start. */
   private final class Epoch {
     final int ballot = ballots.size();
     final Map<Node, Sealed> sealed = new LinkedHashMap<>();
     final Map<Node, ModelLog> onDisk = new HashMap<>();
 
-    /** Ids of the epochs that it goes on from. */
-    final Set<String> known = new HashSet<>();
+    /** The ids of this epoch's ancestors. */
+    final Set<String> ancestorIds = new HashSet<>();
 
     boolean acceptsLoss;
     long termBefore;
 
-    /** The log that it began on, and its configuration; empty = it is not founded. */
-    ModelLog founding = empty;
+    /**
+     * The log that the epoch started from plus its first configuration, or the empty log if the
+     * epoch has not started.
+     */
+    ModelLog initialLog = empty;
 
-    ModelLog held = empty;
+    ModelLog replicated = empty;
 
-    long holders(ModelLog log) {
+    long persistedOn(ModelLog log) {
       return onDisk.entrySet().stream()
-          .filter(has -> has.getValue().startsWith(log))
-          .mapToLong(has -> QuorumRules.bit(has.getKey().number))
+          .filter(entry -> entry.getValue().startsWith(log))
+          .mapToLong(entry -> QuorumRules.bit(entry.getKey().number))
           .sum();
     }
   }
 
   public ModelChecker(GroupSpec first, ReplicaSet replicas) {
     Epoch epoch = epoch(Ballot.of(first));
-    epoch.founding = empty.then(epoch.ballot, 0, configuration(replicas, false));
+    epoch.initialLog = empty.then(epoch.ballot, 0, configuration(replicas, false));
   }
 
-  /** With an empty log. */
-  public void joins(String id, GroupSpec group) {
+  /** Records that a node with an empty log has joined the group. */
+  public void onJoin(String id, GroupSpec group) {
     nodes.put(id, new Node(number(id), epoch(Ballot.of(group))));
   }
 
-  /** The promise that the node has on its disk now, changed or not. */
-  public void promises(String id, Ballot ballot) {
+  /** Records the ballot that the node has persisted as its promise, which may be unchanged. */
+  public void onPromise(String id, Ballot ballot) {
     Node node = node(id);
     Epoch next = epoch(ballot);
-    allow(decisions.accepts(node.promised.ballot, next.ballot), "a promise is broken");
+    require(
+        decisions.accepts(node.promised.ballot, next.ballot),
+        "a node accepted a ballot lower than its promise");
     node.promised = next;
   }
 
-  /** The answer has reached the driver. */
-  public void answersSeal(String id, Ballot ballot, TermIndex end, boolean acceptsLoss) {
+  /** Records that the node's response to a seal request has reached the coordinator. */
+  public void onSealResponse(String id, Ballot ballot, TermIndex end, boolean acceptsLoss) {
     Node node = node(id);
     Epoch epoch = epoch(ballot);
-    allow(node.promised == epoch, "a seal is answered without a promise");
-    allow(node.log == log(end), "a seal is answered with another log");
+    require(node.promised == epoch, "a node confirmed a seal without promising its ballot");
+    require(node.log == log(end), "a seal response does not match the node's log");
     epoch.sealed.put(node, new Sealed(node.log, node.entered));
     epoch.acceptsLoss = acceptsLoss;
   }
 
-  /** It founds the epoch, follows it, or opens it again. */
-  public void enters(String id, GroupSpec group) {
+  /** Records that the node starts, joins or reopens the epoch. */
+  public void onEnter(String id, GroupSpec group) {
     Node node = node(id);
     Epoch epoch = epoch(Ballot.of(group));
-    allow(node.promised == epoch, "an epoch is entered against a promise");
+    require(node.promised == epoch, "a node entered an epoch other than the one it promised");
     if (node.entered != epoch) {
-      EpochHistory lineage = Objects.requireNonNull(group.lineage());
-      if (lineage.founding().primary().equals(id)) {
+      EpochHistory history = Objects.requireNonNull(group.lineage());
+      if (history.founding().primary().equals(id)) {
         epoch.termBefore = group.termBefore();
-        found(node, epoch, lineage);
+        startEpoch(node, epoch, history);
       }
-      allow(epoch.founding != empty, "an epoch is followed that nobody has founded");
-      allow(!isConflict(node.log, epoch.founding), "one of two histories is given up unasked");
+      require(epoch.initialLog != empty, "a node entered an epoch that was never started");
+      require(
+          !isConflict(node.log, epoch.initialLog),
+          "a diverged history was discarded without operator approval");
       node.entered = epoch;
     }
   }
 
-  private void found(Node founder, Epoch epoch, EpochHistory lineage) {
-    allow(epoch.founding == empty, "an epoch is founded twice");
-    epoch.sealed.putIfAbsent(founder, new Sealed(founder.log, founder.entered));
-    ModelLog best = founder.log;
+  private void startEpoch(Node firstPrimary, Epoch epoch, EpochHistory history) {
+    require(epoch.initialLog == empty, "an epoch was started twice");
+    epoch.sealed.putIfAbsent(firstPrimary, new Sealed(firstPrimary.log, firstPrimary.entered));
+    ModelLog best = firstPrimary.log;
     long sealed = 0;
-    for (var each : epoch.sealed.entrySet()) {
-      sealed |= QuorumRules.bit(each.getKey().number);
-      ModelLog log = each.getValue().log;
-      allow(
-          !decisions.isBetter(log, best) || areTwins(log, best),
-          "an epoch is founded on a log that is not the best");
+    for (var entry : epoch.sealed.entrySet()) {
+      sealed |= QuorumRules.bit(entry.getKey().number);
+      ModelLog log = entry.getValue().log;
+      require(
+          !decisions.isMoreUpToDate(log, best) || haveSameEpochNumber(log, best),
+          "an epoch started from a log that is not the most up-to-date");
     }
-    Epoch parent = parent(epoch, lineage);
-    epoch.known.addAll(parent.known);
-    epoch.known.add(ballots.get(parent.ballot).id());
+    Epoch parent = parent(epoch, history);
+    epoch.ancestorIds.addAll(parent.ancestorIds);
+    epoch.ancestorIds.add(ballots.get(parent.ballot).id());
     ModelLog base = best;
-    if (best.ballot != parent.ballot && parent.founding.isForcedAfter(parent.founding.fork(best))) {
-      Configuration was = parent.founding.configuration;
+    if (best.ballot != parent.ballot
+        && parent.initialLog.isForcedAfter(parent.initialLog.commonPrefix(best))) {
+      Configuration previous = parent.initialLog.configuration;
       base =
           best.then(
-              parent.ballot, 0, new Configuration(was.primary(), was.members(), was.rule(), true));
+              parent.ballot,
+              0,
+              new Configuration(
+                  previous.primary(), previous.members(), previous.writeQuorum(), true));
     }
-    boolean forced = lineage.founding().forced();
-    allow(!forced || epoch.acceptsLoss, "an epoch is founded by force, and nobody accepted that");
-    allow(
-        forced || QuorumRules.mayFound(inDoubt(base), sealed),
-        "too few are sealed: " + Long.toBinaryString(sealed) + " for " + inDoubt(base));
-    epoch.founding = base.then(epoch.ballot, 0, configuration(lineage.founding(), forced));
+    boolean forced = history.founding().forced();
+    require(!forced || epoch.acceptsLoss, "a promotion was forced without operator approval");
+    require(
+        forced || QuorumRules.canStartEpoch(inDoubt(base), sealed),
+        "too few members are sealed: " + Long.toBinaryString(sealed) + " for " + inDoubt(base));
+    epoch.initialLog = base.then(epoch.ballot, 0, configuration(history.founding(), forced));
     for (Sealed other : epoch.sealed.values()) {
-      allow(!isConflict(other.log, base), "one of two histories is passed over unasked");
+      require(
+          !isConflict(other.log, base), "a diverged history was skipped without operator approval");
     }
   }
 
-  /** The epoch that a sealed member was in, and that the new one says it goes on from. */
-  private Epoch parent(Epoch epoch, EpochHistory lineage) {
+  /**
+   * Returns the latest epoch that a sealed member was in and that the new epoch lists as an
+   * ancestor.
+   */
+  private Epoch parent(Epoch epoch, EpochHistory history) {
     return epoch.sealed.values().stream()
         .map(Sealed::entered)
-        .filter(each -> lineage.includes(ballots.get(each.ballot).id()))
-        .max(Comparator.comparingLong(each -> ballots.get(each.ballot).epoch()))
-        .orElseThrow(() -> new AssertionError("an epoch goes on from none of a sealed member"));
+        .filter(candidate -> history.includes(ballots.get(candidate.ballot).id()))
+        .max(Comparator.comparingLong(candidate -> ballots.get(candidate.ballot).epoch()))
+        .orElseThrow(
+            () ->
+                new AssertionError(
+                    "the new epoch does not descend from the epoch of any sealed member"));
   }
 
-  /** Two epochs of one number: the model may order them either way. */
-  private boolean areTwins(ModelLog one, ModelLog other) {
+  /**
+   * Returns whether the logs end in different epochs with the same number. The model may order such
+   * logs either way.
+   */
+  private boolean haveSameEpochNumber(ModelLog one, ModelLog other) {
     return one.ballot != other.ballot
         && other != empty
         && ballots.get(one.ballot).epoch() == ballots.get(other.ballot).epoch();
   }
 
-  /** The node has given up the end of its log for the epoch that it has entered. */
-  public void cuts(String id, TermIndex end) {
+  /** Records that the node has truncated its log to match the epoch that it entered. */
+  public void onTruncate(String id, TermIndex end) {
     Node node = node(id);
-    ModelLog next = node.entered.founding;
-    long split = QuorumRules.splitFor(node.log.marks(), node.log.length, next.marks(), next.length);
+    ModelLog next = node.entered.initialLog;
+    long split =
+        QuorumRules.lastCommonIndex(
+            node.log.termStarts(), node.log.length, next.termStarts(), next.length);
     ModelLog shared = appended(node.log.prefix((int) split));
-    allow(log(end).startsWith(shared), "a member gives up entries that go on");
+    require(log(end).startsWith(shared), "a member truncated entries that the new epoch keeps");
     node.log = log(end);
   }
 
-  /** Without the accepted losses at its end that were inherited, and are no entries. */
+  /**
+   * Returns the log without the trailing markers for inherited data loss, which are not real
+   * entries.
+   */
   private ModelLog appended(ModelLog log) {
     return log == empty || logs.containsValue(log) ? log : appended(log.before);
   }
 
-  public void appends(String id, TermIndex at, @Nullable ReplicaSet replicas) {
+  public void onAppend(String id, TermIndex at, @Nullable ReplicaSet replicas) {
     Node node = node(id);
     Epoch epoch = node.entered;
-    allow(node.isPrimary() && node.promised == epoch, "who is no primary, or is sealed, appends");
+    require(
+        node.isPrimary() && node.promised == epoch,
+        "a replica or a sealed primary appended an entry");
     int restarts = (int) (at.term() - epoch.termBefore);
     ModelLog log = node.log;
     if (log.ballot != epoch.ballot) {
-      allow(log == appended(epoch.founding.before), "an epoch begins on another log");
-      node.log = epoch.founding.before.then(epoch.ballot, restarts, epoch.founding.configuration);
+      require(
+          log == appended(epoch.initialLog.before),
+          "an epoch's first entry was appended to the wrong log");
+      node.log =
+          epoch.initialLog.before.then(epoch.ballot, restarts, epoch.initialLog.configuration);
     } else {
       Configuration next = replicas == null ? null : configuration(replicas, false);
-      boolean same = next == null || isLike(next, log.configuration);
+      boolean same = next == null || isEquivalent(next, log.configuration);
       node.log =
           log.then(epoch.ballot, restarts, same ? ModelLog.WRITE : Objects.requireNonNull(next));
     }
-    allow(logs.put(at, node.log) == null, "a position is used twice");
+    require(logs.put(at, node.log) == null, "a position is used twice");
   }
 
-  private static boolean isLike(Configuration one, Configuration other) {
-    return one.members() == other.members() && one.rule() == other.rule();
+  private static boolean isEquivalent(Configuration one, Configuration other) {
+    return one.members() == other.members() && one.writeQuorum() == other.writeQuorum();
   }
 
-  /** A primary has its log on disk. */
-  public void fsyncs(String id) {
+  /** Records that a primary has fsynced its log. */
+  public void onFsync(String id) {
     Node node = node(id);
     node.entered.onDisk.put(node, node.log);
-    learn(node);
+    updateHighWatermark(node);
   }
 
   /**
-   * A member has got the log of a primary, which may have been sealed since it sent that.
+   * Records that a member has received entries from a primary, which may have been sealed since it
+   * sent them.
    *
-   * @param fsynced it is on disk, and the primary is told
+   * @param fsynced whether the member has persisted the entries and acknowledged them to the
+   *     primary
    */
-  public void receives(String id, String from, TermIndex end, boolean fsynced) {
+  public void onReceive(String id, String from, TermIndex end, boolean fsynced) {
     Node node = node(id);
     Node primary = node(from);
-    allow(primary.isPrimary() && node.promised == primary.entered, "a sealed member takes entries");
-    allow(primary.log.startsWith(log(end)), "a member has entries that its primary has not");
+    require(
+        primary.isPrimary() && node.promised == primary.entered,
+        "a sealed member accepted entries");
+    require(
+        primary.log.startsWith(log(end)),
+        "a member received entries that its primary does not have");
     node.log = log(end);
     if (fsynced) {
       primary.entered.onDisk.put(node, node.log);
-      learn(primary);
+      updateHighWatermark(primary);
     }
   }
 
-  public void crashes(String id, TermIndex end) {
+  public void onCrash(String id, TermIndex end) {
     Node node = node(id);
     boolean answered = node.promised.sealed.containsKey(node) && node.promised != node.entered;
-    allow(!answered || node.log == log(end), "a restart changes a sealed log");
+    require(!answered || node.log == log(end), "a restart changes a sealed log");
     node.log = log(end);
   }
 
-  /** What comes into force in the primary's log, and what is held under each configuration. */
-  private void learn(Node primary) {
+  /**
+   * Updates which configurations in the primary's log are in effect, and the high watermark under
+   * each of them.
+   */
+  private void updateHighWatermark(Node primary) {
     Epoch epoch = primary.entered;
-    for (int length = primary.log.founding.length; length <= primary.log.length; length++) {
+    for (int length = primary.log.epochStart.length; length <= primary.log.length; length++) {
       ModelLog log = primary.log.prefix(length);
-      if (log.configures && !inForce.contains(log)) {
-        if (!QuorumRules.inForce(log.configuration, inDoubt(log.before), epoch.holders(log))) {
+      if (log.isConfiguration && !inEffect.contains(log)) {
+        if (!QuorumRules.isInEffect(
+            log.configuration, inDoubt(log.before), epoch.persistedOn(log))) {
           return;
         }
-        inForce.add(log);
+        inEffect.add(log);
       }
-      if (length > epoch.held.length || log.configures) {
-        hold(epoch, decisions.held(log, epoch::holders));
+      if (length > epoch.replicated.length || log.isConfiguration) {
+        advanceHighWatermark(epoch, decisions.replicatedPrefix(log, epoch::persistedOn));
       }
     }
   }
 
-  private void hold(Epoch epoch, ModelLog held) {
-    if (held.length > epoch.held.length) {
-      epoch.held = held;
+  private void advanceHighWatermark(Epoch epoch, ModelLog replicated) {
+    if (replicated.length > epoch.replicated.length) {
+      epoch.replicated = replicated;
       for (Epoch other : epochs.values()) {
-        boolean longer = held.length >= other.held.length;
-        allow(
+        boolean longer = replicated.length >= other.replicated.length;
+        require(
             !(longer
-                ? ModelInvariants.isLost(other.held, held)
-                : ModelInvariants.isLost(held, other.held)),
-            "two epochs hold different logs");
+                ? ModelInvariants.isLost(other.replicated, replicated)
+                : ModelInvariants.isLost(replicated, other.replicated)),
+            "two epochs acknowledged conflicting logs");
       }
     }
   }
 
-  /** The node has applied its log up to this entry: it shows it, and a primary acknowledges it. */
-  public void applies(String id, TermIndex last) {
-    ModelLog shown = log(last);
-    allow(node(id).log.startsWith(shown), "a node has applied what its log has not");
-    allow(
-        epochs.values().stream().anyMatch(epoch -> epoch.held.startsWith(shown)),
-        "a node applies what is not held");
+  /**
+   * Records that the node has applied its log up to this entry, so the entry is readable and a
+   * primary acknowledges it.
+   */
+  public void onApply(String id, TermIndex last) {
+    ModelLog visible = log(last);
+    require(node(id).log.startsWith(visible), "a node applied an entry that is not in its log");
+    require(
+        epochs.values().stream().anyMatch(epoch -> epoch.replicated.startsWith(visible)),
+        "a node applied an entry above the high watermark");
   }
 
-  /** A primary goes by the configuration of this entry. */
-  public void countsOn(String id, TermIndex at) {
+  /** Records that a primary has started to use the configuration at this position. */
+  public void onConfigurationUsed(String id, TermIndex at) {
     ModelLog log = log(at);
-    while (!log.configures) {
+    while (!log.isConfiguration) {
       log = log.before;
     }
-    allow(node(id).isPrimary() && inForce.contains(log), "a configuration counts too early");
+    require(
+        node(id).isPrimary() && inEffect.contains(log),
+        "a configuration was used before it took effect");
   }
 
-  private List<Configuration> inDoubt(ModelLog whole) {
-    List<QuorumRules.Logged> logged = new ArrayList<>();
-    for (ModelLog log = whole; log != empty; log = log.before) {
-      if (log.configures) {
-        logged.addFirst(new QuorumRules.Logged(log.configuration, inForce.contains(log)));
+  private List<Configuration> inDoubt(ModelLog fullLog) {
+    List<QuorumRules.LoggedConfiguration> logged = new ArrayList<>();
+    for (ModelLog log = fullLog; log != empty; log = log.before) {
+      if (log.isConfiguration) {
+        logged.addFirst(
+            new QuorumRules.LoggedConfiguration(log.configuration, inEffect.contains(log)));
       }
     }
     return QuorumRules.inDoubt(logged);
   }
 
   private boolean isConflict(ModelLog one, ModelLog other) {
-    return QuorumRules.conflict(marks(one), marks(other));
+    return QuorumRules.isConflict(marks(one), marks(other));
   }
 
-  private List<QuorumRules.Mark> marks(ModelLog log) {
-    List<QuorumRules.Mark> marks = log.marks();
+  private List<QuorumRules.TermStart> marks(ModelLog log) {
+    List<QuorumRules.TermStart> marks = log.termStarts();
     marks.replaceAll(
         mark -> {
-          Ballot ballot = mark.founding().ballot();
-          var founding =
-              new QuorumRules.Founding(ballot, mark.founding().forced(), epoch(ballot).known);
-          return new QuorumRules.Mark(founding, mark.term(), mark.first());
+          Ballot ballot = mark.epochStart().ballot();
+          var epochStart =
+              new QuorumRules.EpochStart(
+                  ballot, mark.epochStart().forced(), epoch(ballot).ancestorIds);
+          return new QuorumRules.TermStart(epochStart, mark.term(), mark.first());
         });
     return marks;
   }
@@ -357,9 +412,9 @@ public final class ModelChecker {
     return end.index() <= 0 ? empty : Objects.requireNonNull(logs.get(end));
   }
 
-  private static void allow(boolean guard, String otherwise) {
+  private static void require(boolean guard, String violation) {
     if (!guard) {
-      throw new AssertionError("the model does not allow it: " + otherwise);
+      throw new AssertionError("the model does not allow it: " + violation);
     }
   }
 }

@@ -6,107 +6,132 @@ import io.quorate.server.raft.ModelState.Node;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** {@link QuorumRules} as {@link EpochModel} asks them, less what a planted bug leaves out. */
+/**
+ * Adapts {@link QuorumRules} for {@link EpochModel}, and weakens the rule that the injected bug
+ * targets.
+ */
 final class ModelDecisions {
   static final int CONFLICT = -1;
 
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final List<Ballot> ballots;
 
-  ModelDecisions(PlantedBug bug, List<Ballot> ballots) {
+  ModelDecisions(InjectedBug bug, List<Ballot> ballots) {
     this.bug = bug;
     this.ballots = ballots;
   }
 
-  boolean accepts(int promised, int asked) {
-    return QuorumRules.accepts(ballots.get(promised), ballots.get(asked));
+  boolean accepts(int promised, int requested) {
+    return QuorumRules.accepts(ballots.get(promised), ballots.get(requested));
   }
 
-  boolean mayFound(ModelLog best, long sealed) {
+  boolean canStartEpoch(ModelLog best, long sealed) {
     return switch (bug) {
-      case NO_MAJORITY -> seeAllHeld(best, sealed);
-      case OLD_CONFIGURATION -> QuorumRules.mayTakeOver(best.prefix(1).configuration, sealed);
-      default -> QuorumRules.mayFound(best.inDoubt, sealed);
+      case NO_MAJORITY -> intersectsWriteQuorums(best, sealed);
+      case OLD_CONFIGURATION -> QuorumRules.isPromotionQuorum(best.prefix(1).configuration, sealed);
+      default -> QuorumRules.canStartEpoch(best.inDoubt, sealed);
     };
   }
 
-  boolean isBetter(ModelLog a, ModelLog b) {
+  boolean isMoreUpToDate(ModelLog a, ModelLog b) {
     boolean byLength =
-        bug == PlantedBug.ORDER_BY_INDEX
-            || (bug == PlantedBug.ORDER_WITHOUT_TERM && a.ballot == b.ballot);
+        bug == InjectedBug.ORDER_BY_INDEX
+            || (bug == InjectedBug.ORDER_WITHOUT_TERM && a.ballot == b.ballot);
     return byLength ? a.length > b.length : a.position.compareTo(b.position) > 0;
   }
 
-  /** The last index that two logs share, or CONFLICT. */
-  int split(ModelLog a, ModelLog b) {
+  /**
+   * Returns the last index that two logs share, or {@link #CONFLICT} if an operator must choose
+   * between them.
+   */
+  int lastCommonIndex(ModelLog a, ModelLog b) {
     if (a == b) {
       return a.length;
     }
-    Integer known = a.splits.get(b);
+    Integer known = a.commonIndexCache.get(b);
     if (known == null) {
-      known = (int) QuorumRules.splitFor(a.marks(), a.length, b.marks(), b.length);
-      if (known != a.fork(b).length) {
-        throw new Violation(3, "splitFor says " + known + " for " + a + " and " + b);
+      known = (int) QuorumRules.lastCommonIndex(a.termStarts(), a.length, b.termStarts(), b.length);
+      if (known != a.commonPrefix(b).length) {
+        throw new Violation(3, "wrong last common index " + known + " for " + a + " and " + b);
       }
-      if (bug != PlantedBug.NO_CONFLICT_CHECK && QuorumRules.conflict(a.marks(), b.marks())) {
+      if (bug != InjectedBug.NO_CONFLICT_CHECK
+          && QuorumRules.isConflict(a.termStarts(), b.termStarts())) {
         known = CONFLICT;
       }
-      a.splits.put(b, known);
+      a.commonIndexCache.put(b, known);
     }
     return known;
   }
 
-  /** Whether the primary {@code p} may go on after the last entry of its log. */
-  boolean inForce(Node me, int p) {
-    ModelLog log = me.log();
-    return !log.configures
+  /**
+   * Returns whether the last configuration of primary {@code p} is in effect, so that it may append
+   * further entries.
+   */
+  boolean isInEffect(Node self, int p) {
+    ModelLog log = self.log();
+    return !log.isConfiguration
         || log.length == 1
-        || bug == PlantedBug.OPEN_AT_ONCE
-        || bug == PlantedBug.NO_MAJORITY
-        || QuorumRules.inForce(log.configuration, log.before.inDoubt, me.onDisk(p, log.length));
+        || bug == InjectedBug.OPEN_IMMEDIATELY
+        || bug == InjectedBug.NO_MAJORITY
+        || QuorumRules.isInEffect(
+            log.configuration, log.before.inDoubt, self.onDisk(p, log.length));
   }
 
-  /** What the primary knows to be held. Nothing is before the epoch's first entry is. */
-  ModelLog held(Node me, int p) {
-    return inForce(me, p) ? held(me.log(), part -> me.onDisk(p, part.length)) : me.log().prefix(0);
+  /**
+   * Returns the prefix of the primary's log that it knows to have reached the write quorum. The
+   * prefix is empty until it includes the epoch's first entry.
+   */
+  ModelLog replicatedPrefix(Node self, int p) {
+    return isInEffect(self, p)
+        ? replicatedPrefix(self.log(), part -> self.onDisk(p, part.length))
+        : self.log().prefix(0);
   }
 
-  /** Of a log whose last configuration is in force. */
-  ModelLog held(ModelLog whole, ToLongFunction<ModelLog> onDisk) {
-    ModelLog log = whole;
-    while (log.length > 0 && !QuorumRules.held(whole.configuration, onDisk.applyAsLong(log))) {
+  /**
+   * Returns the prefix that has reached the write quorum, for a log whose last configuration is in
+   * effect.
+   */
+  ModelLog replicatedPrefix(ModelLog fullLog, ToLongFunction<ModelLog> onDisk) {
+    ModelLog log = fullLog;
+    while (log.length > 0
+        && !QuorumRules.meetsWriteQuorum(fullLog.configuration, onDisk.applyAsLong(log))) {
       log = log.before;
     }
-    boolean tooEarly = log.length < whole.founding.length;
-    return tooEarly && bug != PlantedBug.HELD_TOO_EARLY ? log.prefix(0) : log;
+    boolean tooEarly = log.length < fullLog.epochStart.length;
+    return tooEarly && bug != InjectedBug.WATERMARK_TOO_EARLY ? log.prefix(0) : log;
   }
 
-  /** Whether the primary answers linearizable reads, if they are confirmed. */
-  boolean serves(Node primary) {
-    return primary.open() || bug == PlantedBug.READ_AFTER_RESTART;
+  /** Returns whether the primary serves linearizable reads once they are confirmed. */
+  boolean servesReads(Node primary) {
+    return primary.open() || bug == InjectedBug.READ_AFTER_RESTART;
   }
 
   boolean confirmsRead(ModelLog log, long following) {
-    return bug == PlantedBug.READ_ALONE || QuorumRules.readConfirmed(log.inDoubt, following);
+    return bug == InjectedBug.UNCONFIRMED_READ
+        || QuorumRules.isReadConfirmed(log.inDoubt, following);
   }
 
-  /** What a replica applies when it hears what is held: only if its log has that very entry. */
-  ModelLog applied(ModelLog log, ModelLog held) {
-    ModelLog same = log.prefix(held.length);
+  /**
+   * Returns the prefix that a replica applies when it receives a high watermark. The replica
+   * applies nothing unless its log contains exactly that entry.
+   */
+  ModelLog applied(ModelLog log, ModelLog replicated) {
+    ModelLog same = log.prefix(replicated.length);
     return switch (bug) {
-      case APPLY_UNHELD -> log;
-      case NEWS_BY_INDEX -> same;
-      default -> same.position.equals(held.position) ? same : log.prefix(0);
+      case APPLY_ABOVE_WATERMARK -> log;
+      case WATERMARK_WITHOUT_TERM -> same;
+      default -> same.position.equals(replicated.position) ? same : log.prefix(0);
     };
   }
 
-  Quorums.Loss loss(ModelLog best, long sealed, TermIndex heard) {
-    return bug == PlantedBug.CLAIM_BY_COPIES && seeAllHeld(best, sealed)
+  Quorums.Loss loss(ModelLog best, long sealed, TermIndex highWatermark) {
+    return bug == InjectedBug.LOSSLESS_BY_COPY_COUNT && intersectsWriteQuorums(best, sealed)
         ? new Quorums.Loss(0, true, false, true)
-        : QuorumRules.lossStatement(best.inDoubt, sealed, best.position, heard);
+        : QuorumRules.estimateLoss(best.inDoubt, sealed, best.position, highWatermark);
   }
 
-  private static boolean seeAllHeld(ModelLog best, long sealed) {
-    return best.inDoubt.stream().allMatch(now -> QuorumRules.seesAllHeld(now, sealed));
+  private static boolean intersectsWriteQuorums(ModelLog best, long sealed) {
+    return best.inDoubt.stream()
+        .allMatch(config -> QuorumRules.intersectsWriteQuorums(config, sealed));
   }
 }

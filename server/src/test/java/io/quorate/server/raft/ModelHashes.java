@@ -1,8 +1,11 @@
 package io.quorate.server.raft;
 
-/** A set of hashes. For millions of states a {@code HashSet} takes too much time and memory. */
+/**
+ * An open-addressing set of 64-bit hashes. A {@code HashSet} would take too much time and memory
+ * for millions of states.
+ */
 final class ModelHashes {
-  private long[] table = new long[1 << 12]; // 0 = free
+  private long[] table = new long[1 << 12]; // 0 marks a free slot
   private int size;
 
   int size() {
@@ -16,8 +19,8 @@ final class ModelHashes {
     if (++size > table.length / 2) {
       long[] old = table;
       table = new long[2 * old.length];
-      for (long each : old) {
-        put(each);
+      for (long existing : old) {
+        put(existing);
       }
     }
     return true;

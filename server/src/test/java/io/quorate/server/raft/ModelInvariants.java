@@ -4,15 +4,17 @@ import io.quorate.server.raft.ModelState.Epoch;
 import io.quorate.server.raft.ModelState.Node;
 
 /*
- * What every state of `EpochModel` must fulfil:
- * 1  What was acknowledged is in every later epoch, unless an operator accepted loss in between.
- * 2  A linearizable read that is confirmed shows all that was acknowledged before it began, and
- *    nothing that can vanish.
- * 3  The loss statement is true. No epoch that acknowledged something is replaced unasked.
- * 4  No dead end. For every state the way out is walked: all nodes up, one takeover without
- *    accepted loss, one open primary, all members follow. Or there is a conflict, and whichever
- *    history the operator chooses, all can return to it.
- * 5  No member applies what is not held.
+ * The invariants that every state of EpochModel must satisfy:
+ * 1. An acknowledged write is present in every later epoch, unless an operator accepted data loss
+ * in between.
+ * 2. A confirmed linearizable read returns every write that was acknowledged before the read
+ * started, and no write that can still be rolled back.
+ * 3. The loss estimate is correct, and no epoch that acknowledged a write is replaced without
+ * operator approval.
+ * 4. Every state is recoverable. With all nodes up, one lossless promotion yields a serving
+ * primary that all members follow. Alternatively there is a conflict, and all members can rejoin
+ * whichever history the operator chooses.
+ * 5. No member applies an entry above the high watermark.
  */
 final class ModelInvariants {
   @SuppressWarnings("serial")
@@ -31,99 +33,117 @@ final class ModelInvariants {
     this.decisions = decisions;
   }
 
-  void check(ModelState t) {
-    for (Epoch a : t.epochs) {
-      for (Epoch b : t.epochs) {
-        if (a.held().length >= b.held().length && isLost(b.held(), a.held())) {
+  void check(ModelState state) {
+    for (Epoch a : state.epochs) {
+      for (Epoch b : state.epochs) {
+        if (a.replicated().length >= b.replicated().length
+            && isLost(b.replicated(), a.replicated())) {
           throw new Violation(
-              1, "acknowledged in one epoch: " + b.held() + ", in another: " + a.held());
+              1,
+              "acknowledged in one epoch: " + b.replicated() + ", in another: " + a.replicated());
         }
       }
     }
-    for (int p = 0; p < t.nodes.length; p++) {
-      Node primary = t.nodes[p];
+    for (int p = 0; p < state.nodes.length; p++) {
+      Node primary = state.nodes[p];
       if (primary.isPrimary(p)) {
-        ModelLog held =
-            primary.open() ? t.epochs[primary.promised()].held() : decisions.held(primary, p);
-        ModelLog shown = primary.log().prefix(Math.max(1, held.length));
-        if (decisions.serves(primary)) {
-          checkRead(t, p, shown);
+        ModelLog replicated =
+            primary.open()
+                ? state.epochs[primary.promised()].replicated()
+                : decisions.replicatedPrefix(primary, p);
+        ModelLog visible = primary.log().prefix(Math.max(1, replicated.length));
+        if (decisions.servesReads(primary)) {
+          checkRead(state, p, visible);
         }
-        for (int r = 0; r < t.nodes.length; r++) {
-          if (r != p && t.nodes[r].promised() == primary.promised()) {
-            checkReplica(t, r, shown);
+        for (int r = 0; r < state.nodes.length; r++) {
+          if (r != p && state.nodes[r].promised() == primary.promised()) {
+            checkReplica(state, r, visible);
           }
         }
       }
     }
   }
 
-  /** Whether acknowledged entries are missing in a log, and no operator accepted that. */
+  /** Returns whether the log lacks acknowledged entries although no operator accepted data loss. */
   static boolean isLost(ModelLog acknowledged, ModelLog log) {
     if (log.startsWith(acknowledged)) {
       return false;
     }
-    ModelLog fork = log.fork(acknowledged);
+    ModelLog fork = log.commonPrefix(acknowledged);
     return !log.isForcedAfter(fork) && !acknowledged.isForcedAfter(fork);
   }
 
-  /** A read that begins now and is confirmed must show all that is acknowledged by now. */
-  private void checkRead(ModelState t, int p, ModelLog shown) {
-    Node primary = t.nodes[p];
-    for (Epoch epoch : t.epochs) {
-      if (isLost(epoch.held(), shown)
-          && decisions.confirmsRead(primary.log(), following(t, primary.promised()))) {
+  /**
+   * Checks that a confirmed read that starts in this state returns all writes acknowledged so far.
+   */
+  private void checkRead(ModelState state, int p, ModelLog visible) {
+    Node primary = state.nodes[p];
+    for (Epoch epoch : state.epochs) {
+      if (isLost(epoch.replicated(), visible)
+          && decisions.confirmsRead(primary.log(), following(state, primary.promised()))) {
         throw new Violation(
-            2, ModelState.name(p) + " reads " + shown + "; acknowledged is " + epoch.held());
+            2,
+            ModelState.name(p)
+                + " reads "
+                + visible
+                + ", but the acknowledged log is "
+                + epoch.replicated());
       }
     }
   }
 
-  private long following(ModelState t, int ballot) {
+  private long following(ModelState state, int ballot) {
     long following = 0;
-    for (int i = 0; i < t.nodes.length; i++) {
-      following |= decisions.accepts(t.nodes[i].promised(), ballot) ? QuorumRules.bit(i) : 0;
+    for (int i = 0; i < state.nodes.length; i++) {
+      following |= decisions.accepts(state.nodes[i].promised(), ballot) ? QuorumRules.bit(i) : 0;
     }
     return following;
   }
 
-  private void checkReplica(ModelState t, int r, ModelLog held) {
-    ModelLog shown = decisions.applied(t.nodes[r].log(), held);
-    for (Epoch epoch : t.epochs) {
-      if (epoch.held().startsWith(shown)) {
+  private void checkReplica(ModelState state, int r, ModelLog replicated) {
+    ModelLog visible = decisions.applied(state.nodes[r].log(), replicated);
+    for (Epoch epoch : state.epochs) {
+      if (epoch.replicated().startsWith(visible)) {
         return;
       }
     }
-    throw new Violation(5, ModelState.name(r) + " shows " + shown + ", which is not held");
+    throw new Violation(
+        5, ModelState.name(r) + " applied " + visible + ", which is above the high watermark");
   }
 
   /**
-   * A node's log is about to be passed over or replaced. If its epoch acknowledged anything of its
-   * own, an operator must say so.
+   * Checks a node's log that is about to be skipped or replaced. If the log's epoch acknowledged
+   * writes of its own, discarding them requires operator approval.
    */
-  void checkDrop(ModelState t, int r, ModelLog kept) {
-    ModelLog log = t.nodes[r].log();
-    ModelLog held = t.epochs[log.ballot].held();
-    if (!kept.startsWith(held)
-        && log.isFoundedAfter(log.fork(kept))
-        && held.isFoundedAfter(held.fork(kept))) {
-      throw new Violation(3, kept + " silently replaces an epoch that acknowledged " + held);
+  void checkDrop(ModelState state, int r, ModelLog kept) {
+    ModelLog log = state.nodes[r].log();
+    ModelLog replicated = state.epochs[log.ballot].replicated();
+    if (!kept.startsWith(replicated)
+        && log.epochStartsAfter(log.commonPrefix(kept))
+        && replicated.epochStartsAfter(replicated.commonPrefix(kept))) {
+      throw new Violation(3, kept + " silently replaces an epoch that acknowledged " + replicated);
     }
   }
 
-  /** A loss is told. Any position held so far may be the highest that a sealed member heard of. */
-  void checkLoss(ModelState t, ModelLog best, long sealed) {
-    for (int a = 0; a < t.epochs.length; a++) {
-      for (ModelLog heard = t.epochs[a].held(); heard.ballot == a; heard = heard.before) {
-        ModelLog fork = best.fork(heard);
-        boolean conflict = heard.isFoundedAfter(fork) && best.isFoundedAfter(fork);
+  /**
+   * Checks the loss estimate. Any earlier high watermark may be the highest one that a sealed
+   * member received.
+   */
+  void checkLoss(ModelState state, ModelLog best, long sealed) {
+    for (int a = 0; a < state.epochs.length; a++) {
+      for (ModelLog highWatermark = state.epochs[a].replicated();
+          highWatermark.ballot == a;
+          highWatermark = highWatermark.before) {
+        ModelLog fork = best.commonPrefix(highWatermark);
+        boolean conflict = highWatermark.epochStartsAfter(fork) && best.epochStartsAfter(fork);
         if (conflict || best.isForcedAfter(fork)) {
-          continue; // told before
+          continue; // already reported to the operator
         }
-        int lost = heard.length - fork.length;
-        Quorums.Loss loss = decisions.loss(best, sealed, heard.position);
+        int lost = highWatermark.length - fork.length;
+        Quorums.Loss loss = decisions.loss(best, sealed, highWatermark.position);
         if (loss.exact() ? loss.known() != lost : loss.known() > lost) {
-          throw new Violation(3, loss + ", but " + lost + " of " + heard + " are not in " + best);
+          throw new Violation(
+              3, loss + ", but " + lost + " of " + highWatermark + " are not in " + best);
         }
       }
     }

@@ -9,65 +9,73 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A log of {@link EpochModel}, as its last entry and the log before. Equal logs are one object. */
+/**
+ * An immutable log in {@link EpochModel}, represented as its last entry and the preceding log. Logs
+ * are interned, so equal logs are the same object.
+ */
 final class ModelLog {
-  /** What differs between the entries that may follow a log. No members: a write. */
+  /**
+   * The fields that distinguish the entries that can follow a log. A configuration without members
+   * represents a write.
+   */
   private record Entry(int ballot, int restarts, Configuration configuration) {}
 
   static final Configuration WRITE = new Configuration(0, 0, 0, false);
 
-  final ModelLog before; // the empty log stands before itself
+  final ModelLog before; // the empty log is its own predecessor
   final int length;
-  final int ballot; // its number in the model
-  final boolean configures;
-  final Configuration configuration; // the last one in the log
-  final ModelLog founding; // up to the first entry of the last epoch
+  final int ballot; // an index into the model's ballots
+  final boolean isConfiguration;
+  final Configuration configuration; // the last configuration in the log
+  final ModelLog epochStart; // the prefix through the last epoch's first entry
   final TermIndex position;
   final List<Configuration> inDoubt;
-  final Map<ModelLog, Integer> splits = new HashMap<>(); // a cache of the model
+  final Map<ModelLog, Integer> commonIndexCache = new HashMap<>(); // caches last common indexes
 
   private final int restarts;
   private final List<Ballot> ballots;
-  private final List<int[]> names;
+  private final List<int[]> permutations;
   private final long[] hashes;
   private final Map<Entry, ModelLog> next = new HashMap<>();
 
-  /** The empty log. */
-  ModelLog(List<Ballot> ballots, List<int[]> names) {
+  /** Creates the empty log. */
+  ModelLog(List<Ballot> ballots, List<int[]> permutations) {
     this.ballots = ballots;
-    this.names = names;
+    this.permutations = permutations;
     before = this;
-    founding = this;
+    epochStart = this;
     length = 0;
     ballot = -1;
     restarts = 0;
-    configures = false;
+    isConfiguration = false;
     configuration = WRITE;
     position = TermIndex.NONE;
     inDoubt = List.of();
-    hashes = new long[names.size()];
+    hashes = new long[permutations.size()];
   }
 
   private ModelLog(ModelLog before, Entry entry) {
     this.before = before;
     ballots = before.ballots;
-    names = before.names;
+    permutations = before.permutations;
     length = before.length + 1;
     ballot = entry.ballot;
     restarts = entry.restarts;
-    configures = entry.configuration.members() != 0;
-    configuration = configures ? entry.configuration : before.configuration;
-    founding = before.ballot == ballot ? before.founding : this;
-    long firstTerm = (ballots.get(ballot).epoch() - 1) * TermHistory.TERMS_OF_AN_EPOCH;
+    isConfiguration = entry.configuration.members() != 0;
+    configuration = isConfiguration ? entry.configuration : before.configuration;
+    epochStart = before.ballot == ballot ? before.epochStart : this;
+    long firstTerm = (ballots.get(ballot).epoch() - 1) * TermHistory.TERMS_PER_EPOCH;
     position = new TermIndex(firstTerm + restarts, length);
     inDoubt = QuorumRules.inDoubt(logged());
-    hashes = new long[names.size()];
+    hashes = new long[permutations.size()];
     for (int k = 0; k < hashes.length; k++) {
-      int[] name = names.get(k);
-      Configuration now = entry.configuration;
-      long who = (rename(now.members(), name) << 8) | name[now.primary()];
-      long what = (who << 16) | ((long) now.rule() << 8) | (now.forced() ? 1 : 0);
-      hashes[k] = mix(mix(before.hashes[k], (ballot << 8) | restarts), what);
+      int[] permutation = permutations.get(k);
+      Configuration config = entry.configuration;
+      long membersHash =
+          (permute(config.members(), permutation) << 8) | permutation[config.primary()];
+      long entryHash =
+          (membersHash << 16) | ((long) config.writeQuorum() << 8) | (config.forced() ? 1 : 0);
+      hashes[k] = mix(mix(before.hashes[k], (ballot << 8) | restarts), entryHash);
     }
   }
 
@@ -88,8 +96,8 @@ final class ModelLog {
     return prefix(other.length) == other;
   }
 
-  /** What two logs share. */
-  ModelLog fork(ModelLog other) {
+  /** Returns the longest common prefix of the two logs. */
+  ModelLog commonPrefix(ModelLog other) {
     ModelLog mine = prefix(other.length);
     ModelLog theirs = other.prefix(length);
     while (mine != theirs) {
@@ -99,49 +107,52 @@ final class ModelLog {
     return mine;
   }
 
-  /** Whether its last epoch was founded after what it shares with another log. */
-  boolean isFoundedAfter(ModelLog shared) {
-    return founding.length > shared.length;
+  /** Returns whether this log's last epoch started after the given prefix. */
+  boolean epochStartsAfter(ModelLog shared) {
+    return epochStart.length > shared.length;
   }
 
-  /** Whether an operator accepted loss after what it shares with another log. */
+  /** Returns whether this log contains a forced promotion after the given prefix. */
   boolean isForcedAfter(ModelLog shared) {
     for (ModelLog log = this; log != shared; log = log.before) {
-      if (log.configures && log.configuration.forced()) {
+      if (log.isConfiguration && log.configuration.forced()) {
         return true;
       }
     }
     return false;
   }
 
-  private List<QuorumRules.Logged> logged() {
-    List<QuorumRules.Logged> list = new ArrayList<>();
+  private List<QuorumRules.LoggedConfiguration> logged() {
+    List<QuorumRules.LoggedConfiguration> list = new ArrayList<>();
     ModelLog next = this;
     for (ModelLog log = this; log.length > 0; log = log.before) {
-      if (log.configures) {
+      if (log.isConfiguration) {
         boolean followed = next != log && next.ballot == log.ballot;
-        // The first configuration is in force from the start.
-        list.addFirst(new QuorumRules.Logged(log.configuration, log.length == 1 || followed));
+        // The first configuration is in effect from the start.
+        list.addFirst(
+            new QuorumRules.LoggedConfiguration(log.configuration, log.length == 1 || followed));
       }
       next = log;
     }
     return list;
   }
 
-  List<QuorumRules.Mark> marks() {
+  List<QuorumRules.TermStart> termStarts() {
     if (length == 0) {
       return new ArrayList<>();
     }
-    List<QuorumRules.Mark> marks = before.marks();
-    if (before.position.term() != position.term() || founding == this) {
-      boolean forced = founding.configuration.forced();
-      var epoch = new QuorumRules.Founding(ballots.get(ballot), forced, Set.of());
-      marks.add(new QuorumRules.Mark(epoch, position.term(), length));
+    List<QuorumRules.TermStart> termStarts = before.termStarts();
+    if (before.position.term() != position.term() || epochStart == this) {
+      boolean forced = epochStart.configuration.forced();
+      var epoch = new QuorumRules.EpochStart(ballots.get(ballot), forced, Set.of());
+      termStarts.add(new QuorumRules.TermStart(epoch, position.term(), length));
     }
-    return marks;
+    return termStarts;
   }
 
-  /** Of its content, after the nodes got their {@code k}th new names. */
+  /**
+   * Returns the hash of this log's content under the {@code k}th permutation of the node numbers.
+   */
   long hash(int k) {
     return hashes[k];
   }
@@ -152,18 +163,22 @@ final class ModelLog {
     return h ^ (h >>> 29);
   }
 
-  static long rename(long nodes, int[] name) {
-    long renamed = 0;
+  static long permute(long nodes, int[] permutation) {
+    long permuted = 0;
     for (long rest = nodes; rest != 0; rest &= rest - 1) {
-      renamed |= QuorumRules.bit(name[Long.numberOfTrailingZeros(rest)]);
+      permuted |= QuorumRules.bit(permutation[Long.numberOfTrailingZeros(rest)]);
     }
-    return renamed;
+    return permuted;
   }
 
-  /** C: a configuration, w: a write; then the epoch, and a dash for each restart of its primary. */
+  /**
+   * Formats each entry as C (configuration) or w (write), followed by its epoch and an apostrophe
+   * for each restart of the primary.
+   */
   @Override
   public String toString() {
-    String entry = (configures ? "C" : "w") + ballots.get(ballot).epoch() + "'".repeat(restarts);
+    String entry =
+        (isConfiguration ? "C" : "w") + ballots.get(ballot).epoch() + "'".repeat(restarts);
     return length == 1 ? entry : before + " " + entry;
   }
 }

@@ -6,42 +6,40 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Looks for a state of {@link EpochModel} that breaks one of {@link ModelInvariants}. */
+/** Searches {@link EpochModel} for a state that violates one of the {@link ModelInvariants}. */
 final class ModelSearch {
-  /** A way to a violation: the steps, then what is wrong. */
-  record Counterexample(int invariant, List<String> way) {}
+  /** A trace that leads to a violation: the steps, followed by a description of the violation. */
+  record Counterexample(int invariant, List<String> trace) {}
 
   private final ModelScenario scenario;
   private final EpochModel model;
-  private final List<int[]> names;
+  private final List<int[]> permutations;
   private final ModelHashes visited = new ModelHashes();
 
-  ModelSearch(ModelScenario scenario, PlantedBug bug) {
+  ModelSearch(ModelScenario scenario, InjectedBug bug) {
     this.scenario = scenario;
     model = new EpochModel(scenario, bug);
-    names = scenario.names();
+    permutations = scenario.permutations();
   }
 
   int states() {
     return visited.size();
   }
 
-  /**
-   * Visits every state that can be reached, breadth first: the way to a violation is a shortest.
-   */
+  /** Visits every reachable state breadth first, so that any counterexample is a shortest one. */
   Optional<Counterexample> search() {
-    List<ModelState> now = List.of(model.start());
-    visited.add(model.start().hash(names));
-    while (!now.isEmpty()) {
+    List<ModelState> frontier = List.of(model.start());
+    visited.add(model.start().hash(permutations));
+    while (!frontier.isEmpty()) {
       List<ModelState> next = new ArrayList<>();
-      for (ModelState state : now) {
+      for (ModelState state : frontier) {
         try {
           model.invariants.check(state);
-          model.recover(state);
+          model.checkRecoverable(state);
           model.steps(
               state,
               step -> {
-                if (visited.add(step.hash(names))) {
+                if (visited.add(step.hash(permutations))) {
                   next.add(step);
                 }
               });
@@ -49,12 +47,15 @@ final class ModelSearch {
           return Optional.of(counterexample(state, violation));
         }
       }
-      now = next;
+      frontier = next;
     }
     return Optional.empty();
   }
 
-  /** Random steps from the start to an end, checked as in a search. Returns their number. */
+  /**
+   * Takes random steps from the initial state until none is possible, checking the invariants along
+   * the way. Returns the number of steps.
+   */
   int walk(SplittableRandom random) {
     ModelState state = model.start();
     for (int count = 0; ; count++) {
@@ -62,7 +63,7 @@ final class ModelSearch {
       try {
         model.invariants.check(state);
         if (random.nextInt(16) == 0) {
-          model.recover(state);
+          model.checkRecoverable(state);
         }
         model.steps(state, next::add);
       } catch (Violation violation) {
@@ -76,8 +77,8 @@ final class ModelSearch {
   }
 
   private static Counterexample counterexample(ModelState state, Violation violation) {
-    List<String> way = state.way();
-    way.add(String.valueOf(violation.getMessage()));
-    return new Counterexample(violation.invariant, way);
+    List<String> trace = state.trace();
+    trace.add(String.valueOf(violation.getMessage()));
+    return new Counterexample(violation.invariant, trace);
   }
 }

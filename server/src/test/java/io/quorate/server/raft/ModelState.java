@@ -6,17 +6,20 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A state of {@link EpochModel}, and the way there. */
+/** A state of {@link EpochModel}, with the steps that led to it. */
 final class ModelState {
   /**
-   * @param fsynced length of the log that is on disk
-   * @param promised the ballot that it sealed for or follows
-   * @param restarts of this node as the primary of its epoch
-   * @param open it serves as a primary
-   * @param acked what each node said to this primary that it has on disk: a length in 4 bits
+   * The state of one node.
+   *
+   * @param fsynced the length of the log prefix that is on disk
+   * @param promised the ballot that the node is sealed for or follows
+   * @param restarts the number of times that the node has restarted as the primary of its epoch
+   * @param open whether the node is serving as the primary
+   * @param acked the log length that each node has acknowledged to this primary, packed into 4 bits
+   *     per node
    */
   record Node(ModelLog log, int fsynced, int promised, int restarts, boolean open, long acked) {
-    /** A node whose whole log is on disk. */
+    /** Creates a node whose entire log is on disk. */
     static Node of(ModelLog log, int promised, int restarts) {
       return new Node(log, log.length, promised, restarts, false, 0);
     }
@@ -37,7 +40,9 @@ final class ModelState {
       return (int) (acked >> (4 * node)) & 15;
     }
 
-    /** The nodes of which this primary knows that they have so much on disk. */
+    /**
+     * Returns the nodes that this primary knows to have persisted at least {@code length} entries.
+     */
     long onDisk(int self, int length) {
       long set = fsynced >= length ? QuorumRules.bit(self) : 0;
       for (int i = 0; i < 16; i++) {
@@ -57,12 +62,13 @@ final class ModelState {
   }
 
   /**
-   * An epoch, and the promoter that is to found it.
+   * The state of an epoch and of the coordinator that tries to start it.
    *
-   * @param held the longest log that was held in it; applied, shown and acknowledged
-   * @param best the best log that the promoter sealed
+   * @param replicated the longest log that reached the write quorum in this epoch, and so was
+   *     applied, readable and acknowledged
+   * @param best the most up-to-date log that the coordinator has sealed
    */
-  record Epoch(ModelLog held, ModelLog best, long sealed, boolean founded) {}
+  record Epoch(ModelLog replicated, ModelLog best, long sealed, boolean started) {}
 
   private static final List<String> NAMES = List.of("P", "R1", "R2", "R3", "R4");
 
@@ -70,8 +76,8 @@ final class ModelState {
   final Epoch[] epochs;
   private final @Nullable ModelState before;
   private final int actor; // the node that took the last step
-  private final Object[] words; // what it did
-  private int[] budgets; // what is left of each; shared with other states
+  private final Object[] description; // describes the last step
+  private int[] budgets; // the remaining budgets; shared with other states
 
   ModelState(Node[] nodes, Epoch[] epochs, int[] budgets) {
     this(nodes, epochs, budgets, null, 0);
@@ -83,57 +89,63 @@ final class ModelState {
       int[] budgets,
       @Nullable ModelState before,
       int actor,
-      Object... words) {
+      Object... description) {
     this.nodes = nodes;
     this.epochs = epochs;
     this.budgets = budgets;
     this.before = before;
     this.actor = actor;
-    this.words = words;
+    this.description = description;
   }
 
-  /** A copy, to be changed by this step of a node. */
-  ModelState step(int node, Object... words) {
-    return new ModelState(nodes.clone(), epochs.clone(), budgets, this, node, words);
+  /** Returns a copy of this state, which the caller modifies to apply the described step. */
+  ModelState step(int node, Object... description) {
+    return new ModelState(nodes.clone(), epochs.clone(), budgets, this, node, description);
   }
 
   boolean has(int budget) {
     return budgets[budget] > 0;
   }
 
-  ModelState pay(int budget) {
+  ModelState spend(int budget) {
     budgets = budgets.clone();
     budgets[budget]--;
     return this;
   }
 
-  /** Equal for states that differ only by the names of replicas, which are interchangeable. */
-  long hash(List<int[]> names) {
-    long least = Long.MAX_VALUE;
-    for (int k = 0; k < names.size(); k++) {
-      least = Math.min(least, hash(names.get(k), k));
+  /**
+   * Returns a hash that is equal for states that differ only by a permutation of the replicas,
+   * which are interchangeable.
+   */
+  long hash(List<int[]> permutations) {
+    long min = Long.MAX_VALUE;
+    for (int k = 0; k < permutations.size(); k++) {
+      min = Math.min(min, hash(permutations.get(k), k));
     }
-    return least;
+    return min;
   }
 
-  private long hash(int[] name, int k) {
+  private long hash(int[] permutation, int k) {
     long sum = 0;
     for (int i = 0; i < nodes.length; i++) {
       Node node = nodes[i];
       long acked = 0;
       for (int j = 0; node.acked != 0 && j < nodes.length; j++) {
-        acked |= (long) node.acked(j) << (4 * name[j]);
+        acked |= (long) node.acked(j) << (4 * permutation[j]);
       }
       int rest =
           (node.fsynced << 16) | (node.promised << 8) | (node.restarts << 1) | (node.open ? 1 : 0);
-      sum += ModelLog.mix(ModelLog.mix(ModelLog.mix(name[i] + 1, node.log.hash(k)), rest), acked);
+      sum +=
+          ModelLog.mix(
+              ModelLog.mix(ModelLog.mix(permutation[i] + 1, node.log.hash(k)), rest), acked);
     }
     for (int b = 0; b < epochs.length; b++) {
       Epoch epoch = epochs[b];
-      long sealed = (ModelLog.rename(epoch.sealed, name) << 1) | (epoch.founded ? 1 : 0);
+      long sealed = (ModelLog.permute(epoch.sealed, permutation) << 1) | (epoch.started ? 1 : 0);
       sum +=
           ModelLog.mix(
-              ModelLog.mix(ModelLog.mix(b + 100, epoch.held.hash(k)), epoch.best.hash(k)), sealed);
+              ModelLog.mix(ModelLog.mix(b + 100, epoch.replicated.hash(k)), epoch.best.hash(k)),
+              sealed);
     }
     for (int budget : budgets) {
       sum = sum * 31 + budget;
@@ -141,15 +153,17 @@ final class ModelState {
     return sum;
   }
 
-  /** All steps from the start. */
-  List<String> way() {
-    List<String> way = new ArrayList<>();
+  /** Returns the descriptions of all steps since the initial state. */
+  List<String> trace() {
+    List<String> trace = new ArrayList<>();
     for (ModelState state = this; state.before != null; state = state.before) {
-      way.addFirst(
+      trace.addFirst(
           name(state.actor)
-              + Arrays.stream(state.words).map(each -> " " + each).collect(Collectors.joining()));
+              + Arrays.stream(state.description)
+                  .map(part -> " " + part)
+                  .collect(Collectors.joining()));
     }
-    return way;
+    return trace;
   }
 
   static String name(int node) {

@@ -15,17 +15,17 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * The server describes a history by its {@link EpochHistory}, the model by its log. In random trees
- * of epochs both come to the same conclusions.
+ * Checks on random trees of epochs that the server, which describes a history with {@link
+ * EpochHistory}, reaches the same conclusions as the model, which uses the log.
  */
 class QuorumRulesAgreementTest {
   private static final int TREES = 200;
   private static final int EPOCHS = 6;
   private static final List<Set<String>> VOTERS = List.of(Set.of("p"));
 
-  /** An epoch, and the log of its primary. */
+  /** An epoch and the log of its primary. */
   private record Epoch(GroupSpec group, ModelLog log) {
-    EpochHistory lineage() {
+    EpochHistory history() {
       return Objects.requireNonNull(group.lineage());
     }
   }
@@ -39,7 +39,7 @@ class QuorumRulesAgreementTest {
   }
 
   @Test
-  void historiesPartAndConflictAsInTheModel() {
+  void historiesForkAndConflictAsInTheModel() {
     for (int i = 0; i < TREES; i++) {
       List<Epoch> tree = tree();
       for (Epoch next : tree.subList(1, EPOCHS)) {
@@ -47,10 +47,11 @@ class QuorumRulesAgreementTest {
           ModelLog mine = member.log;
           ModelLog theirs = next.log;
           assertEquals(
-              QuorumRules.splitFor(mine.marks(), mine.length, theirs.marks(), theirs.length),
-              next.lineage().split(member.group).orElseThrow().index());
+              QuorumRules.lastCommonIndex(
+                  mine.termStarts(), mine.length, theirs.termStarts(), theirs.length),
+              next.history().forkPoint(member.group).orElseThrow().index());
           checkConflict(next, member.group, mine);
-          checkConflict(next, member.group, mine.founding.before); // it has no entry of its epoch
+          checkConflict(next, member.group, mine.epochStart.before); // no entry of its own epoch
         }
       }
     }
@@ -58,24 +59,26 @@ class QuorumRulesAgreementTest {
 
   private static void checkConflict(Epoch next, GroupSpec member, ModelLog log) {
     assertEquals(
-        QuorumRules.conflict(log.marks(), next.log.marks()),
-        next.lineage().isConflict(member, log.position),
-        () -> log + " in " + member + " meets " + next);
+        QuorumRules.isConflict(log.termStarts(), next.log.termStarts()),
+        next.history().isConflict(member, log.position),
+        () -> log + " in " + member + " compared with " + next);
   }
 
-  /** Whatever part of its epoch's log a member has, and whatever it has applied of that. */
+  /**
+   * Covers members that have stored any prefix of their epoch's log and applied any prefix of that.
+   */
   @Test
-  void aMemberDoubtsAtLeastWhatTheModelDoubts() {
+  void serverConsidersEveryConfigurationThatTheModelDoes() {
     for (int i = 0; i < TREES; i++) {
       for (Epoch epoch : tree()) {
         ModelLog log = epoch.log.prefix(random.nextInt(1, epoch.log.length + 1));
         ModelLog applied = log.prefix(random.nextInt(1, log.length + 1));
-        if (applied.configures) {
-          continue; // the server knows more: what it has applied is in force
+        if (applied.isConfiguration) {
+          continue; // the server also knows that an applied configuration is in effect
         }
         List<ReplicaSet> logged = new ArrayList<>();
         for (ModelLog part = log; part != applied; part = part.before) {
-          if (part.configures) {
+          if (part.isConfiguration) {
             logged.addFirst(replicas(part));
           }
         }
@@ -84,15 +87,19 @@ class QuorumRulesAgreementTest {
             Quorums.inDoubt(epoch.group, log.position, applied.position, logged, VOTERS).stream()
                 .map(set -> configuration(set.rule(), set.forced()))
                 .toList();
-        boolean givenUp = log == epoch.log.founding.before && epoch.lineage().founding().forced();
+        boolean discarded =
+            log == epoch.log.epochStart.before && epoch.history().founding().forced();
         assertTrue(
-            givenUp || doubted.containsAll(log.inDoubt),
+            discarded || doubted.containsAll(log.inDoubt),
             () -> log + " in " + epoch + ": " + doubted + " instead of " + log.inDoubt);
       }
     }
   }
 
-  /** Each epoch begins behind some entry of an earlier one, by force or not. */
+  /**
+   * Returns a random tree of epochs. Each starts after some entry of an earlier epoch, and some are
+   * forced.
+   */
   private List<Epoch> tree() {
     List<Ballot> ballots = new ArrayList<>();
     List<Epoch> tree = new ArrayList<>();
@@ -101,25 +108,25 @@ class QuorumRulesAgreementTest {
       Configuration first = configuration(random.nextInt(1, 4), b > 0 && random.nextInt(4) == 0);
       if (b == 0) {
         ModelLog log = new ModelLog(ballots, List.of()).then(b, 0, first);
-        tree.add(new Epoch(new GroupSpec("e1", 1, List.of()), longer(log)));
+        tree.add(new Epoch(new GroupSpec("e1", 1, List.of()), extend(log)));
         continue;
       }
       Epoch parent = tree.get(random.nextInt(b));
       ModelLog base =
-          parent.log.prefix(random.nextInt(parent.log.founding.length, parent.log.length + 1));
+          parent.log.prefix(random.nextInt(parent.log.epochStart.length, parent.log.length + 1));
       List<ReplicaSet> before =
-          base.inDoubt.stream().map(each -> replicas(each, base.position)).toList();
+          base.inDoubt.stream().map(config -> replicas(config, base.position)).toList();
       ModelLog log = base.then(b, 0, first);
-      var ancestors = EpochHistory.upTo(base.position, parent.group).orElseThrow();
-      var lineage = new EpochHistory("e" + (b + 1), ancestors, replicas(log), before);
-      tree.add(new Epoch(new GroupSpec("e1", b + 1, List.of(), lineage), longer(log)));
+      var ancestors = EpochHistory.ancestorsUpTo(base.position, parent.group).orElseThrow();
+      var history = new EpochHistory("e" + (b + 1), ancestors, replicas(log), before);
+      tree.add(new Epoch(new GroupSpec("e1", b + 1, List.of(), history), extend(log)));
     }
     return tree;
   }
 
-  /** With writes, changes of the rule and restarts. */
-  private ModelLog longer(ModelLog founding) {
-    ModelLog log = founding;
+  /** Extends the log with random writes, write quorum changes and restarts. */
+  private ModelLog extend(ModelLog initialLog) {
+    ModelLog log = initialLog;
     int restarts = 0;
     while (random.nextInt(4) > 0) {
       restarts += random.nextInt(2);
@@ -130,16 +137,17 @@ class QuorumRulesAgreementTest {
     return log;
   }
 
-  private static Configuration configuration(int rule, boolean forced) {
-    return new Configuration(0, 0b111, rule, forced);
+  private static Configuration configuration(int writeQuorum, boolean forced) {
+    return new Configuration(0, 0b111, writeQuorum, forced);
   }
 
   private static ReplicaSet replicas(ModelLog log) {
     return replicas(log.configuration, log.position);
   }
 
-  private static ReplicaSet replicas(Configuration now, TermIndex at) {
+  private static ReplicaSet replicas(Configuration config, TermIndex at) {
     long epoch = TermHistory.epochOf(at.term());
-    return new ReplicaSet("p", Set.of("p", "a", "b"), now.rule(), "sync", 1, now.forced(), epoch);
+    return new ReplicaSet(
+        "p", Set.of("p", "a", "b"), config.writeQuorum(), "sync", 1, config.forced(), epoch);
   }
 }

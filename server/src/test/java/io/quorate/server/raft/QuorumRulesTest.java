@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Quorums of groups larger than those of {@link EpochModelTest}. */
+/** Tests quorum intersection for larger groups than {@link EpochModelTest} can search. */
 class QuorumRulesTest {
   static Stream<Configuration> upToSixReplicas() {
     return IntStream.rangeClosed(2, 7)
@@ -19,30 +19,37 @@ class QuorumRulesTest {
             members ->
                 IntStream.rangeClosed(1, members)
                     .mapToObj(
-                        rule -> new Configuration(0, QuorumRules.bit(members) - 1, rule, false)));
+                        writeQuorum ->
+                            new Configuration(
+                                0, QuorumRules.bit(members) - 1, writeQuorum, false)));
   }
 
   @ParameterizedTest
   @MethodSource("upToSixReplicas")
-  void aTakeoverMeetsEveryOtherOneAndEveryHeldWrite(Configuration now) {
-    for (long sealed = 0; sealed <= now.members(); sealed++) {
-      if (QuorumRules.mayTakeOver(now, sealed)) {
-        // It is enough to look at all others together: fewer can do no more.
-        long others = now.members() & ~sealed;
-        assertFalse(QuorumRules.mayTakeOver(now, others), "twin of " + sealed);
-        assertFalse(QuorumRules.held(now, others), "held by none of " + sealed);
+  void aPromotionQuorumIntersectsEveryPromotionAndWriteQuorum(Configuration config) {
+    for (long sealed = 0; sealed <= config.members(); sealed++) {
+      if (QuorumRules.isPromotionQuorum(config, sealed)) {
+        // Checking the full complement is enough, because a subset of it cannot be a quorum
+        // otherwise.
+        long others = config.members() & ~sealed;
+        assertFalse(
+            QuorumRules.isPromotionQuorum(config, others),
+            "a promotion quorum is disjoint from " + sealed);
+        assertFalse(
+            QuorumRules.meetsWriteQuorum(config, others),
+            "a write quorum is disjoint from " + sealed);
       }
     }
   }
 
   @ParameterizedTest
   @MethodSource("upToSixReplicas")
-  void whoMayFoundAnEpochCanOpenIt(Configuration now) {
-    for (long sealed = 1; sealed <= now.members(); sealed++) {
-      if (QuorumRules.mayTakeOver(now, sealed)) {
-        int founder = Long.numberOfTrailingZeros(sealed);
-        var next = new Configuration(founder, now.members(), now.rule(), false);
-        assertTrue(QuorumRules.inForce(next, List.of(now), sealed), "sealed " + sealed);
+  void aPromotionQuorumCanPutItsEpochIntoEffect(Configuration config) {
+    for (long sealed = 1; sealed <= config.members(); sealed++) {
+      if (QuorumRules.isPromotionQuorum(config, sealed)) {
+        int firstPrimary = Long.numberOfTrailingZeros(sealed);
+        var next = new Configuration(firstPrimary, config.members(), config.writeQuorum(), false);
+        assertTrue(QuorumRules.isInEffect(next, List.of(config), sealed), "sealed " + sealed);
       }
     }
   }

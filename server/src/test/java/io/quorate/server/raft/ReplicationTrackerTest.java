@@ -8,17 +8,20 @@ import org.junit.jupiter.api.Test;
 class ReplicationTrackerTest {
   private final ReplicationTracker tracker = new ReplicationTracker(Runnable::run);
 
-  /** A follower that was frozen answers what an earlier leadership of this node sent. */
+  /**
+   * A follower that was frozen may respond to an append that this node sent as the leader of an
+   * earlier term.
+   */
   @Test
-  void aReplyToAnEarlierAppenderSaysNothingOfNow() {
-    var earlier = tracker.followerAdded(5, "b");
-    tracker.replied(earlier, 500);
+  void ignoresAReplyToAnAppenderOfAnEarlierTerm() {
+    var earlier = tracker.onFollowerAdded(5, "b");
+    tracker.onReply(earlier, 500);
     assertEquals(500, tracker.matchIndex("b"));
-    var present = tracker.followerAdded(7, "b");
-    tracker.replied(earlier, 500);
+    var current = tracker.onFollowerAdded(7, "b");
+    tracker.onReply(earlier, 500);
     assertEquals(-1, tracker.matchIndex("b"));
     assertEquals(Optional.empty(), tracker.sinceLastReply("b"));
-    tracker.replied(present, 3);
+    tracker.onReply(current, 3);
     assertEquals(3, tracker.matchIndex("b"));
   }
 }

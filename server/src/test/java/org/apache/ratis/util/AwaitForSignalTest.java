@@ -12,13 +12,13 @@ class AwaitForSignalTest {
   private final AwaitForSignal signal = new AwaitForSignal("test");
 
   @Test
-  void aSignalThatComesBeforeTheWaitIsNotLost() throws InterruptedException {
+  void retainsASignalSentBeforeTheWait() throws InterruptedException {
     signal.signal();
     assertTrue(signal.await(20, TimeUnit.SECONDS));
   }
 
   @Test
-  void manySignalsWakeOnce() throws InterruptedException {
+  void coalescesMultipleSignals() throws InterruptedException {
     signal.signal();
     signal.signal();
     signal.await();
@@ -26,14 +26,14 @@ class AwaitForSignalTest {
   }
 
   @Test
-  void aSignalEndsTheWait() throws InterruptedException {
-    Thread signalling = Thread.ofPlatform().start(signal::signal);
+  void wakesTheWaiterOnASignal() throws InterruptedException {
+    Thread signaler = Thread.ofPlatform().start(signal::signal);
     assertTrue(signal.await(20, TimeUnit.SECONDS));
-    signalling.join();
+    signaler.join();
   }
 
   @Test
-  void noTimeIsNoWait() throws InterruptedException {
+  void doesNotWaitWithANonPositiveTimeout() throws InterruptedException {
     assertFalse(signal.await(0, TimeUnit.MILLISECONDS));
     assertFalse(signal.await(-1, TimeUnit.MILLISECONDS));
   }

@@ -37,25 +37,29 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Every call of cluster.proto, on any node. Blocks: called on virtual threads. */
+/**
+ * Implements the cluster administration RPCs defined in cluster.proto. Any node accepts them and
+ * forwards them to the leader if necessary. The methods block, so they are called on virtual
+ * threads.
+ */
 public final class ClusterAdmin implements ClusterApi {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterAdmin.class);
 
   private final Replicator replicator;
   private final StatusService status;
   private final ElectionRecorder elections;
-  private final LeadershipTransfer handover;
+  private final LeadershipTransfer leadershipTransfer;
   private final DrainState drain;
   private final MembershipAdmin members;
   private final RemoteCluster remote;
   private final BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub;
-  private final LeaderForwarder forwarding;
+  private final LeaderForwarder forwarder;
 
   public ClusterAdmin(
       Replicator replicator,
       StatusService status,
       ElectionRecorder elections,
-      LeadershipTransfer handover,
+      LeadershipTransfer leadershipTransfer,
       DrainState drain,
       MembershipAdmin members,
       RemoteCluster remote,
@@ -63,12 +67,12 @@ public final class ClusterAdmin implements ClusterApi {
     this.replicator = replicator;
     this.status = status;
     this.elections = elections;
-    this.handover = handover;
+    this.leadershipTransfer = leadershipTransfer;
     this.drain = drain;
     this.members = members;
     this.remote = remote;
     this.scrub = scrub;
-    this.forwarding = new LeaderForwarder(replicator);
+    this.forwarder = new LeaderForwarder(replicator);
   }
 
   @Override
@@ -78,12 +82,12 @@ public final class ClusterAdmin implements ClusterApi {
 
   @Override
   public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext call) {
-    return done(status.local());
+    return completed(status.local());
   }
 
   @Override
   public CompletableFuture<ElectionList> elections(ElectionsRequest request, RequestContext call) {
-    return done(elections.elections(request.getLimit()));
+    return completed(elections.elections(request.getLimit()));
   }
 
   @Override
@@ -94,19 +98,19 @@ public final class ClusterAdmin implements ClusterApi {
   @Override
   public CompletableFuture<LeaderChange> transferLeadership(
       TransferRequest request, RequestContext call) {
-    String by = call.caller().name();
-    TransferRequest marked = request.toBuilder().setForwarded(true).setBy(by).build();
-    return done(
-        forwarding.onLeader(
+    String requestedBy = call.caller().name();
+    TransferRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    return completed(
+        forwarder.onLeader(
             call,
             () -> transfer(request, call),
-            address -> remote.transferLeadership(address, marked, call.deadline())));
+            address -> remote.transferLeadership(address, forwarded, call.deadline())));
   }
 
   private LeaderChange transfer(TransferRequest request, RequestContext call) {
     PeerAddress target = find(request.getTarget());
     if (!isSelf(target)) {
-      return handover.to(
+      return leadershipTransfer.transferTo(
           target, orElse(request.getTrigger(), "transfer"), call.caller().name(), call.deadline());
     }
     Leadership leadership = replicator.leadership();
@@ -119,36 +123,37 @@ public final class ClusterAdmin implements ClusterApi {
 
   @Override
   public CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext call) {
-    String by = call.caller().name();
-    StepDownRequest marked = request.toBuilder().setForwarded(true).setBy(by).build();
-    return done(
-        forwarding.onLeader(
+    String requestedBy = call.caller().name();
+    StepDownRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    return completed(
+        forwarder.onLeader(
             call,
             () ->
-                handover.stepDown(
-                    // A client of 0.1 says "step-down".
+                leadershipTransfer.stepDown(
+                    // Version 0.1 clients send "step-down".
                     orElse(request.getTrigger(), "step_down").replace('-', '_'),
-                    by,
+                    requestedBy,
                     call.deadline()),
-            address -> remote.stepDown(address, marked, call.deadline())));
+            address -> remote.stepDown(address, forwarded, call.deadline())));
   }
 
   @Override
   public CompletableFuture<MembershipReply> addNode(AddNodeRequest request, RequestContext call) {
-    String as = orElse(request.getAs(), "voter");
-    if (!as.equals("voter") && !as.equals("learner")) {
-      throw RequestException.invalid("a node can be added as voter or learner; found " + as);
+    String role = orElse(request.getAs(), "voter");
+    if (!role.equals("voter") && !role.equals("learner")) {
+      throw RequestException.invalid("a node can be added as voter or learner; found " + role);
     }
-    String by = call.caller().name();
-    AddNodeRequest marked = request.toBuilder().setForwarded(true).setBy(by).build();
-    return done(
-        forwarding.onLeader(
+    String requestedBy = call.caller().name();
+    AddNodeRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    return completed(
+        forwarder.onLeader(
             call,
             () -> {
-              LOG.info("{} is to be added as {}, asked by {}", request.getAddress(), as, by);
-              return members.add(request.getAddress(), as, call.deadline());
+              LOG.info(
+                  "adding {} as a {}, requested by {}", request.getAddress(), role, requestedBy);
+              return members.add(request.getAddress(), role, call.deadline());
             },
-            address -> remote.addNode(address, marked, call.deadline())));
+            address -> remote.addNode(address, forwarded, call.deadline())));
   }
 
   @Override
@@ -181,67 +186,73 @@ public final class ClusterAdmin implements ClusterApi {
         remote::promoteNode);
   }
 
-  /** A method of {@link RemoteCluster}. */
-  private interface There {
+  /** A {@link RemoteCluster} method that sends a membership request to another node. */
+  private interface RemoteCall {
     CompletableFuture<MembershipReply> call(String address, NodeRequest request, Deadline deadline);
   }
 
-  /** A leader that is itself to lose its vote first hands over, and the next one does the rest. */
+  /**
+   * Runs a membership change on the leader. If the change removes or demotes the leader itself, the
+   * leader first transfers leadership and then forwards the request to its successor.
+   */
   private CompletableFuture<MembershipReply> change(
       NodeRequest request,
       RequestContext call,
-      String what,
-      Function<Deadline, MembershipReply> here,
-      There there) {
+      String action,
+      Function<Deadline, MembershipReply> localCall,
+      RemoteCall remoteCall) {
     Deadline deadline = call.deadline();
-    String by = call.caller().name();
-    NodeRequest marked = request.toBuilder().setForwarded(true).setBy(by).build();
-    return done(
-        forwarding.onLeader(
+    String requestedBy = call.caller().name();
+    NodeRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    return completed(
+        forwarder.onLeader(
             call,
             () -> {
-              LOG.info("{} {}, asked by {}", what, request.getNode(), by);
-              if (what.equals("promote") || !isSelf(find(request.getNode()))) {
-                return here.apply(deadline);
+              LOG.info("{} {}, requested by {}", action, request.getNode(), requestedBy);
+              if (action.equals("promote") || !isSelf(find(request.getNode()))) {
+                return localCall.apply(deadline);
               }
-              handover.stepDown(what, by, deadline);
+              leadershipTransfer.stepDown(action, requestedBy, deadline);
               Waits.until(() -> !replicator.leadership().leader().isEmpty(), deadline);
-              return forwarding.to(
-                  forwarding.leaderAddress(),
+              return forwarder.forwardTo(
+                  forwarder.leaderAddress(),
                   deadline,
-                  address -> there.call(address, marked, deadline));
+                  address -> remoteCall.call(address, forwarded, deadline));
             },
-            address -> there.call(address, marked, deadline)));
+            address -> remoteCall.call(address, forwarded, deadline)));
   }
 
-  /** Goes to the node that is meant, not to the leader: draining is that node's own state. */
+  /**
+   * Drains a node, or undoes a drain. The request is forwarded to that node instead of the leader,
+   * because the drain flag is local to each node.
+   */
   @Override
   public CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext call) {
     PeerAddress node = find(request.getNode());
-    String by = call.caller().name();
+    String requestedBy = call.caller().name();
     if (!isSelf(node)) {
       if (call.caller().isNode()) {
         throw RequestException.refused(
-            "this is "
+            "the drain request reached "
                 + replicator.membership().nameOf(replicator.self())
-                + ", not "
+                + " instead of "
                 + node.name());
       }
-      NodeRequest marked = request.toBuilder().setForwarded(true).setBy(by).build();
-      return done(
-          forwarding.to(
+      NodeRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+      return completed(
+          forwarder.forwardTo(
               node.grpc(),
               call.deadline(),
-              address -> remote.drainNode(address, marked, call.deadline())));
+              address -> remote.drainNode(address, forwarded, call.deadline())));
     }
     long start = System.nanoTime();
     if (request.getUndo()) {
-      drain.end();
+      drain.undo();
     } else {
-      drain.begin(by, call.deadline());
+      drain.begin(requestedBy, call.deadline());
     }
     Membership membership = replicator.membership();
-    return done(
+    return completed(
         MembershipReply.newBuilder()
             .setNode(node.name())
             .addAllVoters(membership.voters().stream().map(membership::nameOf).sorted().toList())
@@ -250,25 +261,29 @@ public final class ClusterAdmin implements ClusterApi {
             .setTookMs((System.nanoTime() - start) / 1_000_000)
             .setMessage(
                 request.getUndo()
-                    ? node.name() + " may lead again"
+                    ? node.name() + " is eligible for leadership again"
                     : node.name()
-                        + " does not lead and will not while another can, until undone or"
-                        + " restarted")
+                        + " is drained: it is not the leader and will avoid leadership while"
+                        + " another voter is eligible, until the drain is undone or the node"
+                        + " restarts")
             .build());
   }
 
   @Override
   public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext call) {
-    ScrubRequest marked = request.toBuilder().setForwarded(true).build();
-    return done(
-        forwarding.onLeader(
+    ScrubRequest forwarded = request.toBuilder().setForwarded(true).build();
+    return completed(
+        forwarder.onLeader(
             call,
-            () -> scrub.apply(request, compared(request.getNode())),
-            address -> remote.scrub(address, marked, call.deadline())));
+            () -> scrub.apply(request, scrubTargets(request.getNode())),
+            address -> remote.scrub(address, forwarded, call.deadline())));
   }
 
-  /** That node and this one, which leads; or all. */
-  private Set<String> compared(String node) {
+  /**
+   * Returns the IDs of the members to scrub: the given node and the leader (this node), or all
+   * members if {@code node} is empty or names the leader.
+   */
+  private Set<String> scrubTargets(String node) {
     if (!node.isEmpty() && !isSelf(find(node))) {
       return Set.of(replicator.self(), find(node).id());
     }
@@ -289,7 +304,7 @@ public final class ClusterAdmin implements ClusterApi {
     return text.isEmpty() ? fallback : text;
   }
 
-  private static <T> CompletableFuture<T> done(T value) {
+  private static <T> CompletableFuture<T> completed(T value) {
     return CompletableFuture.completedFuture(value);
   }
 }

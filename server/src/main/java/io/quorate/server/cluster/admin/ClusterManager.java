@@ -48,22 +48,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that a running member does about membership, leadership and status, wired from the
- * ports.
+ * Creates, starts and closes the components that handle membership, leadership and status on a
+ * running member.
  */
 public final class ClusterManager implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 
   /**
-   * What topology needs of the rest of the node.
+   * The services that the cluster manager needs from the rest of the node.
    *
-   * @param hasPrimary whether one primary leads, which nobody elects
-   * @param met takes the addresses that a node has just told of itself; must not block
-   * @param scrub compares the data of these members, on the leader, or tells of it
-   * @param details adds to this node's status what only other parts know; may replace its state,
-   *     with a reason
-   * @param replaceAfter how long a silent member keeps its place against another node of its name
-   * @param removed told why, once, when the cluster says that it removed this node
+   * @param hasPrimary whether the group has an appointed primary instead of an elected leader
+   * @param addressListener receives the addresses that another node has just announced; must not
+   *     block
+   * @param scrub compares the data of the given members, or reports on such a comparison; called on
+   *     the leader
+   * @param details adds the status fields that other components own; may also override the node's
+   *     state and give a reason
+   * @param replaceAfter how long a member must be unresponsive before a new node with the same name
+   *     may replace it
+   * @param removalListener called once, with the reason, when the cluster reports that it has
+   *     removed this node
    */
   public record Ports(
       Replicator replicator,
@@ -75,43 +79,43 @@ public final class ClusterManager implements AutoCloseable {
       HelloClient hello,
       StatusProbe probe,
       RemoteCluster remote,
-      IntentPublisher announcer,
+      IntentPublisher intentPublisher,
       ElectionSignals signals,
-      FailureReports testimonies,
-      Consumer<PeerAddress> met,
+      FailureReports failureReports,
+      Consumer<PeerAddress> addressListener,
       BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub,
       Consumer<NodeStatus.Builder> details,
       Duration replaceAfter,
-      Consumer<String> removed) {}
+      Consumer<String> removalListener) {}
 
-  private final Consumer<PeerAddress> met;
+  private final Consumer<PeerAddress> addressListener;
   private final BlockingTasks threads = new BlockingTasks("topology-");
   private final Replicator replicator;
   private final HelloService helloService;
   private final Registration registration;
-  private final MembershipReconciler steward;
+  private final MembershipReconciler reconciler;
   private final AdmissionMonitor admission;
-  private final JoinService joins;
+  private final JoinService joinService;
   private final LeadershipIntents intents = new LeadershipIntents();
-  private final LeadershipTransfer handover;
+  private final LeadershipTransfer leadershipTransfer;
   private final DrainState drain;
   private final ElectionRecorder elections;
   private final LocalStatus localStatus;
-  private final ClusterAdmin calls;
+  private final ClusterAdmin api;
 
   public ClusterManager(
       NodeProfile profile, NodeIdentity identity, HelloService helloService, Ports ports) {
     this.helloService = helloService;
     this.replicator = ports.replicator();
-    this.met = ports.met();
-    Supplier<Identity> self = () -> profile.identity(identity.nodeId(), identity.rejoins());
+    this.addressListener = ports.addressListener();
+    Supplier<Identity> self = () -> profile.identity(identity.nodeId(), identity.isRejoining());
     PeerHealth health =
         new PeerHealth(replicator, ports.hello(), ports.probe(), self, ports.replaceAfter());
     Reconfiguration reconfiguration = new Reconfiguration(replicator);
     registration =
         new Registration(
             replicator, ports.registry(), ports.proposals(), health, self, ports.hasPrimary());
-    steward =
+    reconciler =
         new MembershipReconciler(
             replicator, reconfiguration, registration, health, ports.proposals(), ports.versions());
     admission =
@@ -121,19 +125,21 @@ public final class ClusterManager implements AutoCloseable {
             health,
             ports.hello(),
             self,
-            why -> {
+            reason -> {
               try {
-                identity.markRemoved(why);
-              } catch (UncheckedIOException e) { // it is told so again at its next start
-                LOG.warn("that this node was removed could not be written down", e);
+                identity.markRemoved(reason);
+              } catch (UncheckedIOException e) { // the leader repeats this at the next start
+                LOG.warn("failed to record this node's removal in its data directory", e);
               }
-              ports.removed().accept(why);
+              ports.removalListener().accept(reason);
             });
-    joins = new JoinService(profile, replicator, health, registration, steward, threads);
-    handover =
+    joinService = new JoinService(profile, replicator, health, registration, reconciler, threads);
+    leadershipTransfer =
         new LeadershipTransfer(
-            replicator, new TransferTargets(replicator, health, ports.probe()), ports.announcer());
-    drain = new DrainState(replicator, handover);
+            replicator,
+            new TransferTargets(replicator, health, ports.probe()),
+            ports.intentPublisher());
+    drain = new DrainState(replicator, leadershipTransfer);
     elections =
         new ElectionRecorder(
             replicator,
@@ -141,7 +147,7 @@ public final class ClusterManager implements AutoCloseable {
             ports.proposals(),
             ports.signals(),
             intents,
-            ports.testimonies(),
+            ports.failureReports(),
             InstantSource.system(),
             threads);
     localStatus =
@@ -150,79 +156,85 @@ public final class ClusterManager implements AutoCloseable {
             replicator,
             ports.replica(),
             drain::isDraining,
-            steward::setbacks,
+            reconciler::pendingReasons,
             ports.details());
-    calls =
+    api =
         new ClusterAdmin(
             replicator,
             new StatusService(profile.cluster(), replicator, localStatus, ports.probe()),
             elections,
-            handover,
+            leadershipTransfer,
             drain,
             new MembershipAdmin(
-                replicator, reconfiguration, registration, steward, health, ports.proposals()),
+                replicator, reconfiguration, registration, reconciler, health, ports.proposals()),
             ports.remote(),
             ports.scrub());
   }
 
-  /** Once the division runs. */
+  /** Starts the background tasks. Must be called after the Ratis division has started. */
   public void start() {
-    helloService.started(replicator, this::greeted);
-    steward.start();
+    helloService.onGroupStarted(replicator, this::onHello);
+    reconciler.start();
     admission.start();
     elections.start();
   }
 
-  private void greeted(Identity from) {
-    met.accept(
+  private void onHello(Identity from) {
+    addressListener.accept(
         new PeerAddress(
             from.getNodeId(), from.getName(), from.getGrpc(), from.getRaft(), from.getHttp()));
     if (replicator.leadership().ready()) {
       threads.execute(
           () -> {
             try {
-              registration.greeted(from);
+              registration.onHello(from);
             } catch (RequestException e) {
-              LOG.debug("{} greeted and is not registered now: {}", from.getName(), e.getMessage());
+              LOG.debug(
+                  "could not update the registration of {} after its Hello request: {}",
+                  from.getName(),
+                  e.getMessage());
             }
           });
     }
   }
 
-  /** For the Cluster service. */
-  public ClusterApi calls() {
-    return calls;
+  /** Returns the implementation of the Cluster service. */
+  public ClusterApi api() {
+    return api;
   }
 
-  /** For Node.Join. */
-  public JoinService joins() {
-    return joins;
+  /** Returns the handler for the Node.Join RPC. */
+  public JoinService joinService() {
+    return joinService;
   }
 
-  /** For announcements that arrive on links. */
+  /** Returns the store for leadership transfer announcements received from peers. */
   public LeadershipIntents intents() {
     return intents;
   }
 
-  /** For what former leaders tell on links. */
+  /** Returns the election recorder, which also handles reports received from former leaders. */
   public ElectionRecorder elections() {
     return elections;
   }
 
-  /** For status requests that arrive on links. */
+  /** Returns the supplier of this node's status, which serves status requests from peers. */
   public Supplier<NodeStatus> localStatus() {
     return localStatus;
   }
 
-  /** For a graceful stop: run it first, while everything still works. */
-  public LeadershipTransfer handover() {
-    return handover;
+  /**
+   * Returns the leadership transfer service. A graceful shutdown must run it first, while all other
+   * components are still running.
+   */
+  public LeadershipTransfer leadershipTransfer() {
+    return leadershipTransfer;
   }
 
   @Override
   public void close() {
     admission.close();
-    steward.close();
+    reconciler.close();
     drain.close();
     threads.close();
   }

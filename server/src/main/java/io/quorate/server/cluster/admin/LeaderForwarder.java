@@ -14,13 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Runs a call where the leader is: here, or there. Blocks. */
+/**
+ * Runs a request locally if this node is the leader, and forwards it to the leader otherwise. All
+ * methods may block.
+ */
 final class LeaderForwarder {
   /**
-   * An election or a new leader's first entry takes less; without a majority there is no use in
-   * waiting longer.
+   * How long a request waits for a leader. This is enough for an election and the new leader's
+   * first commit; without a quorum, waiting longer would not help.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(2);
 
   private final Replicator replicator;
 
@@ -29,21 +32,26 @@ final class LeaderForwarder {
   }
 
   /**
-   * @param there sends the call, marked as forwarded, to an address
+   * Runs the request on the leader and returns the result.
+   *
+   * @param localCall runs the request on this node
+   * @param remoteCall sends the request, marked as forwarded, to the given address
    */
   <R> R onLeader(
-      RequestContext call, Supplier<R> here, Function<String, CompletableFuture<R>> there) {
+      RequestContext call,
+      Supplier<R> localCall,
+      Function<String, CompletableFuture<R>> remoteCall) {
     Waits.until(
-        () -> replicator.leadership().ready() || isLedElsewhere(), shorter(call.deadline()));
+        () -> replicator.leadership().ready() || hasRemoteLeader(), capDeadline(call.deadline()));
     if (replicator.leadership().ready()) {
-      return here.get();
+      return localCall.get();
     }
     if (call.caller().isNode()) {
       Reconfiguration.requireLeader(replicator);
     }
     String address = leaderAddress();
     try {
-      return to(address, call.deadline(), there);
+      return forwardTo(address, call.deadline(), remoteCall);
     } catch (RequestException e) {
       var error = e.error();
       boolean unsent =
@@ -58,34 +66,38 @@ final class LeaderForwarder {
     }
   }
 
-  <R> R to(String address, Deadline deadline, Function<String, CompletableFuture<R>> there) {
-    return Waits.result(there.apply(address), deadline, Outcome.UNKNOWN, "the call to " + address);
+  <R> R forwardTo(
+      String address, Deadline deadline, Function<String, CompletableFuture<R>> remoteCall) {
+    return Waits.result(
+        remoteCall.apply(address), deadline, Outcome.UNKNOWN, "the request to " + address);
   }
 
-  /** Throws UNAVAILABLE when no leader is known. */
+  /** Returns the leader's gRPC address, or throws {@code UNAVAILABLE} if no leader is known. */
   String leaderAddress() {
     String address = replicator.leaderAddress();
     if (address.isEmpty()) {
       throw RequestException.unavailable(
           replicator
-              .unconfirmedBecause()
+              .unconfirmedReason()
               .orElse(
                   replicator.hasPrimary()
                       ? "there is no primary; nothing was changed"
-                      : "no leader is known at this moment: more than half of the voters must run"
-                          + " and reach each other"));
+                      : "no leader is known; a majority of the voters must be running and able to"
+                            + " reach each other"));
     }
     return address;
   }
 
-  private boolean isLedElsewhere() {
+  private boolean hasRemoteLeader() {
     Leadership leadership = replicator.leadership();
-    return !leadership.leads()
+    return !leadership.isLeader()
         && !leadership.leader().isEmpty()
         && !leadership.leader().equals(replicator.self());
   }
 
-  private static Deadline shorter(Deadline deadline) {
-    return deadline.remaining().compareTo(PATIENCE) < 0 ? deadline : Deadline.after(PATIENCE);
+  private static Deadline capDeadline(Deadline deadline) {
+    return deadline.remaining().compareTo(LEADER_WAIT_TIMEOUT) < 0
+        ? deadline
+        : Deadline.after(LEADER_WAIT_TIMEOUT);
   }
 }

@@ -1,7 +1,9 @@
 /**
- * The operators' calls, and the wiring of all that topology consists of. A call that only the
- * leader can do is forwarded to it once and marked: a node that receives a marked call and does not
- * lead refuses it, so no call travels in circles while leadership moves.
+ * The cluster administration API, and the wiring of the membership, election and status components.
+ *
+ * <p>A request that only the leader can serve is marked as forwarded and sent to the leader at most
+ * once. A node that receives a forwarded request and is not the leader rejects it, so requests
+ * cannot loop during a leader change.
  */
 @NullMarked
 package io.quorate.server.cluster.admin;

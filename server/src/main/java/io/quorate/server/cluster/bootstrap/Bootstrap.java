@@ -25,62 +25,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the group that this node starts in: the one it is in, one that admits it, or one that it
- * founds with the initial members.
+ * Determines which Raft group a starting node belongs to. The node resumes the group recorded in
+ * its data directory, joins an existing group, or bootstraps a new group with the other initial
+ * members.
  */
 public final class Bootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
   private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(1);
 
-  /** A restart does not wait longer for members that are silent. */
-  private static final Duration LOOK_ROUND = Duration.ofMillis(500);
+  /** How long a restarting node waits for the other members to respond to Hello. */
+  private static final Duration RESTART_HELLO_TIMEOUT = Duration.ofMillis(500);
 
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration LOG_EVERY = Duration.ofSeconds(5);
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
   private final NodeProfile profile;
   private final NodeIdentity identity;
-  private final BootstrapState standing;
+  private final BootstrapState state;
   private final HelloClient client;
   private volatile String reason = "";
 
-  /** Whether the configured members are known to be of this node's group. */
+  /** Whether the configured members are known to belong to this node's group. */
   private volatile boolean confirmed;
 
-  /** Until then members that know this node's address may show themselves. */
-  private volatile long listensUntil = System.nanoTime();
+  /**
+   * The {@link System#nanoTime} until which a sole initial member waits to be contacted by an
+   * existing cluster.
+   */
+  private volatile long listenDeadlineNanos = System.nanoTime();
 
-  private long loggedAt = System.nanoTime() - LOG_EVERY.toNanos();
+  private long loggedAt = System.nanoTime() - LOG_INTERVAL.toNanos();
 
   public Bootstrap(
-      NodeProfile profile, NodeIdentity identity, BootstrapState standing, HelloClient client) {
+      NodeProfile profile, NodeIdentity identity, BootstrapState state, HelloClient client) {
     this.profile = profile;
     this.identity = identity;
-    this.standing = standing;
+    this.state = state;
     this.client = client;
   }
 
   /**
-   * The ports are open since now.
+   * Signals that this node's ports are now open.
    *
-   * @param patience how long a node that would found a cluster alone waits for members that know it
+   * @param timeout how long a sole initial member waits to be contacted by an existing cluster
+   *     before it bootstraps a new one
    */
-  public void listening(Duration patience) {
-    listensUntil = System.nanoTime() + patience.toNanos();
+  public void onListening(Duration timeout) {
+    listenDeadlineNanos = System.nanoTime() + timeout.toNanos();
   }
 
   /**
-   * Blocks until the group is known and recorded in the data directory; this node's gRPC port must
-   * answer Hello meanwhile. It is a learner where the group lists it as one.
+   * Blocks until this node's group is known and recorded in the data directory, and returns the
+   * group. The node's gRPC port must serve Hello requests in the meantime. The node starts as a
+   * learner if the group lists it as one.
    *
-   * @throws StartupException when the configuration can never work, or the node was removed from
-   *     its cluster
+   * @throws StartupException if the configuration cannot work, or if the node was removed from its
+   *     cluster
    */
   public GroupSpec run() throws InterruptedException {
-    Optional<GroupSpec> formed = identity.formed();
-    GroupSpec group = formed.isPresent() ? resume(formed.get()) : search();
+    Optional<GroupSpec> formed = identity.enteredGroup();
+    GroupSpec group = formed.isPresent() ? resume(formed.get()) : discover();
     LOG.info(
-        "{} ({}) starts as {} of group {} with {}",
+        "{} ({}) is starting as a {} in group {} with members {}",
         profile.name(),
         identity.nodeId(),
         role(group),
@@ -89,38 +95,39 @@ public final class Bootstrap {
     return group;
   }
 
-  private GroupSpec search() throws InterruptedException {
-    while (profile.foundsAlone()
+  private GroupSpec discover() throws InterruptedException {
+    while (profile.bootstrapsAlone()
         && profile.allowBootstrap()
-        && standing.host().isEmpty()
-        && System.nanoTime() - listensUntil < 0) {
-      if (listensUntil - System.nanoTime()
-          > HELLO_TIMEOUT.toNanos()) { // else it is not worth a word
-        explain(
-            "its folder is empty, and it waits for members that know its address; when"
-                + " membership.found_after is over, it founds a cluster of its own");
+        && state.inviter().isEmpty()
+        && System.nanoTime() - listenDeadlineNanos < 0) {
+      if (listenDeadlineNanos - System.nanoTime()
+          > HELLO_TIMEOUT.toNanos()) { // shorter waits are not logged
+        reportWaiting(
+            "the data directory is empty; waiting for an existing cluster to contact this node, and"
+                + " bootstrapping a new cluster if none does within membership.found_after");
       }
       Thread.sleep(10);
     }
     while (true) {
-      switch (standing.decide(identity.formed().isPresent() ? Map.of() : ask(HELLO_TIMEOUT))) {
+      switch (state.decide(
+          identity.enteredGroup().isPresent() ? Map.of() : queryMembers(HELLO_TIMEOUT))) {
         case BootstrapDecision.Enter(var group) -> {
           confirmed = true;
           return group;
         }
-        case BootstrapDecision.Fail(var why) -> throw StartupException.misconfigured(why);
-        case BootstrapDecision.Wait(var why) -> explain(why);
+        case BootstrapDecision.Fail(var message) -> throw StartupException.misconfigured(message);
+        case BootstrapDecision.Wait(var message) -> reportWaiting(message);
         case BootstrapDecision.AskToJoin(var addresses) -> {
           Optional<GroupSpec> admitted = join(addresses);
           if (admitted.isPresent()) {
-            identity.settle(profile.companions());
+            identity.recordInitialMembers(profile.memberListWithoutOwnAddress());
             identity.enter(admitted.get());
           }
         }
-        case BootstrapDecision.Found found ->
-            throw new IllegalStateException("decided but not done: " + found);
+        case BootstrapDecision.Create found ->
+            throw new IllegalStateException("bootstrap decision was not executed: " + found);
       }
-      if (identity.formed().isEmpty()) {
+      if (identity.enteredGroup().isEmpty()) {
         pause();
       }
     }
@@ -131,70 +138,81 @@ public final class Bootstrap {
   }
 
   /**
-   * A directory that was among these members before starts after one look, whoever is silent: a
-   * restart waits for nobody. Any other one might be of another cluster, and waits until it is
-   * known not to be.
+   * Verifies that the group in the data directory is the group of the configured members, and
+   * returns it. If the directory was last used with the same members, one round of Hello requests
+   * is enough, so unresponsive members never block a restart. Any other directory might belong to a
+   * different cluster, so the node waits until that is ruled out.
    */
   private GroupSpec resume(GroupSpec group) throws InterruptedException {
-    boolean wasHere = identity.wasAmong(profile.companions());
-    while (identity.removed().isEmpty()) {
-      Map<String, HelloReply> answers = new TreeMap<>();
-      ask(wasHere ? LOOK_ROUND : HELLO_TIMEOUT)
-          .forEach((name, heard) -> answers.put(name, heard.reply()));
-      DirectoryCheck check = check(group, answers, wasHere);
-      if (check instanceof DirectoryCheck.Refuted(var why)) {
-        throw StartupException.misconfigured(why);
+    boolean sameMembers = identity.matchesInitialMembers(profile.memberListWithoutOwnAddress());
+    while (identity.removalReason().isEmpty()) {
+      Map<String, HelloReply> replies = new TreeMap<>();
+      queryMembers(sameMembers ? RESTART_HELLO_TIMEOUT : HELLO_TIMEOUT)
+          .forEach((name, response) -> replies.put(name, response.reply()));
+      DirectoryCheck check = check(group, replies, sameMembers);
+      if (check instanceof DirectoryCheck.Mismatch(var message)) {
+        throw StartupException.misconfigured(message);
       }
-      if (check instanceof DirectoryCheck.Open(var why) && !wasHere) {
-        explain(why);
+      if (check instanceof DirectoryCheck.Undecided(var message) && !sameMembers) {
+        reportWaiting(message);
         pause();
-      } else if (!isRemoved(group, answers.values())) {
-        identity.settle(profile.companions());
+      } else if (!isRemoved(group, replies.values())) {
+        identity.recordInitialMembers(profile.memberListWithoutOwnAddress());
         return group;
       }
     }
-    String why = identity.removed().orElseThrow();
-    LOG.warn("{} ({}) does not start: {}", profile.name(), identity.nodeId(), why);
-    reason = why;
-    throw StartupException.retired(why);
+    String message = identity.removalReason().orElseThrow();
+    LOG.warn("{} ({}) is not starting: {}", profile.name(), identity.nodeId(), message);
+    reason = message;
+    throw StartupException.retired(message);
   }
 
-  private DirectoryCheck check(GroupSpec group, Map<String, HelloReply> answers, boolean wasHere) {
+  private DirectoryCheck check(
+      GroupSpec group, Map<String, HelloReply> replies, boolean sameMembers) {
     DirectoryCheck check =
-        wasHere && profile.initialMembers().isEmpty()
+        sameMembers && profile.initialMembers().isEmpty()
             ? new DirectoryCheck.Confirmed()
-            : DirectoryCheck.of(profile, identity.directory(), group, answers);
+            : DirectoryCheck.of(profile, identity.directory(), group, replies);
     confirmed = check instanceof DirectoryCheck.Confirmed;
     return check;
   }
 
   /**
-   * After the start: whether the members that were silent then have answered by now that this is
-   * the directory of another cluster, and how. Asks nobody once that is settled.
+   * Returns the reason why this node must stop serving if, after startup, its data directory turns
+   * out to belong to a different cluster than the other members'. This can happen when members that
+   * were unresponsive at startup respond later. The configured members are no longer queried once
+   * the directory is confirmed.
    */
-  public Optional<String> refuted() {
-    Optional<GroupSpec> formed = identity.formed();
+  public Optional<String> clusterMismatch() {
+    Optional<GroupSpec> formed = identity.enteredGroup();
     Optional<String> second =
         formed
-            .filter(own -> own.peers().size() == 1) // else it is not known which one is over
-            .flatMap(own -> standing.stranger().flatMap(stranger -> secondCluster(own, stranger)));
+            .filter(own -> own.peers().size() == 1) // otherwise either may be obsolete
+            .flatMap(
+                own ->
+                    state
+                        .foreignPeer()
+                        .flatMap(foreignAddress -> findConflictingCluster(own, foreignAddress)));
     if (second.isPresent()) {
       return second;
     }
     if (confirmed || formed.isEmpty()) {
       return Optional.empty();
     }
-    Map<String, HelloReply> answers = new TreeMap<>();
-    ask(HELLO_TIMEOUT).forEach((name, heard) -> answers.put(name, heard.reply()));
-    return check(formed.get(), answers, true) instanceof DirectoryCheck.Refuted(var why)
-        ? Optional.of(why)
+    Map<String, HelloReply> replies = new TreeMap<>();
+    queryMembers(HELLO_TIMEOUT).forEach((name, response) -> replies.put(name, response.reply()));
+    return check(formed.get(), replies, true) instanceof DirectoryCheck.Mismatch(var message)
+        ? Optional.of(message)
         : Optional.empty();
   }
 
-  /** Empty unless the stranger's cluster has the same name and a member at this node's address. */
-  private Optional<String> secondCluster(GroupSpec own, String stranger) {
+  /**
+   * Returns an error message if the node at the given address belongs to a different cluster that
+   * has the same name and lists a member at this node's address. Returns empty otherwise.
+   */
+  private Optional<String> findConflictingCluster(GroupSpec own, String foreignAddress) {
     HelloRequest request = HelloRequest.newBuilder().setFrom(self()).build();
-    return outcome(client.hello(stranger, request, HELLO_TIMEOUT))
+    return awaitReply(client.hello(foreignAddress, request, HELLO_TIMEOUT))
         .map(HelloReply::getSelf)
         .filter(other -> other.getCluster().equals(profile.cluster()))
         .filter(other -> !other.getGroup().getGroupId().equals(own.groupId()))
@@ -204,10 +222,10 @@ public final class Bootstrap {
                     .anyMatch(peer -> peer.grpc().equals(profile.grpc())))
         .map(
             other ->
-                "%s at %s has data of another cluster \"%s\", which has a member at %s, this node's address. This node found nobody when it started with an empty folder, and founded a cluster of its own. To join the other one, move %s aside (it holds the only copy of what was written here), and start this node again. If the other one is over, stop %s first"
+                "%s at %s has data of another cluster \"%s\", which lists a member at this node's address, %s. This node started with an empty data directory, found no other members, and bootstrapped its own cluster. To join the other cluster, move %s aside (it holds the only copy of the data written here) and restart this node. If the other cluster is obsolete, stop %s first"
                     .formatted(
                         other.getName(),
-                        stranger,
+                        foreignAddress,
                         profile.cluster(),
                         profile.grpc(),
                         identity.directory(),
@@ -215,17 +233,18 @@ public final class Bootstrap {
   }
 
   /**
-   * Whether a leader whose group does not list this node says that it was a member once. If it was
-   * not, it is admitted again.
+   * Returns whether this node was removed from the cluster, and records the removal if so. If the
+   * group no longer lists this node, the method sends a join request to the leader, which either
+   * reports that the node is a former member or admits it again.
    */
-  private boolean isRemoved(GroupSpec group, Collection<HelloReply> answers) {
-    for (HelloReply answer : answers) {
-      GroupSpec now = GroupSpec.of(answer.getSelf().getGroup());
+  private boolean isRemoved(GroupSpec group, Collection<HelloReply> replies) {
+    for (HelloReply helloReply : replies) {
+      GroupSpec now = GroupSpec.of(helloReply.getSelf().getGroup());
       if (now.groupId().equals(group.groupId())
-          && !answer.getLeaderGrpc().isEmpty()
+          && !helloReply.getLeaderGrpc().isEmpty()
           && now.peer(identity.nodeId()).isEmpty()) {
         Optional<JoinReply> reply =
-            outcome(client.join(answer.getLeaderGrpc(), joinRequest(), JOIN_TIMEOUT));
+            awaitReply(client.join(helloReply.getLeaderGrpc(), joinRequest(), JOIN_TIMEOUT));
         if (reply.filter(JoinReply::getRemoved).isPresent()) {
           identity.markRemoved(reply.get().getError().getMessage());
           return true;
@@ -236,18 +255,18 @@ public final class Bootstrap {
   }
 
   /**
-   * Asks the leader of a later epoch, which does not list this node, to admit it. The epoch may
-   * have begun while this node was joining.
+   * Asks the leader of a later epoch that does not list this node to admit it. This is needed when
+   * the epoch started while this node was joining.
    *
-   * @return the group with this node in it
-   * @throws RequestException REFUSED when the node was removed, which is written down; else
-   *     UNAVAILABLE
+   * @return the group, including this node
+   * @throws RequestException {@code REFUSED} if the node was removed, which is also recorded in the
+   *     data directory; {@code UNAVAILABLE} for any other failure
    */
   public GroupSpec rejoin(GroupSpec later) {
-    String why = "no leader answers";
+    String message = "no leader is responding";
     for (GroupSpec.Member member : later.peers()) {
       JoinReply reply =
-          outcome(client.join(member.grpc(), joinRequest(), JOIN_TIMEOUT)).orElse(null);
+          awaitReply(client.join(member.grpc(), joinRequest(), JOIN_TIMEOUT)).orElse(null);
       if (reply == null || reply.getError().getCode() == ErrorCode.NOT_LEADER) {
         continue;
       }
@@ -258,13 +277,13 @@ public final class Bootstrap {
       }
       GroupSpec group = GroupSpec.of(reply.getGroup());
       if (reply.hasError()) {
-        why = reply.getError().getMessage();
+        message = reply.getError().getMessage();
       } else if (group.groupId().equals(later.groupId()) && group.epoch() >= later.epoch()) {
         return group;
       }
     }
     throw RequestException.unavailable(
-        "waiting to be admitted to epoch %d: %s".formatted(later.epoch(), why));
+        "waiting to be admitted to epoch %d: %s".formatted(later.epoch(), message));
   }
 
   private String role(GroupSpec group) {
@@ -273,53 +292,62 @@ public final class Bootstrap {
         : "learner";
   }
 
-  private Map<String, BootstrapState.Heard> ask(Duration timeout) {
-    long asked = standing.asking();
+  private Map<String, BootstrapState.TimedReply> queryMembers(Duration timeout) {
+    long sentAt = state.logicalTime();
     HelloRequest request = HelloRequest.newBuilder().setFrom(self()).build();
     Map<String, String> addresses = new TreeMap<>(profile.initialMembers());
     addresses.remove(profile.name());
-    standing.host().ifPresent(host -> addresses.put(host, host));
+    state.inviter().ifPresent(host -> addresses.put(host, host));
     Map<String, CompletableFuture<HelloReply>> pending = new TreeMap<>();
     addresses.forEach(
         (name, address) -> pending.put(name, client.hello(address, request, timeout)));
-    Map<String, BootstrapState.Heard> heard = new TreeMap<>();
+    Map<String, BootstrapState.TimedReply> response = new TreeMap<>();
     pending.forEach(
         (name, reply) ->
-            outcome(reply)
-                .filter(answer -> isMeant(name, answer))
-                .ifPresent(answer -> heard.put(name, new BootstrapState.Heard(answer, asked))));
-    return heard;
-  }
-
-  /** Whoever dials this node may be of a cluster that had the address before. */
-  private boolean isMeant(String name, HelloReply answer) {
-    return profile.initialMembers().containsKey(name)
-        || answer.getSelf().getCluster().equals(profile.cluster());
+            awaitReply(reply)
+                .filter(helloReply -> isRelevant(name, helloReply))
+                .ifPresent(
+                    helloReply ->
+                        response.put(name, new BootstrapState.TimedReply(helloReply, sentAt))));
+    return response;
   }
 
   /**
-   * The first admission that is granted. Which member leads may change meanwhile, so each is asked.
+   * Returns whether a Hello response is relevant. A node that is not a configured member counts
+   * only if its cluster name matches, because it may belong to a cluster that used this address
+   * earlier.
+   */
+  private boolean isRelevant(String name, HelloReply helloReply) {
+    return profile.initialMembers().containsKey(name)
+        || helloReply.getSelf().getCluster().equals(profile.cluster());
+  }
+
+  /**
+   * Sends a join request to each address in turn, because leadership may move in the meantime.
+   * Returns the group from the first successful response, or empty if no member admitted this node.
    */
   private Optional<GroupSpec> join(List<String> addresses) {
     List<String> others =
         addresses.stream().filter(address -> !address.equals(profile.grpc())).toList();
-    String why =
-        "the cluster exists, and has no leader that admits this node, among "
+    String message =
+        "the cluster exists, but no leader that can admit this node was found at "
             + String.join(", ", others)
-            + ". If its primary was this node or is gone for good: quorate replication promote";
+            + ". If this node was the primary, or the primary is permanently lost, run `quorate"
+            + " replication promote`";
     for (String address : others) {
-      Optional<JoinReply> reply = outcome(client.join(address, joinRequest(), JOIN_TIMEOUT));
+      Optional<JoinReply> reply = awaitReply(client.join(address, joinRequest(), JOIN_TIMEOUT));
       if (reply.isPresent() && reply.get().hasGroup()) {
         GroupSpec group = GroupSpec.of(reply.get().getGroup());
         if (group.peer(identity.nodeId()).filter(me -> !me.voter()).isPresent()) {
           return Optional.of(group);
         }
-        why = address + " admitted this node, but not as a learner: " + group;
+        message = address + " admitted this node, but not as a learner: " + group;
       } else if (reply.isPresent() && reply.get().getError().getCode() != ErrorCode.NOT_LEADER) {
-        why = "waiting to be admitted by " + address + ": " + reply.get().getError().getMessage();
+        message =
+            "waiting to be admitted by " + address + ": " + reply.get().getError().getMessage();
       }
     }
-    explain(why);
+    reportWaiting(message);
     return Optional.empty();
   }
 
@@ -331,29 +359,35 @@ public final class Bootstrap {
   }
 
   private Identity self() {
-    return profile.identity(identity.nodeId(), identity.rejoins());
+    return profile.identity(identity.nodeId(), identity.isRejoining());
   }
 
-  private static <T> Optional<T> outcome(CompletableFuture<T> reply) {
+  private static <T> Optional<T> awaitReply(CompletableFuture<T> reply) {
     try {
       return Optional.of(reply.join());
-    } catch (CompletionException | CancellationException silent) {
+    } catch (CompletionException | CancellationException e) {
       return Optional.empty();
     }
   }
 
-  /** A new reason at most once a second, the same one every five. */
-  private void explain(String why) {
-    Duration pause = why.equals(reason) ? LOG_EVERY : LOG_EVERY.dividedBy(5);
+  /**
+   * Publishes the reason why startup is waiting. A changed reason is logged at most once per
+   * second, and an unchanged one every five seconds.
+   */
+  private void reportWaiting(String message) {
+    Duration pause = message.equals(reason) ? LOG_INTERVAL : LOG_INTERVAL.dividedBy(5);
     long now = System.nanoTime();
     if (now - loggedAt >= pause.toNanos()) {
-      LOG.info("{} does not serve yet: {}", profile.name(), why);
+      LOG.info("{} is not serving yet: {}", profile.name(), message);
       loggedAt = now;
     }
-    reason = why;
+    reason = message;
   }
 
-  /** What the node waits for, for status; empty before the first round. */
+  /**
+   * Returns the reason why startup is waiting, for status reports. The reason is empty before the
+   * first round of Hello requests.
+   */
   public String reason() {
     return reason;
   }

@@ -12,108 +12,118 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a node that looks for its group does next. {@link #decide} is a pure function of what the
- * node is and what others answered.
+ * The next step for a starting node that is looking for its Raft group. {@link #decide} computes it
+ * as a pure function of the node's configuration and identity and the other nodes' Hello responses.
  */
 public sealed interface BootstrapDecision {
-  /** Start in this group, of which this node is a peer. */
+  /** The node starts in this group, which already lists it as a member. */
   record Enter(GroupSpec group) implements BootstrapDecision {}
 
-  /** Found the cluster with these voters: this node is the one that may, and all are ready. */
-  record Found(List<GroupSpec.Member> voters) implements BootstrapDecision {
-    public Found {
+  /**
+   * The node bootstraps a new cluster with these voters. It is the designated bootstrap node, and
+   * all initial members are ready.
+   */
+  record Create(List<GroupSpec.Member> voters) implements BootstrapDecision {
+    public Create {
       voters = List.copyOf(voters);
     }
   }
 
-  /** The cluster exists without this node: ask to be admitted, the leader first. */
+  /**
+   * The cluster exists but does not list this node. The node sends a join request to these
+   * addresses, starting with the leader's.
+   */
   record AskToJoin(List<String> addresses) implements BootstrapDecision {
     public AskToJoin {
       addresses = List.copyOf(addresses);
     }
   }
 
-  /** Ask again later. */
+  /** The node cannot decide yet and queries the members again later. */
   record Wait(String reason) implements BootstrapDecision {}
 
-  /** It can never work as it is configured. */
+  /** Startup fails because the configuration cannot work. */
   record Fail(String reason) implements BootstrapDecision {}
 
   /**
-   * {@code answers}: initial member → its answer to our Hello, and that of a member that invited
-   * this node; silent ones are absent, this node itself too.
+   * Decides the next step of a starting node.
+   *
+   * @param replies the Hello responses of the initial members, keyed by name, and of any member
+   *     that invited this node; unresponsive members and this node itself are absent
    */
   static BootstrapDecision decide(
-      NodeProfile profile, NodeIdentity self, Map<String, HelloReply> answers) {
-    Optional<GroupSpec> formed = self.formed();
+      NodeProfile profile, NodeIdentity self, Map<String, HelloReply> replies) {
+    Optional<GroupSpec> formed = self.enteredGroup();
     if (formed.isPresent()) {
       return new Enter(formed.get());
     }
-    return misfit(profile, answers)
+    return findMismatch(profile, replies)
         .<BootstrapDecision>map(Fail::new)
-        .or(() -> existing(self, answers))
-        .orElseGet(() -> founding(profile, self, answers));
+        .or(() -> decideForExistingCluster(self, replies))
+        .orElseGet(() -> decideForNewCluster(profile, self, replies));
   }
 
-  private static Optional<String> misfit(NodeProfile profile, Map<String, HelloReply> answers) {
-    for (Map.Entry<String, HelloReply> answer : answers.entrySet()) {
-      Identity other = answer.getValue().getSelf();
-      String configured = profile.initialMembers().get(answer.getKey());
+  private static Optional<String> findMismatch(
+      NodeProfile profile, Map<String, HelloReply> replies) {
+    for (Map.Entry<String, HelloReply> reply : replies.entrySet()) {
+      Identity other = reply.getValue().getSelf();
+      String configured = profile.initialMembers().get(reply.getKey());
       if (configured == null) {
-        continue; // it invited this node, and is of this cluster
+        continue; // an inviter, already known to be in this cluster
       }
-      boolean nameless = profile.isNameless(answer.getKey());
-      String at = nameless ? "the node at " + configured : answer.getKey() + " at " + configured;
+      boolean nameless = profile.isNameless(reply.getKey());
+      String description =
+          nameless ? "the node at " + configured : reply.getKey() + " at " + configured;
       if (other.getProtocol() != NodeProfile.PROTOCOL) {
         return Optional.of(
-            at
-                + " speaks node protocol "
+            description
+                + " uses node protocol "
                 + other.getProtocol()
-                + ", this node "
+                + ", but this node uses "
                 + NodeProfile.PROTOCOL
-                + "; run versions that fit");
+                + "; use compatible versions");
       }
       if (!other.getCluster().equals(profile.cluster())) {
         return Optional.of(
-            at
+            description
                 + " belongs to cluster \""
                 + other.getCluster()
-                + "\", this node is configured for \""
+                + "\", but this node is configured for \""
                 + profile.cluster()
-                + "\"; correct cluster or members");
+                + "\"; correct the cluster or members setting");
       }
       if (nameless) {
-        continue; // whatever its name, and that of others
+        continue; // no name or member list to compare
       }
-      if (!other.getName().equals(answer.getKey())) {
+      if (!other.getName().equals(reply.getKey())) {
         return Optional.of(
-            "members has "
-                + at
+            "the members setting lists "
+                + description
                 + ", but the node there is named "
                 + other.getName()
-                + "; correct members");
+                + "; correct the members setting");
       }
       if (profile.isInitialMember()
           && !other.hasGroup()
           && !other.getInitialMembersList().equals(profile.memberList())) {
         return Optional.of(
-            "the nodes that found a cluster must be configured with the same initial members: this"
-                + " node has "
+            "all nodes that bootstrap a cluster must be configured with the same initial members:"
+                + " this node has "
                 + profile.memberList()
-                + ", "
-                + at
+                + ", but "
+                + description
                 + " has "
                 + other.getInitialMembersList()
-                + "; correct members");
+                + "; correct the members setting");
       }
     }
     return Optional.empty();
   }
 
-  private static Optional<BootstrapDecision> existing(
-      NodeIdentity self, Map<String, HelloReply> answers) {
+  private static Optional<BootstrapDecision> decideForExistingCluster(
+      NodeIdentity self, Map<String, HelloReply> replies) {
     List<HelloReply> members =
-        answers.values().stream().filter(answer -> answer.getSelf().hasGroup()).toList();
+        replies.values().stream().filter(reply -> reply.getSelf().hasGroup()).toList();
     if (members.isEmpty()) {
       return Optional.empty();
     }
@@ -134,29 +144,28 @@ public sealed interface BootstrapDecision {
                 .toList()));
   }
 
-  private static BootstrapDecision founding(
-      NodeProfile profile, NodeIdentity self, Map<String, HelloReply> answers) {
+  private static BootstrapDecision decideForNewCluster(
+      NodeProfile profile, NodeIdentity self, Map<String, HelloReply> replies) {
     if (profile.initialMembers().isEmpty()) {
       return new Wait(
-          "the configuration names no members, so this node waits to be added to a cluster: quorate"
-              + " node add %s. (To found a cluster of this node alone, set members to %s=%s)"
-                  .formatted(profile.grpc(), profile.name(), profile.grpc()));
+          "no members are configured, so this node is waiting to be added to a cluster with `quorate node add %s`. To bootstrap a single-node cluster instead, set members to %s=%s"
+              .formatted(profile.grpc(), profile.name(), profile.grpc()));
     }
     if (profile.initialMembers().keySet().stream().anyMatch(profile::isNameless)) {
       return new Wait(
-          (answers.isEmpty() ? "nobody answers at " : "there is no cluster yet at ")
+          (replies.isEmpty() ? "no response from " : "there is no cluster yet at ")
               + String.join(", ", profile.initialMembers().keySet())
-              + ". This node joins the cluster there once there is one; start its primary, or"
-              + " correct replication.primary_address");
+              + ". This node will join that cluster once it exists; start its primary, or correct"
+              + " replication.primary_address");
     }
     if (!profile.isInitialMember()) {
       return new Wait(
-          (answers.isEmpty()
-                  ? "none of the members answers: "
-                  : "the members have no cluster yet: ")
+          (replies.isEmpty()
+                  ? "none of the members is responding: "
+                  : "the members have not formed a cluster yet: ")
               + profile.memberList()
-              + ". This node joins their cluster once there is one; start them, or correct"
-              + " members");
+              + ". This node will join their cluster once it exists; start them, or correct the"
+              + " members setting");
     }
     if (!profile.allowBootstrap()) {
       return new Wait(
@@ -165,50 +174,50 @@ public sealed interface BootstrapDecision {
               + " restore a backup. To create a new, empty cluster, set membership.allow_bootstrap"
               + " to true");
     }
-    List<String> lost = new ArrayList<>();
-    List<String> silent = new ArrayList<>();
+    List<String> lostLog = new ArrayList<>();
+    List<String> unresponsive = new ArrayList<>();
     List<GroupSpec.Member> voters = new ArrayList<>();
     for (Map.Entry<String, String> member : profile.initialMembers().entrySet()) {
       String name = member.getKey();
-      HelloReply answer = answers.get(name);
+      HelloReply reply = replies.get(name);
       if (name.equals(profile.name())) {
         voters.add(GroupSpec.Member.of(profile.address(self.nodeId()), true));
-        if (self.rejoins()) {
-          lost.add(name);
+        if (self.isRejoining()) {
+          lostLog.add(name);
         }
-      } else if (answer == null) {
-        silent.add(name + " (" + member.getValue() + ")");
+      } else if (reply == null) {
+        unresponsive.add(name + " (" + member.getValue() + ")");
       } else {
-        Identity other = answer.getSelf();
+        Identity other = reply.getSelf();
         voters.add(
             new GroupSpec.Member(
                 other.getNodeId(), name, other.getGrpc(), other.getRaft(), other.getHttp(), true));
         if (other.getRejoins()) {
-          lost.add(name);
+          lostLog.add(name);
         }
       }
     }
-    return ready(profile, lost, silent)
+    return reasonToWait(profile, lostLog, unresponsive)
         .<BootstrapDecision>map(Wait::new)
-        .orElseGet(() -> new Found(voters));
+        .orElseGet(() -> new Create(voters));
   }
 
-  private static Optional<String> ready(
-      NodeProfile profile, List<String> lost, List<String> silent) {
-    if (!silent.isEmpty()) {
-      return Optional.of("waiting for " + String.join(", ", silent));
+  private static Optional<String> reasonToWait(
+      NodeProfile profile, List<String> lostLog, List<String> unresponsive) {
+    if (!unresponsive.isEmpty()) {
+      return Optional.of("waiting for " + String.join(", ", unresponsive));
     }
-    if (!lost.isEmpty()) {
+    if (!lostLog.isEmpty()) {
       return Optional.of(
           "no member has the cluster's data, and "
-              + String.join(", ", lost)
-              + " had it once and lost the log: an empty cluster is not founded over it. Start a"
-              + " member that has the data, restore a backup, or move the data directories aside"
-              + " (they may hold the last copy) to bootstrap a new cluster");
+              + String.join(", ", lostLog)
+              + " previously had it but lost the log; refusing to bootstrap an empty cluster in its"
+              + " place. Start a member that has the data, restore a backup, or move the data"
+              + " directories aside (they may hold the last copy) to bootstrap a new cluster");
     }
-    String founder = profile.initialMembers().firstKey();
-    return founder.equals(profile.name())
+    String bootstrapNode = profile.initialMembers().firstKey();
+    return bootstrapNode.equals(profile.name())
         ? Optional.empty()
-        : Optional.of("waiting for " + founder + " to found the cluster");
+        : Optional.of("waiting for " + bootstrapNode + " to bootstrap the cluster");
   }
 }

@@ -14,30 +14,33 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node belongs to, and the one lock under which it answers "I belong to nothing" and
- * under which it enters a group: an answer that was given before a restart of its sender cannot
- * undo a promise given since. See the package's note.
+ * Guards this node's decision to enter a Raft group. Thread-safe.
+ *
+ * <p>One lock covers both responding to Hello with "no group" and entering a group. This ensures
+ * that a delayed response from a node that has since been wiped cannot make this node enter an
+ * obsolete group after it has told that node's replacement that it has none. See the package
+ * documentation.
  */
 public final class BootstrapState {
-  /** An answer and when, on this node's count of events, its question was asked. */
-  record Heard(HelloReply reply, long asked) {}
+  /** A Hello response, with the value of this node's logical clock when the request was sent. */
+  record TimedReply(HelloReply reply, long sentAt) {}
 
   private final NodeProfile profile;
   private final NodeIdentity identity;
   private final Supplier<String> groupIds;
 
   /**
-   * Name → identities that greeted us under it while we belonged to nothing → when each did so
-   * first.
+   * The logical time of the first Hello request from each identity while this node had no group,
+   * keyed by node name and then by node ID.
    */
   @GuardedBy("this")
-  private final Map<String, Map<String, Long>> greetings = new HashMap<>();
+  private final Map<String, Map<String, Long>> firstHelloTimes = new HashMap<>();
 
   @GuardedBy("this")
-  private long events;
+  private long clock;
 
-  private volatile @Nullable String host;
-  private volatile @Nullable String stranger;
+  private volatile @Nullable String inviter;
+  private volatile @Nullable String foreignPeer;
 
   public BootstrapState(NodeProfile profile, NodeIdentity identity) {
     this(profile, identity, () -> UUID.randomUUID().toString());
@@ -50,104 +53,118 @@ public final class BootstrapState {
   }
 
   /**
-   * What to answer this caller: the group entered, or nothing, which holds off any older group that
-   * its name stood for.
+   * Returns the group to report in a Hello response, or empty if this node has not entered one.
+   * Returning empty also invalidates outstanding responses that involve an earlier identity with
+   * the caller's name.
    */
-  public synchronized Optional<GroupSpec> answer(Identity from) {
-    if (identity.formed().isEmpty()) {
-      greetings
+  public synchronized Optional<GroupSpec> onHello(Identity from) {
+    if (identity.enteredGroup().isEmpty()) {
+      firstHelloTimes
           .computeIfAbsent(from.getName(), name -> new HashMap<>())
-          .computeIfAbsent(from.getNodeId(), id -> ++events);
+          .computeIfAbsent(from.getNodeId(), id -> ++clock);
     }
-    return identity.formed();
+    return identity.enteredGroup();
   }
 
-  /** A member of a cluster that is to have this node asks it to join. */
+  /**
+   * Records an invitation to join the sender's cluster, provided that the cluster name and protocol
+   * version match.
+   */
   void invite(Identity from) {
     if (from.getCluster().equals(profile.cluster()) && from.getProtocol() == NodeProfile.PROTOCOL) {
-      host = from.getGrpc();
+      inviter = from.getGrpc();
     }
   }
 
   /**
-   * A member of a cluster that this node is not in dials it, at the address of one of its members:
-   * this node was that member, and has lost its disk.
+   * Records an incoming peer connection from a cluster that this node is not in. The caller expects
+   * one of its members at this address, which suggests that this node was that member and has lost
+   * its disk.
    *
-   * @param groupId of that cluster; this node's own while it is not open
-   * @param address of the caller; empty = not said
+   * @param groupId the caller's group ID; this may be this node's own group while that is not open
+   *     yet
+   * @param address the caller's gRPC address, or empty if the caller did not send it
    */
-  public void dialledBy(String groupId, String address) {
-    Optional<GroupSpec> formed = identity.formed();
+  public void onPeerConnected(String groupId, String address) {
+    Optional<GroupSpec> formed = identity.enteredGroup();
     if (address.isEmpty() || formed.filter(own -> own.groupId().equals(groupId)).isPresent()) {
       return;
     }
     if (formed.isPresent()) {
-      stranger = address;
-    } else if (profile.foundsAlone() || !profile.isInitialMember()) {
-      host = address;
+      foreignPeer = address;
+    } else if (profile.bootstrapsAlone() || !profile.isInitialMember()) {
+      inviter = address;
     }
   }
 
-  /** Who has dialled this node since it is in a group, for another one. */
-  Optional<String> stranger() {
-    return Optional.ofNullable(stranger);
+  /**
+   * Returns the address of the last node that connected on behalf of a different group after this
+   * node had entered its own.
+   */
+  Optional<String> foreignPeer() {
+    return Optional.ofNullable(foreignPeer);
   }
 
-  /** The gRPC address of the member that invited this node last. */
-  Optional<String> host() {
-    return Optional.ofNullable(host);
-  }
-
-  /** The count to remember with a question that is asked now. */
-  synchronized long asking() {
-    return events;
+  /** Returns the gRPC address of the member that most recently invited this node. */
+  Optional<String> inviter() {
+    return Optional.ofNullable(inviter);
   }
 
   /**
-   * Decides on what was heard and, if that is to enter or found a group, does so durably: then the
-   * answer is Enter.
+   * Returns the current logical time, which the caller stores with the Hello request that it is
+   * about to send.
    */
-  synchronized BootstrapDecision decide(Map<String, Heard> heard) {
+  synchronized long logicalTime() {
+    return clock;
+  }
+
+  /**
+   * Decides the next step from the responses that are not outdated. If the decision is to enter or
+   * bootstrap a group, the method durably records the group and returns {@code Enter}.
+   */
+  synchronized BootstrapDecision decide(Map<String, TimedReply> responses) {
     Map<String, HelloReply> current = new HashMap<>();
-    heard.forEach(
-        (name, answer) -> {
-          if (!isOutdated(name, answer)) {
-            current.put(name, answer.reply());
+    responses.forEach(
+        (name, response) -> {
+          if (!isOutdated(name, response)) {
+            current.put(name, response.reply());
           }
         });
     return switch (BootstrapDecision.decide(profile, identity, current)) {
-      case BootstrapDecision.Found(var voters) -> enter(new GroupSpec(groupIds.get(), 1, voters));
+      case BootstrapDecision.Create(var voters) -> enter(new GroupSpec(groupIds.get(), 1, voters));
       case BootstrapDecision.Enter(var group) -> enter(group);
       case BootstrapDecision other -> other;
     };
   }
 
   private BootstrapDecision enter(GroupSpec group) {
-    identity.settle(profile.companions()); // first: it is true whether the group is entered or not
+    identity.recordInitialMembers(
+        profile.memberListWithoutOwnAddress()); // safe first: holds even if enter fails
     identity.enter(group);
     return new BootstrapDecision.Enter(group);
   }
 
   /**
-   * Another identity greeted us first after the question, under the name of the one that answered
-   * or of a member of its group: what the answer says may be gone since.
+   * Returns whether a response may describe a node that has since been wiped. This is the case if,
+   * after the request was sent, a new identity contacted this node under the name of the responder
+   * or of a member of the responder's group.
    */
   @GuardedBy("this")
-  private boolean isOutdated(String name, Heard answer) {
-    Identity self = answer.reply().getSelf();
+  private boolean isOutdated(String name, TimedReply response) {
+    Identity self = response.reply().getSelf();
     if (self.hasGroup()) {
       for (GroupSpec.Member peer : GroupSpec.of(self.getGroup()).peers()) {
-        if (isReplaced(peer.name(), peer.id(), answer.asked())) {
+        if (isReplaced(peer.name(), peer.id(), response.sentAt())) {
           return true;
         }
       }
     }
-    return isReplaced(name, self.getNodeId(), answer.asked());
+    return isReplaced(name, self.getNodeId(), response.sentAt());
   }
 
   @GuardedBy("this")
   private boolean isReplaced(String name, String nodeId, long since) {
-    return greetings.getOrDefault(name, Map.of()).entrySet().stream()
-        .anyMatch(greeting -> !greeting.getKey().equals(nodeId) && greeting.getValue() > since);
+    return firstHelloTimes.getOrDefault(name, Map.of()).entrySet().stream()
+        .anyMatch(hello -> !hello.getKey().equals(nodeId) && hello.getValue() > since);
   }
 }

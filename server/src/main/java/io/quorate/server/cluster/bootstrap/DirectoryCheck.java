@@ -11,58 +11,64 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Whether the data directory of a node belongs where the node is configured, judged by the groups
- * that the configured members belong to. {@link #of} is a pure function.
+ * The result of checking whether a node's data directory belongs to the same cluster as its
+ * configured members. {@link #of} is a pure function that compares their group IDs.
  */
 public sealed interface DirectoryCheck {
-  /** Most configured members are of this group, or all answered and none is of another. */
+  /**
+   * A majority of the configured members belong to the directory's group, or all members responded
+   * and none belongs to a different group.
+   */
   record Confirmed() implements DirectoryCheck {}
 
-  /** Too few have answered. */
-  record Open(String reason) implements DirectoryCheck {}
+  /** Too few members have responded to decide. */
+  record Undecided(String reason) implements DirectoryCheck {}
 
-  /** Most configured members are of one other group. */
-  record Refuted(String reason) implements DirectoryCheck {}
+  /** A majority of the configured members belong to one group that differs from the directory's. */
+  record Mismatch(String reason) implements DirectoryCheck {}
 
   /**
-   * {@code group}: that of {@code directory}. {@code answers}: configured member → its answer to
-   * our Hello; silent ones are absent, this node itself too.
+   * Compares the directory's group with the groups that the configured members report.
+   *
+   * @param group the group recorded in {@code directory}
+   * @param replies the Hello responses of the configured members, keyed by name; unresponsive
+   *     members and this node itself are absent
    */
   static DirectoryCheck of(
-      NodeProfile profile, Path directory, GroupSpec group, Map<String, HelloReply> answers) {
+      NodeProfile profile, Path directory, GroupSpec group, Map<String, HelloReply> replies) {
     int members = profile.initialMembers().size();
     if (members == 0) {
-      return ofNobody(profile, directory, group);
+      return withoutMembers(profile, directory, group);
     }
-    int ours = profile.isInitialMember() ? 1 : 0;
+    int matching = profile.isInitialMember() ? 1 : 0;
     List<String> missing = new ArrayList<>();
     Map<String, List<String>> others = new TreeMap<>();
-    boolean settled = group.peers().size() == 1;
+    boolean singleMemberDecides = group.peers().size() == 1;
     for (Map.Entry<String, String> member : profile.initialMembers().entrySet()) {
       String name = member.getKey();
       if (name.equals(profile.name())) {
         continue;
       }
-      HelloReply answer = answers.get(name);
-      Identity them = answer == null ? Identity.getDefaultInstance() : answer.getSelf();
-      String theirs = GroupSpec.of(them.getGroup()).groupId();
-      if (answer == null
-          || !them.getCluster().equals(profile.cluster())
-          || !(them.getName().equals(name) || profile.isNameless(name))) {
+      HelloReply reply = replies.get(name);
+      Identity peer = reply == null ? Identity.getDefaultInstance() : reply.getSelf();
+      String peerGroupId = GroupSpec.of(peer.getGroup()).groupId();
+      if (reply == null
+          || !peer.getCluster().equals(profile.cluster())
+          || !(peer.getName().equals(name) || profile.isNameless(name))) {
         missing.add(profile.isNameless(name) ? name : name + " (" + member.getValue() + ")");
-      } else if (theirs.equals(group.groupId())) {
-        ours++;
-      } else if (!theirs.isEmpty()) {
-        others.computeIfAbsent(theirs, id -> new ArrayList<>()).add(name);
-        settled |= them.getGroup().getPeersCount() > 1;
+      } else if (peerGroupId.equals(group.groupId())) {
+        matching++;
+      } else if (!peerGroupId.isEmpty()) {
+        others.computeIfAbsent(peerGroupId, id -> new ArrayList<>()).add(name);
+        singleMemberDecides |= peer.getGroup().getPeersCount() > 1;
       }
     }
-    // A cluster of one may have grown, and the only member that is named have lost its disk: alone
-    // it does not speak for several members.
+    // A single-node cluster may have grown, and its only configured member may then have lost its
+    // disk. That member alone must not overrule a directory whose group has several members.
     for (Map.Entry<String, List<String>> other : others.entrySet()) {
-      if (other.getValue().size() * 2 > members && (members > 1 || settled)) {
-        return new Refuted(
-            "data directory %s belongs to another cluster named \"%s\": its group is %s, that of %s is %s. Correct node.data_dir, or give this node another, empty directory: it then joins them (keep this one until you know that nobody needs its data). If the directory is right, correct members or replication.primary_address"
+      if (other.getValue().size() * 2 > members && (members > 1 || singleMemberDecides)) {
+        return new Mismatch(
+            "data directory %s belongs to another cluster named \"%s\": its group is %s, but the group of %s is %s. Correct node.data_dir, or start this node with a new, empty directory to join that group (keep the current directory until you are sure that its data is not needed). If the directory is correct, check members or replication.primary_address"
                 .formatted(
                     directory,
                     profile.cluster(),
@@ -71,20 +77,20 @@ public sealed interface DirectoryCheck {
                     other.getKey()));
       }
     }
-    return ours * 2 > members || (missing.isEmpty() && others.isEmpty())
+    return matching * 2 > members || (missing.isEmpty() && others.isEmpty())
         ? new Confirmed()
-        : new Open(undecided(directory, group, missing, others));
+        : new Undecided(undecided(directory, group, missing, others));
   }
 
   private static String undecided(
       Path directory, GroupSpec group, List<String> missing, Map<String, List<String>> others) {
     StringBuilder reason =
         new StringBuilder(
-            "it is not known yet whether data directory "
+            "cannot confirm yet that data directory "
                 + directory
-                + ", of group "
+                + " (group "
                 + group.groupId()
-                + ", is that of the configured members");
+                + ") belongs to the same cluster as the configured members");
     if (!missing.isEmpty()) {
       reason.append("; waiting for ").append(String.join(", ", missing));
     }
@@ -93,30 +99,35 @@ public sealed interface DirectoryCheck {
             reason
                 .append("; ")
                 .append(String.join(", ", names))
-                .append(" is of group ")
+                .append(" reported group ")
                 .append(id));
     return reason
         .append(
-            ". If it is the wrong directory, correct node.data_dir; if those members are gone for"
-                + " good, name the present ones in members")
+            ". If this is the wrong directory, correct node.data_dir; if those members are"
+                + " permanently gone, list the current ones in the members setting")
         .toString();
   }
 
-  /** A cluster of one would serve alone, at an address that was meant for a node to be added. */
-  private static DirectoryCheck ofNobody(NodeProfile profile, Path directory, GroupSpec group) {
+  /**
+   * Checks the directory of a node that has no configured members and therefore expects to be added
+   * to a cluster. A directory with a single-voter cluster is rejected, because the node would start
+   * serving that cluster on its own.
+   */
+  private static DirectoryCheck withoutMembers(
+      NodeProfile profile, Path directory, GroupSpec group) {
     return group.voters().size() > 1
         ? new Confirmed()
-        : new Refuted(
+        : new Mismatch(
             "data directory "
                 + directory
-                + " holds a cluster of its own, of group "
+                + " contains a single-node cluster (group "
                 + group.groupId()
-                + ", and the configuration names no members, as for a node that is to be added to a"
-                + " cluster. To go on with that cluster, set members to "
+                + "), but no members are configured, which means that this node expects to be added"
+                + " to a cluster. To keep using the existing cluster, set members to "
                 + profile.name()
                 + "="
                 + profile.grpc()
-                + "; else correct node.data_dir, or give this node a new directory and keep this"
-                + " one");
+                + "; otherwise correct node.data_dir, or give this node a new directory and keep"
+                + " the current one");
   }
 }

@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 public final class DuplicateIdentityCheck {
   private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(1);
 
-  /** Longer, because only a node whose address has changed has to wait for it. */
+  /**
+   * The timeout for probing this node's former addresses. It can be longer than the member timeout,
+   * because it only delays a node whose address has changed.
+   */
   private static final Duration FORMER_ADDRESS_TIMEOUT = Duration.ofSeconds(5);
 
   private final NodeProfile profile;
@@ -40,7 +43,7 @@ public final class DuplicateIdentityCheck {
    * @throws StartupException if this node's identity responds at another address
    */
   public void run() {
-    GroupSpec recorded = identity.formed().orElse(null);
+    GroupSpec recorded = identity.enteredGroup().orElse(null);
     if (recorded == null) {
       return;
     }
@@ -63,9 +66,10 @@ public final class DuplicateIdentityCheck {
         addresses
             .distinct()
             .filter(address -> !address.isEmpty() && !address.equals(profile.grpc()))
-            // Anonymous, because a member would record the sender's address as the identity's.
+            // The request is anonymous; otherwise the member would record this address for the
+            // identity.
             .map(address -> client.hello(address, HelloRequest.getDefaultInstance(), timeout))
-            .map(reply -> reply.handle((answer, _) -> Optional.ofNullable(answer)))
+            .map(reply -> reply.handle((response, _) -> Optional.ofNullable(response)))
             .toList();
     List<Identity> responders =
         pending.stream().flatMap(reply -> reply.join().stream()).map(HelloReply::getSelf).toList();
@@ -73,7 +77,11 @@ public final class DuplicateIdentityCheck {
     return responders;
   }
 
-  /** A former address may be an alias of the current one: then this process itself responds. */
+  /**
+   * Throws if the responder has this node's ID but advertises a different address. The address is
+   * compared because a former address may be an alias of the current one, in which case this
+   * process responds to its own probe.
+   */
   private void rejectDuplicate(Identity other) {
     if (other.getNodeId().equals(identity.nodeId()) && !other.getGrpc().equals(profile.grpc())) {
       throw StartupException.misconfigured(

@@ -7,7 +7,10 @@ import io.quorate.proto.internal.v1.JoinRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** The port to nodes that are known by address only. Futures fail when nobody answers in time. */
+/**
+ * Sends Hello and Join requests to nodes that are known only by address. The returned futures fail
+ * if no response arrives within the timeout.
+ */
 public interface HelloClient {
   CompletableFuture<HelloReply> hello(String address, HelloRequest request, Duration timeout);
 

@@ -15,39 +15,41 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers Hello from the moment the port is open: who this node is, its group, its leader. Never
- * blocks on other nodes.
+ * Serves Hello requests, which return this node's identity, group and leader. The service is
+ * available as soon as the gRPC port is open and never waits for other nodes.
  */
 public final class HelloService {
   private final NodeProfile profile;
   private final NodeIdentity identity;
-  private final BootstrapState standing;
+  private final BootstrapState bootstrapState;
   private volatile @Nullable Running running;
 
-  private record Running(Replicator replicator, Consumer<Identity> greeted) {}
+  private record Running(Replicator replicator, Consumer<Identity> helloListener) {}
 
-  public HelloService(NodeProfile profile, NodeIdentity identity, BootstrapState standing) {
+  public HelloService(NodeProfile profile, NodeIdentity identity, BootstrapState bootstrapState) {
     this.profile = profile;
     this.identity = identity;
-    this.standing = standing;
+    this.bootstrapState = bootstrapState;
   }
 
   /**
-   * From now on the membership in force is told instead of the one the group was entered with, and
-   * {@code greeted} hears of every caller; it must not block.
+   * Signals that the Raft group is running. From now on, responses report the current membership
+   * instead of the membership recorded when the node entered the group.
+   *
+   * @param helloListener called with the identity of every caller that sends one; must not block
    */
-  public void started(Replicator replicator, Consumer<Identity> greeted) {
-    running = new Running(replicator, greeted);
+  public void onGroupStarted(Replicator replicator, Consumer<Identity> helloListener) {
+    running = new Running(replicator, helloListener);
   }
 
   public HelloReply hello(HelloRequest request) {
-    Identity.Builder self = profile.identity(identity.nodeId(), identity.rejoins()).toBuilder();
+    Identity.Builder self = profile.identity(identity.nodeId(), identity.isRejoining()).toBuilder();
     HelloReply.Builder reply = HelloReply.newBuilder();
     if (request.getInvites()) {
-      standing.invite(request.getFrom());
+      bootstrapState.invite(request.getFrom());
     }
     Optional<GroupSpec> entered =
-        request.hasFrom() ? standing.answer(request.getFrom()) : identity.formed();
+        request.hasFrom() ? bootstrapState.onHello(request.getFrom()) : identity.enteredGroup();
     Running now = running;
     if (now == null) {
       entered.ifPresent(group -> self.setGroup(group.toProto()));
@@ -55,7 +57,7 @@ public final class HelloService {
       Leadership leadership = now.replicator.leadership();
       Membership membership = now.replicator.membership();
       if (request.hasFrom()) {
-        now.greeted.accept(request.getFrom());
+        now.helloListener.accept(request.getFrom());
       }
       self.setGroup(now.replicator.origin().with(membership).toProto());
       reply

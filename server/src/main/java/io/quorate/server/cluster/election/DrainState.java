@@ -10,32 +10,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's wish not to lead, until it is undone or the process ends. It goes on voting and
- * serving reads, gives leadership away if it has or wins it, and is not chosen for it. A cluster
- * that has nobody else keeps it as leader: that beats having none.
+ * Keeps a drained node from being the leader until the drain is undone or the process exits.
+ * Thread-safe.
+ *
+ * <p>A drained node still votes and serves reads. It is never chosen as a transfer target, and it
+ * transfers leadership away if it is or becomes the leader. If no other voter is eligible, it
+ * remains the leader, because that is better than having none.
  */
 public final class DrainState implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrainState.class);
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Nobody tells when another voter can take over at last; an attempt that fails costs writes. */
-  private static final Duration LOOK = Duration.ofSeconds(30);
+  /**
+   * How often a drained leader retries the leadership transfer. It has to poll because no event
+   * signals that another voter has become eligible, and it polls rarely because a failed attempt
+   * pauses writes.
+   */
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
 
   private final Replicator replicator;
-  private final LeadershipTransfer handover;
-  private final LogDeduplicator said = new LogDeduplicator();
-  private final PeriodicTask thread;
+  private final LeadershipTransfer leadershipTransfer;
+  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+  private final PeriodicTask task;
   private volatile boolean draining;
 
-  public DrainState(Replicator replicator, LeadershipTransfer handover) {
-    this(replicator, handover, LOOK);
+  public DrainState(Replicator replicator, LeadershipTransfer leadershipTransfer) {
+    this(replicator, leadershipTransfer, RETRY_INTERVAL);
   }
 
-  DrainState(Replicator replicator, LeadershipTransfer handover, Duration interval) {
+  DrainState(Replicator replicator, LeadershipTransfer leadershipTransfer, Duration interval) {
     this.replicator = replicator;
-    this.handover = handover;
-    this.thread = new PeriodicTask("quorate-drain", interval, this::yieldIfLeading);
-    replicator.onLeadershipChange(thread::wake);
+    this.leadershipTransfer = leadershipTransfer;
+    this.task = new PeriodicTask("quorate-drain", interval, this::yieldIfLeading);
+    replicator.onLeadershipChange(task::wake);
   }
 
   public boolean isDraining() {
@@ -43,45 +50,48 @@ public final class DrainState implements AutoCloseable {
   }
 
   /**
-   * Blocks until leadership is handed over. @throws RequestException when nobody could take it; the
-   * wish stays.
+   * Marks this node as draining and, if it is the leader, blocks until leadership has been
+   * transferred.
+   *
+   * @throws RequestException if no other voter could become the leader; the node remains marked as
+   *     draining
    */
-  public void begin(String by, Deadline deadline) {
+  public void begin(String requestedBy, Deadline deadline) {
     draining = true;
     if (!replicator.leadership().ready()) {
       return;
     }
     try {
-      handover.stepDown("drain", by, deadline);
+      leadershipTransfer.stepDown("drain", requestedBy, deadline);
     } catch (RequestException e) {
-      // Our thread may have handed it over meanwhile.
-      if (replicator.leadership().leads()) {
+      // The background task may have transferred leadership in the meantime.
+      if (replicator.leadership().isLeader()) {
         throw e;
       }
     }
   }
 
-  public void end() {
+  public void undo() {
     draining = false;
   }
 
   private void yieldIfLeading() {
     if (!draining || !replicator.leadership().ready()) {
-      said.clear();
+      logDeduplicator.clear();
       return;
     }
     try {
-      handover.stepDown("drain", "", Deadline.after(LIMIT));
+      leadershipTransfer.stepDown("drain", "", Deadline.after(TRANSFER_TIMEOUT));
     } catch (RequestException e) {
-      String why = e.error().getMessage();
-      if (said.isNews(replicator.self(), why)) {
-        LOG.warn("This node drains and leads nevertheless: {}", why);
+      String reason = e.error().getMessage();
+      if (logDeduplicator.shouldLog(replicator.self(), reason)) {
+        LOG.warn("this node is draining but is still the leader: {}", reason);
       }
     }
   }
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

@@ -7,23 +7,33 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** What the word of a former leader makes of the record of the election that replaced it. Pure. */
+/**
+ * Pure functions that correct election records with information that arrives later, such as a
+ * former leader's report.
+ */
 final class ElectionAmendment {
   private ElectionAmendment() {}
 
-  /** The first change after the term that it led; empty = it is not recorded (yet). */
-  static Optional<RecordElection> concerned(List<RecordElection> elections, FormerLeader leader) {
+  /**
+   * Returns the record of the election that replaced the former leader, or empty if it has not been
+   * recorded yet.
+   */
+  static Optional<RecordElection> electionReplacing(
+      List<RecordElection> elections, FormerLeader leader) {
     return next(elections, leader.getTerm());
   }
 
-  /** The first change after that term. */
+  /** Returns the first recorded election after the given term, if any. */
   static Optional<RecordElection> next(List<RecordElection> elections, long term) {
     return elections.stream()
         .filter(election -> election.term() > term)
         .min(Comparator.comparingLong(RecordElection::term));
   }
 
-  /** Name of whoever led last before that term; empty = nobody is on record. */
+  /**
+   * Returns the name of the last recorded leader before the given term, or an empty string if there
+   * is none.
+   */
   static String leaderBefore(List<RecordElection> elections, long term) {
     return elections.stream()
         .filter(election -> election.term() < term)
@@ -32,8 +42,11 @@ final class ElectionAmendment {
         .orElse("");
   }
 
-  /** The record with the leader before that its writer had not heard of. */
-  static RecordElection follows(RecordElection election, String from) {
+  /**
+   * Returns a copy of the record with {@code from} as the previous leader. This corrects a record
+   * whose author did not know about that leader.
+   */
+  static RecordElection withPreviousLeader(RecordElection election, String from) {
     return new RecordElection(
         election.wallMs(),
         election.term(),
@@ -41,25 +54,29 @@ final class ElectionAmendment {
         election.to(),
         election.trigger(),
         election.cause().replaceFirst("; in between .*", "")
-            + "; in between %s led, unheard by %s".formatted(from, election.to()),
+            + "; in between %s was the leader, which %s did not observe"
+                .formatted(from, election.to()),
         election.detectedMs(),
         election.electedMs(),
         election.unavailableMs(),
-        election.account());
+        election.details());
   }
 
   /**
-   * The amended record. The node knows better than others what ailed it, but not than who was asked
-   * to replace it. And who speaks is not gone: only the process that led does.
+   * Returns the record amended with the former leader's report. The former leader's diagnosis takes
+   * precedence over the other voters' observations, unless the leader change was requested. A
+   * report also disproves {@code process_gone}, because only the process that was the leader can
+   * send it.
    */
   static RecordElection of(RecordElection election, FormerLeader leader) {
-    ElectionDetails account = election.account();
-    boolean explains = !leader.getKind().isEmpty() && !account.kind().equals("asked");
-    boolean disproves = !explains && account.kind().equals("process_gone");
-    String measured =
+    ElectionDetails details = election.details();
+    boolean explains = !leader.getKind().isEmpty() && !details.kind().equals("asked");
+    boolean disproves = !explains && details.kind().equals("process_gone");
+    String diagnosis =
         explains
-            ? leader.getCause() + ", as it measured itself"
-            : "lived on; its gRPC port refused the others, who took it for gone";
+            ? leader.getCause() + ", according to its own measurements"
+            : "kept running, but connections to its gRPC port were refused, so the other voters"
+                  + " assumed that it had exited";
     return new RecordElection(
         election.wallMs(),
         election.term(),
@@ -67,15 +84,15 @@ final class ElectionAmendment {
         election.to(),
         election.trigger(),
         explains || disproves
-            ? "%s %s (%s)".formatted(election.from(), measured, election.cause())
+            ? "%s %s (%s)".formatted(election.from(), diagnosis, election.cause())
             : election.cause(),
         election.detectedMs(),
         election.electedMs(),
         election.unavailableMs(),
         new ElectionDetails(
-            explains ? leader.getKind() : disproves ? "link_lost" : account.kind(),
-            account.votes(),
-            account.inheritedEntries(),
+            explains ? leader.getKind() : disproves ? "link_lost" : details.kind(),
+            details.votes(),
+            details.inheritedEntries(),
             leader.getUnknownEntries(),
             true));
   }

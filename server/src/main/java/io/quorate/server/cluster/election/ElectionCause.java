@@ -3,133 +3,154 @@ package io.quorate.server.cluster.election;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.server.cluster.failover.ProbeResult;
 import io.quorate.server.cluster.stall.Stall;
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.Membership;
 import java.util.Optional;
 
 /**
- * Why a leader was replaced, from what the nodes saw themselves.
+ * The explanation of a leader change, derived from what the nodes observed.
  *
- * @param trigger what began the election: bootstrap, timeout, process_gone, transfer, step_down,
- *     drain, stop, differs, remove, demote, witness, disk_stalled, restart, lost_quorum, promotion
- *     or unknown
- * @param kind what was measured to be behind it, in a word: process_gone, link_lost, pause, gc,
- *     disk_stall, asked, founded, restarted or unknown
- * @param cause one sentence for people
+ * @param trigger the event that started the election: bootstrap, timeout, process_gone, transfer,
+ *     step_down, drain, stop, differs, remove, demote, witness, disk_stalled, restart, lost_quorum,
+ *     promotion or unknown
+ * @param kind the category of the root cause: process_gone, link_lost, pause, gc, disk_stall,
+ *     asked, founded, restarted or unknown
+ * @param cause a one-sentence explanation for operators
  */
 record ElectionCause(String trigger, String kind, String cause) {
 
   /**
-   * What is known when it is recorded.
+   * The facts that are available when an election is recorded.
    *
-   * @param self peer id of the new leader, this node
-   * @param first no election of this group has been recorded before
-   * @param former the leader before
-   * @param announced by it
-   * @param silenceMs from its last sign to this node's candidacy; -1 = not measured
-   * @param own what ailed this node when it lost leadership itself
+   * @param self the peer ID of this node, the new leader
+   * @param first whether this is the group's first recorded election
+   * @param former the previous leader and its term
+   * @param announced the previous leader's announcement that it was giving up leadership, if any
+   * @param silenceMs the time from the last contact with the previous leader until this node became
+   *     a candidate, or -1 if it was not measured
+   * @param report the voters' observations of the previous leader
+   * @param ownStall this node's diagnosis of why it lost leadership, if it was the previous leader
+   *     itself
    */
-  record Scene(
+  record Context(
       String self,
       boolean first,
-      Led former,
+      LeaderTerm former,
       Optional<LeadershipIntent> announced,
       long silenceMs,
-      FailureReport testimony,
-      Optional<Stall> own,
+      FailureReport report,
+      Optional<Stall> ownStall,
       Membership membership) {}
 
-  /** A take-over has begun an epoch. */
+  /**
+   * Returns the cause of a leader change that resulted from a promotion, which starts a new epoch.
+   */
   static ElectionCause promotion(long epoch) {
-    return new ElectionCause(
-        "promotion", "asked", "it was made the primary, which began epoch " + epoch);
+    return new ElectionCause("promotion", "asked", "promoted to primary, starting epoch " + epoch);
   }
 
-  static ElectionCause of(Scene scene) {
-    if (scene.announced().isPresent()) {
-      return announced(scene.announced().get(), scene.self(), scene.membership());
+  static ElectionCause of(Context context) {
+    if (context.announced().isPresent()) {
+      return announced(context.announced().get(), context.self(), context.membership());
     }
-    if (scene.former().leader().isEmpty()) {
-      return scene.first()
-          ? new ElectionCause("bootstrap", "founded", "the cluster was founded")
+    if (context.former().leader().isEmpty()) {
+      return context.first()
+          ? new ElectionCause("bootstrap", "founded", "the cluster was bootstrapped")
           : new ElectionCause(
-              "restart", "restarted", "no leader has been heard of since this node started");
+              "restart", "restarted", "the new leader had not seen any leader since it restarted");
     }
-    String name = scene.membership().nameOf(scene.former().leader());
-    return scene.former().leader().equals(scene.self()) ? again(name, scene) : lost(name, scene);
+    String name = context.membership().nameOf(context.former().leader());
+    return context.former().leader().equals(context.self())
+        ? reelected(name, context)
+        : leaderFailed(name, context);
   }
 
-  private static ElectionCause again(String name, Scene scene) {
+  private static ElectionCause reelected(String name, Context context) {
     return new ElectionCause(
         "lost_quorum",
-        scene.own().map(Stall::kind).orElse("unknown"),
+        context.ownStall().map(Stall::kind).orElse("unknown"),
         name
-            + " led before, "
-            + scene.own().map(Stall::cause).orElse("lost touch with a majority of the voters")
-            + " and was elected again");
+            + " "
+            + context
+                .ownStall()
+                .map(Stall::cause)
+                .orElse("lost contact with a majority of the voters")
+            + ", lost leadership, and was re-elected");
   }
 
-  private static ElectionCause lost(String name, Scene scene) {
-    ProbeResult verdict = scene.testimony().verdict();
-    String witnesses =
-        "%d of %d voters saw"
-            .formatted(scene.testimony().count(verdict), scene.membership().voters().size());
-    String silence =
-        scene.silenceMs() < 0 ? "" : "no sign of %s for %d ms; ".formatted(name, scene.silenceMs());
-    String trigger = scene.silenceMs() < 0 ? "unknown" : "timeout";
+  private static ElectionCause leaderFailed(String name, Context context) {
+    ProbeResult verdict = context.report().verdict();
+    String reportedBy =
+        "%d of %d voters reported"
+            .formatted(context.report().count(verdict), context.membership().voters().size());
+    String heartbeatGap =
+        context.silenceMs() < 0
+            ? ""
+            : "no heartbeat from %s for %d ms; ".formatted(name, context.silenceMs());
+    String trigger = context.silenceMs() < 0 ? "unknown" : "timeout";
     return switch (verdict) {
       case GONE ->
           new ElectionCause(
               "process_gone",
               "process_gone",
-              "the process of %s is gone: %s its connections end and new ones refused"
-                  .formatted(name, witnesses));
+              "the process of %s exited: %s that its connections closed and new ones were refused"
+                  .formatted(name, reportedBy));
       case SILENT ->
           new ElectionCause(
               trigger,
               "pause",
-              silence + witnesses + " it take connections and say nothing: it stands still");
+              heartbeatGap
+                  + reportedBy
+                  + " that it accepts connections but does not respond, so its process is paused or"
+                  + " hung");
       case UNREACHABLE ->
           new ElectionCause(
               trigger,
               "link_lost",
-              silence + witnesses + " it neither take nor refuse connections: no way leads to it");
+              heartbeatGap
+                  + reportedBy
+                  + " that it is unreachable, so its host or the network is down");
       case ALIVE ->
-          new ElectionCause(trigger, "unknown", silence + witnesses + " its process answer");
+          new ElectionCause(
+              trigger, "unknown", heartbeatGap + reportedBy + " that its process still responds");
       case UNKNOWN ->
           new ElectionCause(
               trigger,
               "unknown",
-              scene.silenceMs() < 0
-                  ? "what happened to " + name + " was not seen"
-                  : "no sign of %s for %d ms".formatted(name, scene.silenceMs()));
+              context.silenceMs() < 0
+                  ? "no voter observed why " + name + " lost leadership"
+                  : "no heartbeat from %s for %d ms".formatted(name, context.silenceMs()));
     };
   }
 
   private static ElectionCause announced(
       LeadershipIntent intent, String self, Membership membership) {
-    String old = membership.nameOf(intent.getNodeId());
-    String by = intent.getBy().isEmpty() ? "" : ", asked by " + intent.getBy();
+    String formerName = membership.nameOf(intent.getNodeId());
+    String requestedBy = intent.getBy().isEmpty() ? "" : ", requested by " + intent.getBy();
     String trigger = intent.getTrigger();
     String cause =
         switch (trigger) {
           case "transfer" ->
-              old + " handed leadership to " + membership.nameOf(intent.getTarget()) + by;
-          case "step_down" -> old + " was told to step down" + by;
-          case "drain" -> old + " is being drained" + by;
-          case "stop" -> old + " was stopped";
-          case "remove" -> old + " is being removed" + by;
-          case "demote" -> old + " is being made a learner" + by;
-          case "differs" -> "the data of " + old + " differs from that of most nodes";
+              formerName
+                  + " transferred leadership to "
+                  + membership.nameOf(intent.getTarget())
+                  + requestedBy;
+          case "step_down" -> formerName + " stepped down" + requestedBy;
+          case "drain" -> formerName + " is being drained" + requestedBy;
+          case "stop" -> formerName + " was stopped";
+          case "remove" -> formerName + " is being removed" + requestedBy;
+          case "demote" -> formerName + " is being demoted to learner" + requestedBy;
+          case "differs" ->
+              "the data on " + formerName + " differs from the data on a majority of the nodes";
           case "witness" ->
-              old
-                  + " is a witness, had the newest log, and handed leadership to a member with"
-                  + " data";
-          case "disk_stalled" -> "the disk of " + old + " takes no writes: " + intent.getReason();
-          default -> old + " gave leadership away (" + trigger + ")" + by;
+              formerName
+                  + " is a witness; it was elected because it had the most recent log, and"
+                  + " transferred leadership to a member with data";
+          case "disk_stalled" -> "the disk of " + formerName + " stalled: " + intent.getReason();
+          default -> formerName + " gave up leadership (" + trigger + ")" + requestedBy;
         };
-    String again = intent.getNodeId().equals(self) ? ", and was elected again itself" : "";
+    String reelectedSuffix = intent.getNodeId().equals(self) ? ", but was then re-elected" : "";
     return new ElectionCause(
-        trigger, trigger.equals("disk_stalled") ? "disk_stall" : "asked", cause + again);
+        trigger, trigger.equals("disk_stalled") ? "disk_stall" : "asked", cause + reelectedSuffix);
   }
 }

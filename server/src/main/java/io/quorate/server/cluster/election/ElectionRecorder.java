@@ -14,8 +14,8 @@ import io.quorate.server.cluster.ClusterRegistry;
 import io.quorate.server.cluster.Proposals;
 import io.quorate.server.cluster.membership.Reconfiguration;
 import io.quorate.server.concurrent.Waits;
-import io.quorate.server.raft.LeaderHistory.Change;
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
+import io.quorate.server.raft.LeaderHistory.WonElection;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Replicator;
@@ -34,61 +34,70 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * As a new leader, logs why and how leadership changed, for each term that has no record yet, also
- * those of other leaders; and amends that when a former leader tells what it measured itself. What
- * this node could not log while it led is {@linkplain #unrecorded kept} for the next leader. A
- * second record of a term replaces the first.
+ * Records the cause and timing of every leader change in the replicated log. Thread-safe.
+ *
+ * <p>A new leader records its own election, and any earlier election that has no record yet. It
+ * amends a record when the former leader reports its own diagnosis; a second record for a term
+ * replaces the first. Records that this node could not commit while it was the leader are
+ * {@linkplain #unrecorded kept} for the next leader.
  */
 public final class ElectionRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionRecorder.class);
 
-  /** An announcement travels another way than votes and may be a moment later. */
-  private static final Duration GRACE = Duration.ofMillis(200);
+  /**
+   * How long the new leader waits for the previous leader's transfer announcement, which uses a
+   * different connection than the votes and may arrive slightly later.
+   */
+  private static final Duration ANNOUNCEMENT_GRACE = Duration.ofMillis(200);
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** As far back as a former leader's word may concern. */
-  private static final int AMENDABLE = 64;
+  /** The number of recent elections that a former leader's report can still amend. */
+  private static final int MAX_AMENDABLE = 64;
 
   /** How long a listing waits for the record of the current term. */
   private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(1);
 
   private static final int MAX_LISTED = 1000;
-  private static final int LISTED = 20;
+  private static final int DEFAULT_LISTED = 20;
 
   private final Replicator replicator;
   private final ClusterRegistry registry;
   private final Proposals proposals;
   private final ElectionSignals signals;
   private final LeadershipIntents intents;
-  private final FailureReports testimonies;
-  private final InstantSource wall;
+  private final FailureReports failureReports;
+  private final InstantSource wallClock;
   private final Executor threads;
 
-  /** Of elections that this node won, by term. */
+  /** The records of elections that this node won but has not committed yet, keyed by term. */
   private final ConcurrentSkipListMap<Long, RecordElection> unrecorded =
       new ConcurrentSkipListMap<>();
 
   /** When this node last became the leader, in epoch milliseconds; 0 if it never has. */
   private volatile long electedAtMs;
 
-  /** {@code threads} may block. */
+  /**
+   * Creates a recorder, which does nothing until it is started.
+   *
+   * @param threads an executor whose tasks may block
+   */
   public ElectionRecorder(
       Replicator replicator,
       ClusterRegistry registry,
       Proposals proposals,
       ElectionSignals signals,
       LeadershipIntents intents,
-      FailureReports testimonies,
-      InstantSource wall,
+      FailureReports failureReports,
+      InstantSource wallClock,
       Executor threads) {
     this.replicator = replicator;
     this.registry = registry;
     this.proposals = proposals;
     this.signals = signals;
     this.intents = intents;
-    this.testimonies = testimonies;
-    this.wall = wall;
+    this.failureReports = failureReports;
+    this.wallClock = wallClock;
     this.threads = threads;
   }
 
@@ -96,7 +105,7 @@ public final class ElectionRecorder {
     new LeaderTermListener(
             replicator,
             term -> {
-              long now = wall.millis();
+              long now = wallClock.millis();
               electedAtMs = now;
               threads.execute(() -> record(term, now));
             })
@@ -104,54 +113,59 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Tries until it is logged, another leads, or the time is over: the record is wanted, not worth
-   * more.
+   * Records the election that this node won. Recording is best effort: the method retries until the
+   * record is committed, this node loses leadership, or the timeout expires.
    */
   private void record(long term, long wallMs) {
-    Deadline deadline = Deadline.after(LIMIT);
-    Led heard = signals.before(term);
-    // Now: what ails the leader before may be over in a moment.
-    CompletableFuture<FailureReport> asked =
-        CompletableFuture.supplyAsync(() -> testimonies.of(heard, term), threads);
-    if (!heard.leader().isEmpty() && !heard.leader().equals(replicator.self())) {
-      Waits.until(() -> intents.ending(heard.term(), term).isPresent(), Deadline.after(GRACE));
+    Deadline deadline = Deadline.after(COMMIT_TIMEOUT);
+    LeaderTerm knownLeader = signals.leaderBefore(term);
+    // Query the voters immediately, because the previous leader's failure may be brief.
+    CompletableFuture<FailureReport> pendingReport =
+        CompletableFuture.supplyAsync(() -> failureReports.collect(knownLeader, term), threads);
+    if (!knownLeader.leader().isEmpty() && !knownLeader.leader().equals(replicator.self())) {
+      Waits.until(
+          () -> intents.announcementBefore(knownLeader.term(), term).isPresent(),
+          Deadline.after(ANNOUNCEMENT_GRACE));
     }
-    FailureReport testimony = asked.join();
-    Led former = signals.before(term); // the voters may have told of a later one
+    FailureReport report = pendingReport.join();
+    LeaderTerm former = signals.leaderBefore(term); // the voters may know a later leader
     RecordElection election =
         describe(
-            former, term, wallMs, former.equals(heard) ? testimony : testimonies.of(former, term));
-    LOG.info("{} leads in {}: {}", election.to(), Terms.format(term), election.cause());
+            former,
+            term,
+            wallMs,
+            former.equals(knownLeader) ? report : failureReports.collect(former, term));
+    LOG.info("{} became the leader in {}: {}", election.to(), Terms.format(term), election.cause());
     unrecorded.put(term, election);
-    if (unrecorded.size() > AMENDABLE) {
+    if (unrecorded.size() > MAX_AMENDABLE) {
       unrecorded.pollFirstEntry();
     }
-    log(election, term, deadline);
+    commitWithRetries(election, term, deadline);
     recordMissed(term, deadline);
   }
 
-  /** Of leaders before that recorded nothing themselves. */
+  /** Records the elections of earlier leaders that did not record their own. */
   private void recordMissed(long term, Deadline deadline) {
     List<RecordElection> recorded = registry.elections(MAX_LISTED);
     Set<Long> terms = recorded.stream().map(RecordElection::term).collect(Collectors.toSet());
     List<RecordElection> missed = new ArrayList<>();
-    for (Led led : signals.between(0, term)) {
+    for (LeaderTerm led : signals.leadersBetween(0, term)) {
       if (!terms.contains(led.term())) {
         RecordElection own = unrecorded.get(led.term());
         missed.add(own == null ? describeUnrecorded(led, recorded) : own);
       }
     }
-    missed.forEach(election -> log(election, term, deadline));
+    missed.forEach(election -> commitWithRetries(election, term, deadline));
     correctNext(missed);
   }
 
-  private void log(RecordElection election, long term, Deadline deadline) {
-    Waits.until(() -> isLogged(election) || !isStillLeading(term), deadline);
+  private void commitWithRetries(RecordElection election, long term, Deadline deadline) {
+    Waits.until(() -> tryCommit(election) || !isStillLeading(term), deadline);
   }
 
   /**
-   * Whoever recorded the change after one that was missed did not know of that leader if it names
-   * the one before.
+   * Corrects the previous leader in the record that follows each missed election. If that record
+   * names the leader before the missed one, its author did not know about the missed leader.
    */
   private void correctNext(List<RecordElection> missed) {
     for (RecordElection election : missed) {
@@ -159,60 +173,63 @@ public final class ElectionRecorder {
       String before = ElectionAmendment.leaderBefore(all, election.term());
       ElectionAmendment.next(all, election.term())
           .filter(next -> !next.from().equals(election.to()) && next.from().equals(before))
-          .ifPresent(next -> isLogged(ElectionAmendment.follows(next, election.to())));
+          .ifPresent(next -> tryCommit(ElectionAmendment.withPreviousLeader(next, election.to())));
     }
   }
 
   /**
-   * What this node could not log of elections that it won: for the next leader, by {@link
-   * FormerLeaderReporter}.
+   * Returns the records of elections that this node won but could not commit. {@link
+   * FormerLeaderReporter} sends them to the next leader.
    */
   List<RecordElection> unrecorded() {
     return List.copyOf(unrecorded.values());
   }
 
-  /** The next leader has them. */
-  void handedOver(List<RecordElection> elections) {
+  /** Discards records that have been delivered to the next leader. */
+  void onDelivered(List<RecordElection> elections) {
     elections.forEach(election -> unrecorded.remove(election.term(), election));
   }
 
-  private RecordElection describe(Led former, long term, long wallMs, FailureReport testimony) {
-    Change won = signals.won();
-    boolean mine = won.term() == term;
-    long heard = mine ? won.lastHeardNanos() : 0;
-    long candidate = mine ? won.candidateSinceNanos() : 0;
-    long detectedMs = millis(heard, candidate);
-    ElectionCause cause = cause(former, term, detectedMs, testimony);
+  private RecordElection describe(LeaderTerm former, long term, long wallMs, FailureReport report) {
+    WonElection won = signals.lastWonElection();
+    boolean measured = won.term() == term;
+    long lastContactNanos = measured ? won.lastContactNanos() : 0;
+    long candidate = measured ? won.candidateSinceNanos() : 0;
+    long detectedMs = millis(lastContactNanos, candidate);
+    ElectionCause cause = cause(former, term, detectedMs, report);
     return record(
-        new Led(term, replicator.self()),
+        new LeaderTerm(term, replicator.self()),
         former,
         cause,
         wallMs,
         detectedMs,
-        millis(candidate, mine ? won.electedNanos() : 0),
-        millis(heard, mine ? won.readyNanos() : 0),
-        testimony.votes(),
-        mine ? won.inheritedEntries() : -1);
+        millis(candidate, measured ? won.electedNanos() : 0),
+        millis(lastContactNanos, measured ? won.readyNanos() : 0),
+        report.votes(),
+        measured ? won.inheritedEntries() : -1);
   }
 
-  /** Of a leader that was heard of and that has recorded nothing itself. */
-  private RecordElection describeUnrecorded(Led led, List<RecordElection> recorded) {
-    // When it was is not known, but that it was before the next one.
+  /**
+   * Builds a record for an earlier leader that is known to have been elected but did not record its
+   * election.
+   */
+  private RecordElection describeUnrecorded(LeaderTerm led, List<RecordElection> recorded) {
+    // The exact time is unknown, so use the time of the next election as an upper bound.
     long wallMs =
         ElectionAmendment.next(recorded, led.term())
             .map(RecordElection::wallMs)
-            .orElse(electedAtMs == 0 ? wall.millis() : electedAtMs);
-    Led former = signals.before(led.term());
-    ElectionCause cause = cause(former, led.term(), -1, testimonies.of(former, led.term()));
-    String ended =
+            .orElse(electedAtMs == 0 ? wallClock.millis() : electedAtMs);
+    LeaderTerm former = signals.leaderBefore(led.term());
+    ElectionCause cause = cause(former, led.term(), -1, failureReports.collect(former, led.term()));
+    String explanation =
         cause.cause()
             + "; "
             + replicator.membership().nameOf(led.leader())
-            + " lost leadership before it recorded this";
+            + " lost leadership before it could record this election";
     return record(
         led,
         former,
-        new ElectionCause(cause.trigger(), cause.kind(), ended),
+        new ElectionCause(cause.trigger(), cause.kind(), explanation),
         wallMs,
         -1,
         -1,
@@ -221,7 +238,7 @@ public final class ElectionRecorder {
         -1);
   }
 
-  private ElectionCause cause(Led former, long term, long silenceMs, FailureReport testimony) {
+  private ElectionCause cause(LeaderTerm former, long term, long silenceMs, FailureReport report) {
     long epoch = TermHistory.epochOf(term);
     if (epoch > 1
         && registry.elections(MAX_LISTED).stream()
@@ -229,22 +246,22 @@ public final class ElectionRecorder {
       return ElectionCause.promotion(epoch);
     }
     return ElectionCause.of(
-        new ElectionCause.Scene(
+        new ElectionCause.Context(
             replicator.self(),
             registry.elections(MAX_LISTED).stream().allMatch(past -> past.term() >= term),
             former,
-            intents.ending(former.term(), term),
+            intents.announcementBefore(former.term(), term),
             silenceMs,
-            testimony,
+            report,
             former.leader().equals(replicator.self())
-                ? signals.ailment(former.term())
+                ? signals.stallInTerm(former.term())
                 : Optional.empty(),
             replicator.membership()));
   }
 
   private RecordElection record(
-      Led led,
-      Led former,
+      LeaderTerm led,
+      LeaderTerm former,
       ElectionCause cause,
       long wallMs,
       long detectedMs,
@@ -266,19 +283,26 @@ public final class ElectionRecorder {
         new ElectionDetails(cause.kind(), votes, inheritedEntries, -1, false));
   }
 
-  /** Whoever led last as far as the record knows: all nodes were restarted since. */
+  /**
+   * Returns the name of the last recorded leader before the given term. This is the fallback when
+   * no previous leader is known because all nodes have restarted.
+   */
   private String lastRecorded(long beforeTerm) {
     return ElectionAmendment.leaderBefore(registry.elections(MAX_LISTED), beforeTerm);
   }
 
-  /** Of instants that were not seen: -1. */
+  /**
+   * Returns the milliseconds between two instants, or -1 if either is 0, which means that it was
+   * not observed.
+   */
   private static long millis(long fromNanos, long toNanos) {
     return fromNanos == 0 || toNanos == 0 ? -1 : Math.max(0, (toNanos - fromNanos) / 1_000_000);
   }
 
   /**
-   * A leader that was replaced tells what it measured of itself. Fails with UNAVAILABLE while the
-   * change is not recorded: tell again.
+   * Amends an election record with a former leader's own diagnosis. The future fails with {@code
+   * UNAVAILABLE} if the election has not been recorded yet, in which case the former leader should
+   * retry.
    */
   public CompletableFuture<Void> amend(FormerLeader leader) {
     return CompletableFuture.runAsync(() -> amendNow(leader), threads);
@@ -287,13 +311,15 @@ public final class ElectionRecorder {
   private void amendNow(FormerLeader leader) {
     Reconfiguration.requireLeader(replicator);
     leader.getUnrecordedList().stream().map(ClusterCodec::decode).forEach(this::recordForWinner);
-    leader.getLedList().forEach(led -> signals.told(new Led(led.getTerm(), led.getNodeId())));
+    leader
+        .getLedList()
+        .forEach(led -> signals.addReportedLeader(new LeaderTerm(led.getTerm(), led.getNodeId())));
     recordMissed(replicator.leadership().term(), Deadline.after(Deadline.DEFAULT));
     RecordElection election =
-        ElectionAmendment.concerned(registry.elections(AMENDABLE), leader)
+        ElectionAmendment.electionReplacing(registry.elections(MAX_AMENDABLE), leader)
             .orElseThrow(
-                () -> RequestException.unavailable("the change of leader is not recorded yet"));
-    if (election.account().reported()
+                () -> RequestException.unavailable("the leader change has not been recorded yet"));
+    if (election.details().reported()
         || !election.from().equals(replicator.membership().nameOf(leader.getNodeId()))) {
       return;
     }
@@ -303,24 +329,27 @@ public final class ElectionRecorder {
         proposals.propose(amended),
         Deadline.after(Deadline.DEFAULT),
         Outcome.UNKNOWN,
-        "amending the record of an election");
+        "amending an election record");
   }
 
-  /** The winner measured its own election; others can only say that there was one. */
+  /**
+   * Commits a record on behalf of the election's winner. It replaces an existing record only if it
+   * adds timings, which only the winner can measure.
+   */
   private void recordForWinner(RecordElection election) {
     boolean known =
         registry.elections(MAX_LISTED).stream()
             .filter(record -> record.term() == election.term())
             .anyMatch(record -> record.unavailableMs() >= 0 || election.unavailableMs() < 0);
     if (!known) {
-      if (!isLogged(election)) {
+      if (!tryCommit(election)) {
         throw RequestException.unavailable("the election could not be recorded");
       }
       correctNext(List.of(election));
     }
   }
 
-  private boolean isLogged(RecordElection election) {
+  private boolean tryCommit(RecordElection election) {
     try {
       Waits.result(
           proposals.propose(election),
@@ -330,14 +359,14 @@ public final class ElectionRecorder {
       unrecorded.remove(election.term());
       return true;
     } catch (RequestException e) {
-      LOG.debug("The election is not recorded: {}", e.getMessage());
+      LOG.debug("failed to record the election: {}", e.getMessage());
       return false;
     }
   }
 
   private boolean isStillLeading(long term) {
     Leadership now = replicator.leadership();
-    return now.leads() && now.term() == term;
+    return now.isLeader() && now.term() == term;
   }
 
   private boolean isCurrentTermRecorded() {
@@ -354,7 +383,7 @@ public final class ElectionRecorder {
    */
   public ElectionList elections(int limit) {
     Waits.until(this::isCurrentTermRecorded, Deadline.after(RECORD_TIMEOUT));
-    int count = limit <= 0 ? LISTED : Math.min(limit, MAX_LISTED);
+    int count = limit <= 0 ? DEFAULT_LISTED : Math.min(limit, MAX_LISTED);
     ElectionList.Builder list = ElectionList.newBuilder();
     for (RecordElection election : registry.elections(count)) {
       list.addElections(
@@ -368,11 +397,11 @@ public final class ElectionRecorder {
               .setDetectedMs(election.detectedMs())
               .setElectedMs(election.electedMs())
               .setUnavailableMs(election.unavailableMs())
-              .setKind(election.account().kind())
-              .setVotes(election.account().votes())
-              .setInheritedEntries(election.account().inheritedEntries())
-              .setUnknownEntries(election.account().unknownEntries())
-              .setReported(election.account().reported()));
+              .setKind(election.details().kind())
+              .setVotes(election.details().votes())
+              .setInheritedEntries(election.details().inheritedEntries())
+              .setUnknownEntries(election.details().unknownEntries())
+              .setReported(election.details().reported()));
     }
     return list.build();
   }

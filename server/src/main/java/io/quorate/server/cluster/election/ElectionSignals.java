@@ -1,32 +1,39 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.server.cluster.stall.Stall;
-import io.quorate.server.raft.LeaderHistory.Change;
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
+import io.quorate.server.raft.LeaderHistory.WonElection;
 import java.util.List;
 import java.util.Optional;
 
-/** The port to what this node saw of the leaders, itself among them. */
+/**
+ * Provides this node's local observations of past leaders, including its own terms as the leader.
+ */
 public interface ElectionSignals {
-  /** The last election that this node won. */
-  Change won();
+  /** Returns the timings of the last election that this node won. */
+  WonElection lastWonElection();
 
-  /** The leader of the newest term before this one, as far as was heard of. */
-  Led before(long term);
-
-  /** Who led terms after the one and before the other; the oldest first. */
-  List<Led> between(long after, long before);
-
-  /** Another node heard of that leader. */
-  void told(Led led);
+  /** Returns the most recent known leader before the given term. */
+  LeaderTerm leaderBefore(long term);
 
   /**
-   * What ailed this node when it lost leadership of this term; empty = nothing that it knows of.
+   * Returns the known leaders of the terms strictly between {@code after} and {@code before},
+   * oldest first.
    */
-  Optional<Stall> ailment(long term);
+  List<LeaderTerm> leadersBetween(long after, long before);
+
+  /** Adds a past leader that another node has reported. */
+  void addReportedLeader(LeaderTerm led);
 
   /**
-   * Entries of the last term that this node led whose callers it told that the outcome is unknown.
+   * Returns this node's diagnosis of why it lost leadership in the given term, or empty if it
+   * detected no stall.
+   */
+  Optional<Stall> stallInTerm(long term);
+
+  /**
+   * Returns the number of entries from this node's last term as the leader whose outcome it
+   * reported to clients as unknown.
    */
   long unknownEntries();
 }

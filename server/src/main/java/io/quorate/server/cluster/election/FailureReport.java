@@ -5,32 +5,35 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What voters say of a former leader and of the election after it.
+ * The voters' observations of a former leader and of the election that replaced it.
  *
- * @param sights peer id → what it sees of the former leader's process; who did not answer is absent
- * @param votes how many say that they voted for the new leader, itself included
+ * @param probeResults each voter's result of probing the former leader's process, keyed by peer ID;
+ *     voters that did not respond are absent
+ * @param votes the number of voters that report having voted for the new leader, including the new
+ *     leader itself
  */
-public record FailureReport(Map<String, ProbeResult> sights, int votes) {
+public record FailureReport(Map<String, ProbeResult> probeResults, int votes) {
   public static final FailureReport NONE = new FailureReport(Map.of(), 0);
 
   public FailureReport {
-    sights = Map.copyOf(sights);
+    probeResults = Map.copyOf(probeResults);
   }
 
   /**
-   * The sight that counts: a refusal is proof, a connection that is taken is more than none, and
-   * one that still sees it alive may look through a link that others have not.
+   * Returns the most conclusive probe result. A refused connection proves that the process has
+   * exited, and an accepted connection says more than a failed attempt. {@code ALIVE} ranks last,
+   * because that voter may have a network path that the others lack.
    */
   ProbeResult verdict() {
     return Stream.of(
             ProbeResult.GONE, ProbeResult.SILENT, ProbeResult.UNREACHABLE, ProbeResult.ALIVE)
-        .filter(sights::containsValue)
+        .filter(probeResults::containsValue)
         .findFirst()
         .orElse(ProbeResult.UNKNOWN);
   }
 
-  /** How many see that. */
-  long count(ProbeResult sight) {
-    return sights.values().stream().filter(sight::equals).count();
+  /** Returns the number of voters that reported the given result. */
+  long count(ProbeResult result) {
+    return probeResults.values().stream().filter(result::equals).count();
   }
 }

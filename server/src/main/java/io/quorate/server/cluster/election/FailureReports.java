@@ -1,14 +1,14 @@
 package io.quorate.server.cluster.election;
 
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 
-/** The port to what the voters say of the end of a leader. */
+/** Collects the voters' observations of why a leader failed. */
 public interface FailureReports {
   /**
-   * Asks all, and waits a moment for those that answer.
+   * Queries all voters and waits briefly for their responses.
    *
    * @param former the leader that was replaced
-   * @param term the new leader's, this node's
+   * @param term the term in which this node became the new leader
    */
-  FailureReport of(Led former, long term);
+  FailureReport collect(LeaderTerm former, long term);
 }

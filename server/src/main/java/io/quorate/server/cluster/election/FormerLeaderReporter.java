@@ -5,7 +5,7 @@ import io.quorate.command.Command.RecordElection;
 import io.quorate.proto.internal.v1.FormerLeader;
 import io.quorate.proto.internal.v1.TermLeader;
 import io.quorate.server.cluster.stall.Stall;
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
 import io.quorate.text.Terms;
@@ -19,17 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * As a leader that was replaced and lives, tells the new one what this node measured of itself, so
- * that the record of the change can be amended, and hands over what it could not record itself.
- * Again and again, until it is heard, this node leads again, or it is too late to matter. Called by
- * one thread.
+ * Sends this node's diagnosis to the new leader after this node has lost leadership, so that the
+ * election record can be amended. The report also carries the election records that this node could
+ * not commit. It is retried until the leader accepts it, this node becomes the leader again, or
+ * five minutes have passed. Not thread-safe.
  */
 public final class FormerLeaderReporter {
   private static final Logger LOG = LoggerFactory.getLogger(FormerLeaderReporter.class);
-  private static final long LIMIT_NANOS = Duration.ofMinutes(5).toNanos();
+  private static final long RETRY_TIMEOUT_NANOS = Duration.ofMinutes(5).toNanos();
 
-  /** The port to the leader; the future fails when it has not taken the report. */
-  public interface Post {
+  /** Sends a report to the leader. The future fails if the leader did not accept the report. */
+  public interface Sender {
     CompletableFuture<Void> send(String leader, FormerLeader report);
   }
 
@@ -37,37 +37,40 @@ public final class FormerLeaderReporter {
   private final ElectionSignals signals;
   private final ElectionRecorder elections;
   private final BooleanSupplier recovered;
-  private final Post post;
+  private final Sender sender;
   private final LongSupplier nanoTime;
 
-  private long begunTerm;
-  private volatile long doneTerm;
-  private long firstNanos;
+  private long reportingTerm;
+  private volatile long reportedTerm;
+  private long firstAttemptNanos;
   private CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
 
   /**
-   * @param recovered what ailed this node is over, as far as it can tell
+   * Creates a reporter.
+   *
+   * @param recovered whether this node has, as far as it can tell, recovered from the stall that
+   *     cost it leadership
    */
   public FormerLeaderReporter(
       Replicator replicator,
       ElectionSignals signals,
       ElectionRecorder elections,
       BooleanSupplier recovered,
-      Post post,
+      Sender sender,
       LongSupplier nanoTime) {
     this.replicator = replicator;
     this.signals = signals;
     this.elections = elections;
     this.recovered = recovered;
-    this.post = post;
+    this.sender = sender;
     this.nanoTime = nanoTime;
   }
 
-  /** Called every so often. */
-  public void look() {
+  /** Sends the report if one is due. Called periodically. */
+  public void poll() {
     Leadership now = replicator.leadership();
-    long ledTerm = signals.won().term();
-    if (now.leads()
+    long ledTerm = signals.lastWonElection().term();
+    if (now.isLeader()
         || now.term() <= ledTerm
         || now.leader().isEmpty()
         || now.leader().equals(replicator.self())
@@ -76,39 +79,46 @@ public final class FormerLeaderReporter {
       return;
     }
     List<RecordElection> unrecorded = elections.unrecorded();
-    if (ledTerm <= doneTerm && unrecorded.isEmpty()) {
+    if (ledTerm <= reportedTerm && unrecorded.isEmpty()) {
       return;
     }
-    if (ledTerm != begunTerm) {
+    if (ledTerm != reportingTerm) {
       signals
-          .ailment(ledTerm)
+          .stallInTerm(ledTerm)
           .ifPresent(
-              what -> LOG.info("this node led in {} and {}", Terms.format(ledTerm), what.cause()));
-      begunTerm = ledTerm;
-      firstNanos = nanoTime.getAsLong();
-    } else if (nanoTime.getAsLong() - firstNanos > LIMIT_NANOS) {
-      done(ledTerm, unrecorded);
+              stall ->
+                  LOG.info(
+                      "this node was the leader in {} and {}",
+                      Terms.format(ledTerm),
+                      stall.cause()));
+      reportingTerm = ledTerm;
+      firstAttemptNanos = nanoTime.getAsLong();
+    } else if (nanoTime.getAsLong() - firstAttemptNanos > RETRY_TIMEOUT_NANOS) {
+      markReported(ledTerm, unrecorded);
       return;
     }
     sent =
-        post.send(now.leader(), word(ledTerm, unrecorded)).thenRun(() -> done(ledTerm, unrecorded));
+        sender
+            .send(now.leader(), buildReport(ledTerm, unrecorded))
+            .thenRun(() -> markReported(ledTerm, unrecorded));
   }
 
-  private void done(long ledTerm, List<RecordElection> recorded) {
-    doneTerm = ledTerm;
-    elections.handedOver(recorded);
+  private void markReported(long ledTerm, List<RecordElection> recorded) {
+    reportedTerm = ledTerm;
+    elections.onDelivered(recorded);
   }
 
-  private FormerLeader word(long ledTerm, List<RecordElection> unrecorded) {
-    Optional<Stall> ailment = signals.ailment(ledTerm);
-    FormerLeader.Builder word = FormerLeader.newBuilder();
-    for (Led led : signals.between(0, ledTerm + 1)) {
-      word.addLed(TermLeader.newBuilder().setTerm(led.term()).setNodeId(led.leader()));
+  private FormerLeader buildReport(long ledTerm, List<RecordElection> unrecorded) {
+    Optional<Stall> stall = signals.stallInTerm(ledTerm);
+    FormerLeader.Builder report = FormerLeader.newBuilder();
+    for (LeaderTerm led : signals.leadersBetween(0, ledTerm + 1)) {
+      report.addLed(TermLeader.newBuilder().setTerm(led.term()).setNodeId(led.leader()));
     }
-    return word.setNodeId(replicator.self())
+    return report
+        .setNodeId(replicator.self())
         .setTerm(ledTerm)
-        .setKind(ailment.map(Stall::kind).orElse(""))
-        .setCause(ailment.map(Stall::cause).orElse(""))
+        .setKind(stall.map(Stall::kind).orElse(""))
+        .setCause(stall.map(Stall::cause).orElse(""))
         .setUnknownEntries(signals.unknownEntries())
         .addAllUnrecorded(unrecorded.stream().map(ClusterCodec::encode).toList())
         .build();

@@ -10,7 +10,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One run of an operator's shell command. Its output goes to the node's. Not thread-safe. */
+/**
+ * One execution of an operator-configured shell command, which inherits the node's standard output
+ * and error. Not thread-safe.
+ */
 final class HookProcess {
   private static final Logger LOG = LoggerFactory.getLogger(HookProcess.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -48,7 +51,10 @@ final class HookProcess {
     }
   }
 
-  /** Returns whether the command has ended, and logs how. Kills it if it has timed out. */
+  /**
+   * Returns whether the command has finished, and logs the result if so. Kills the command if it
+   * has timed out.
+   */
   boolean poll() {
     if (process.isAlive()) {
       if (!deadline.isPast()) {
@@ -63,18 +69,18 @@ final class HookProcess {
     return true;
   }
 
-  /** Blocks until the command has ended or timed out. */
+  /** Blocks until the command exits or times out. */
   void await() throws InterruptedException {
     while (!poll()) {
       process.waitFor(deadline.remaining());
     }
   }
 
-  /** Kills the command and its descendants, unless it has ended. */
+  /** Kills the command and its descendants if the command is still running. */
   void kill(String reason) {
     if (process.isAlive()) {
       List<ProcessHandle> descendants = process.descendants().toList();
-      process.destroyForcibly(); // first, or the shell would continue with its next command
+      process.destroyForcibly(); // first, so the shell cannot start another command
       descendants.forEach(ProcessHandle::destroyForcibly);
       LOG.warn("{} was killed because {}", setting, reason);
     }

@@ -5,20 +5,25 @@ import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import java.util.function.LongConsumer;
 
-/** Tells once of each term in which this node leads, when it is ready to. */
+/**
+ * Invokes a callback once for each term in which this node is the leader, as soon as the node is
+ * ready to serve. Thread-safe.
+ */
 final class LeaderTermListener {
   private final Consensus consensus;
-  private final LongConsumer begun;
+  private final LongConsumer callback;
 
   @GuardedBy("this")
-  private long last;
+  private long lastTerm;
 
   /**
-   * @param begun is given the term; must not block
+   * Creates a listener, which does nothing until it is started.
+   *
+   * @param callback the callback, which receives the term; must not block
    */
-  LeaderTermListener(Consensus consensus, LongConsumer begun) {
+  LeaderTermListener(Consensus consensus, LongConsumer callback) {
     this.consensus = consensus;
-    this.begun = begun;
+    this.callback = callback;
   }
 
   void start() {
@@ -29,13 +34,13 @@ final class LeaderTermListener {
   private void check() {
     Leadership leadership = consensus.leadership();
     if (leadership.ready() && isNew(leadership.term())) {
-      begun.accept(leadership.term());
+      callback.accept(leadership.term());
     }
   }
 
   private synchronized boolean isNew(long term) {
-    boolean isNew = term > last;
-    last = Math.max(last, term);
+    boolean isNew = term > lastTerm;
+    lastTerm = Math.max(lastTerm, term);
     return isNew;
   }
 }

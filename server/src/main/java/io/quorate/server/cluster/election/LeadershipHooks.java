@@ -29,10 +29,10 @@ public final class LeadershipHooks implements AutoCloseable {
 
   /** The node's role at one instant. */
   public sealed interface Observation {
-    /** Another node leads, or this one has halted. */
+    /** Another node is the leader, or this node has halted. */
     Observation DEMOTED = new NotLeading(true);
 
-    /** The node does not lead and knows of no leader, for example while it starts. */
+    /** This node is not the leader and knows of no leader, for example during startup. */
     Observation UNDECIDED = new NotLeading(false);
 
     /**
@@ -50,7 +50,7 @@ public final class LeadershipHooks implements AutoCloseable {
       if (leads && epoch == group.epoch()) {
         return new Leading(hasPrimary, epoch, now.term(), now.ready() && hasWriteQuorum);
       }
-      return now.follows() ? DEMOTED : UNDECIDED;
+      return now.isFollowing() ? DEMOTED : UNDECIDED;
     }
   }
 
@@ -60,7 +60,10 @@ public final class LeadershipHooks implements AutoCloseable {
    * @param canCommit whether a write could commit now
    */
   record Leading(boolean primary, long epoch, long term, boolean canCommit) implements Observation {
-    /** Returns whether no other node can have led since the earlier observation. */
+    /**
+     * Returns whether this is the same tenure as the earlier observation, so that no other node can
+     * have been the leader in between.
+     */
     boolean continues(Leading earlier) {
       return epoch == earlier.epoch && (primary || term == earlier.term);
     }
@@ -85,7 +88,7 @@ public final class LeadershipHooks implements AutoCloseable {
 
   /** Whether the previous process died without running on_demotion. */
   @GuardedBy("this")
-  private boolean demotionOwed;
+  private boolean demotionPending;
 
   /**
    * Creates the hooks; nothing runs before {@link #start}.
@@ -107,7 +110,7 @@ public final class LeadershipHooks implements AutoCloseable {
     this.profile = profile;
     this.marker = marker;
     this.role = role;
-    this.demotionOwed = Files.exists(marker);
+    this.demotionPending = Files.exists(marker);
   }
 
   /** Starts polling, unless neither hook is configured. */
@@ -118,14 +121,14 @@ public final class LeadershipHooks implements AutoCloseable {
   }
 
   /**
-   * Requests another run of on_promotion if this node leads. A member that returns from an older
-   * epoch may have undone its effect.
+   * Requests another run of on_promotion if this node is the leader. This is needed because a
+   * member that returns from an older epoch may have undone the hook's effect.
    */
   public void repeatPromotion() {
     repeatRequested.set(true);
   }
 
-  /** Acts on one observation. Blocks while on_demotion runs. */
+  /** Runs the hooks that the observed role calls for. Blocks while on_demotion runs. */
   synchronized void update(Observation now) throws InterruptedException {
     if (promotion != null && promotion.poll()) {
       promotion = null;
@@ -135,7 +138,7 @@ public final class LeadershipHooks implements AutoCloseable {
         demote();
         return; // the observation is out of date by now
       }
-    } else if (demotionOwed && now.equals(Observation.DEMOTED)) {
+    } else if (demotionPending && now.equals(Observation.DEMOTED)) {
       demote();
     }
     if (now instanceof Leading leading
@@ -149,12 +152,12 @@ public final class LeadershipHooks implements AutoCloseable {
   @GuardedBy("this")
   private void promote(Leading leading) {
     promoted = leading;
-    demotionOwed = false;
+    demotionPending = false;
     if (!onDemotion.isEmpty()) {
       try {
         DurableFiles.replace(marker, new byte[0]);
       } catch (IOException e) {
-        LOG.warn("Cannot write {}; replication.on_demotion will not run after a crash", marker, e);
+        LOG.warn("cannot write {}; replication.on_demotion will not run after a crash", marker, e);
       }
     }
     promotion =
@@ -165,23 +168,26 @@ public final class LeadershipHooks implements AutoCloseable {
   @GuardedBy("this")
   private void demote() throws InterruptedException {
     if (promotion != null) {
-      promotion.kill("this node no longer leads");
+      promotion.kill("this node is no longer the leader");
       promotion = null;
     }
     var demotion = HookProcess.start("replication.on_demotion", onDemotion, environment(promoted));
     promoted = null;
-    demotionOwed = false;
+    demotionPending = false;
     if (demotion.isPresent()) {
       demotion.get().await();
     }
     try {
       Files.deleteIfExists(marker);
     } catch (IOException e) {
-      LOG.warn("Cannot delete {}; replication.on_demotion may run again", marker, e);
+      LOG.warn("cannot delete {}; replication.on_demotion may run again", marker, e);
     }
   }
 
-  /** The epoch and term of a tenure that ended with a crash are unknown, and left empty. */
+  /**
+   * Returns the environment variables for a hook. The epoch and term are empty if the tenure ended
+   * in a crash, because they are then unknown.
+   */
   private Map<String, String> environment(@Nullable Leading tenure) {
     return Map.of(
         "QUORATE_NODE",

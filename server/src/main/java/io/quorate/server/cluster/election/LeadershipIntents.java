@@ -7,30 +7,31 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What leaders announced to be about to do, by the term that they led. What a leader says later in
- * the same term replaces what it said before. Thread-safe.
+ * Stores the announcements that leaders send before they give up leadership, keyed by term. A later
+ * announcement in the same term replaces the earlier one. Thread-safe.
  */
 public final class LeadershipIntents {
-  private static final int KEPT = 32;
+  private static final int MAX_RETAINED = 32;
 
   @GuardedBy("this")
   private final TreeMap<Long, LeadershipIntent> byTerm = new TreeMap<>();
 
-  /** An announcement, from another member or this node. */
-  public synchronized void received(LeadershipIntent intent) {
+  /** Stores an announcement from another member or from this node. */
+  public synchronized void add(LeadershipIntent intent) {
     byTerm.put(intent.getTerm(), intent);
-    if (byTerm.size() > KEPT) {
+    if (byTerm.size() > MAX_RETAINED) {
       byTerm.pollFirstEntry();
     }
   }
 
   /**
-   * How the leader before this term announced to give way.
+   * Returns the announcement that explains the leader change into {@code term}, or empty if there
+   * is none or it was withdrawn.
    *
-   * @param leaderTerm the newest term before {@code term} that is known to have had a leader: what
-   *     was announced in an earlier one has nothing to do with it
+   * @param leaderTerm the latest term before {@code term} that is known to have had a leader;
+   *     announcements from earlier terms are unrelated and ignored
    */
-  synchronized Optional<LeadershipIntent> ending(long leaderTerm, long term) {
+  synchronized Optional<LeadershipIntent> announcementBefore(long leaderTerm, long term) {
     if (leaderTerm >= term) {
       return Optional.empty();
     }

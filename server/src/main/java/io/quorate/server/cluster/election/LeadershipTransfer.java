@@ -18,66 +18,73 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives this node's leadership to another voter: announce, transfer, wait until that one serves.
- * Blocks.
+ * Transfers leadership from this node to another voter. A transfer announces the reason to all
+ * members, performs the Raft leadership transfer, and blocks until the new leader is serving.
  */
 public final class LeadershipTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
   /**
-   * The leader takes no writes while the target is asked to take over. A target that has just
-   * frozen must not stop them until the caller's deadline.
+   * The maximum duration of one transfer attempt. The leader accepts no writes during a transfer,
+   * so a target that has just frozen must not be able to block writes until the caller's deadline.
    */
-  private static final Duration LONGEST_TRANSFER = Duration.ofSeconds(2);
+  private static final Duration MAX_TRANSFER_TIME = Duration.ofSeconds(2);
 
   private final Replicator replicator;
-  private final TransferTargets placement;
-  private final IntentPublisher announcer;
+  private final TransferTargets targets;
+  private final IntentPublisher intentPublisher;
 
   public LeadershipTransfer(
-      Replicator replicator, TransferTargets placement, IntentPublisher announcer) {
+      Replicator replicator, TransferTargets targets, IntentPublisher intentPublisher) {
     this.replicator = replicator;
-    this.placement = placement;
-    this.announcer = announcer;
+    this.targets = targets;
+    this.intentPublisher = intentPublisher;
   }
 
   /**
-   * Before the node stops or halts: hands over when it leads and another voter can take over; never
-   * fails. Returns whether it does not lead now.
+   * Tries to transfer leadership before this node stops or halts. Failures are logged instead of
+   * thrown.
+   *
+   * @return whether this node is now a non-leader
    */
-  public boolean run(String trigger, Duration limit) {
-    if (!replicator.leadership().leads()) {
+  public boolean tryStepDown(String trigger, Duration timeout) {
+    if (!replicator.leadership().isLeader()) {
       return true;
     }
     try {
-      LeaderChange change = stepDown(trigger, "", Deadline.after(limit));
+      LeaderChange change = stepDown(trigger, "", Deadline.after(timeout));
       LOG.info(
-          "Leadership handed to {} in {} ms ({})", change.getLeader(), change.getTookMs(), trigger);
+          "leadership transferred to {} in {} ms ({})",
+          change.getLeader(),
+          change.getTookMs(),
+          trigger);
       return true;
     } catch (RequestException e) {
-      LOG.warn("Leadership is not handed over ({}): {}", trigger, e.error().getMessage());
-      return !replicator.leadership().leads();
+      LOG.warn("leadership transfer failed ({}): {}", trigger, e.error().getMessage());
+      return !replicator.leadership().isLeader();
     }
   }
 
   /**
-   * To whichever voter is best placed; if that one does not take it, to the next.
+   * Transfers leadership to the best eligible voter, trying the next one if a transfer fails.
    *
-   * @throws RequestException REFUSED when none could take over, TIMEOUT, NOT_LEADER
+   * @throws RequestException {@code REFUSED} if no voter could become the leader, {@code TIMEOUT},
+   *     or {@code NOT_LEADER}
    */
-  public LeaderChange stepDown(String trigger, String by, Deadline deadline) {
+  public LeaderChange stepDown(String trigger, String requestedBy, Deadline deadline) {
     Reconfiguration.requireLeader(replicator);
-    TransferTargets.Choice choice = placement.choose();
-    if (choice.able().isEmpty()) {
+    TransferTargets.Candidates choice = targets.rank();
+    if (choice.eligible().isEmpty()) {
       throw RequestException.refused(
-          "no voter could take leadership over: "
-              + reasons(choice.obstacles())
+          "no voter is eligible to become the leader: "
+              + reasons(choice.rejectionReasons())
               + promotionAdvice());
     }
-    RequestException failure = RequestException.refused("no voter took leadership over");
-    for (PeerAddress target : choice.able()) {
+    RequestException failure =
+        RequestException.refused("no voter accepted the leadership transfer");
+    for (PeerAddress target : choice.eligible()) {
       try {
-        return to(target, trigger, by, deadline);
+        return transferTo(target, trigger, requestedBy, deadline);
       } catch (RequestException e) {
         if (deadline.isPast() || !replicator.leadership().ready()) {
           throw e;
@@ -99,14 +106,16 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * To this voter.
+   * Transfers leadership to the given voter.
    *
-   * @throws RequestException REFUSED with the obstacle, TIMEOUT, NOT_LEADER
+   * @throws RequestException {@code REFUSED} with the reason if the target is not eligible, {@code
+   *     TIMEOUT}, or {@code NOT_LEADER}
    */
-  public LeaderChange to(PeerAddress target, String trigger, String by, Deadline deadline) {
+  public LeaderChange transferTo(
+      PeerAddress target, String trigger, String requestedBy, Deadline deadline) {
     Reconfiguration.requireLeader(replicator);
-    placement
-        .obstacle(target)
+    targets
+        .ineligibilityReason(target)
         .ifPresent(
             obstacle -> {
               throw RequestException.refused(obstacle + promotionAdvice());
@@ -119,18 +128,18 @@ public final class LeadershipTransfer {
             .setNodeId(replicator.self())
             .setTerm(before.term())
             .setTrigger(trigger)
-            .setBy(by)
+            .setBy(requestedBy)
             .setTarget(target.id())
             .build();
-    announcer.announce(intent);
-    String what = "handing leadership to " + target.name();
-    Duration left = deadline.remaining();
-    Duration limit = left.compareTo(LONGEST_TRANSFER) < 0 ? left : LONGEST_TRANSFER;
+    intentPublisher.announce(intent);
+    String action = "transferring leadership to " + target.name();
+    Duration remaining = deadline.remaining();
+    Duration timeout = remaining.compareTo(MAX_TRANSFER_TIME) < 0 ? remaining : MAX_TRANSFER_TIME;
     try {
       Waits.result(
-          replicator.transferLeadership(target.id(), limit), deadline, Outcome.UNKNOWN, what);
+          replicator.transferLeadership(target.id(), timeout), deadline, Outcome.UNKNOWN, action);
     } catch (RequestException e) {
-      // Leadership may have gone to somebody else than asked: the caller is told to whom.
+      // If a voter other than the target won the election, continue and report the actual winner.
       if (replicator.leadership().term() == before.term()
           || !e.error().getCode().equals(ErrorCode.TIMEOUT)) {
         withdraw(intent);
@@ -140,11 +149,11 @@ public final class LeadershipTransfer {
     if (!Waits.until(
         () -> replicator.leadership().term() > before.term() && hasLeader(), deadline)) {
       throw RequestException.timeout(
-          Outcome.UNKNOWN, what + ": it gave way, and no new leader is known yet");
+          Outcome.UNKNOWN, action + ": this node stepped down, but no new leader is known yet");
     }
     String leader = replicator.leadership().leader();
-    // Best effort: the change is done, this only lets the caller find a cluster that serves.
-    Waits.until(() -> placement.isServing(leader), deadline);
+    // The transfer is complete. Wait (best effort) so that the caller finds a serving cluster.
+    Waits.until(() -> targets.isServing(leader), deadline);
     return LeaderChange.newBuilder()
         .setLeader(membership.nameOf(leader))
         .setPrevious(membership.nameOf(replicator.self()))
@@ -153,11 +162,14 @@ public final class LeadershipTransfer {
         .build();
   }
 
-  /** It leads on: what ends its term later has another cause. */
+  /**
+   * Withdraws the announcement if this node is still the leader in the same term, so that a later
+   * leader change is not attributed to the failed transfer.
+   */
   private void withdraw(LeadershipIntent intent) {
     Leadership now = replicator.leadership();
-    if (now.leads() && now.term() == intent.getTerm()) {
-      announcer.announce(intent.toBuilder().setTrigger("").build());
+    if (now.isLeader() && now.term() == intent.getTerm()) {
+      intentPublisher.announce(intent.toBuilder().setTrigger("").build());
     }
   }
 

@@ -18,12 +18,12 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
-/** Which voter the leader could hand leadership to. */
+/** Determines which voters are eligible targets for a leadership transfer, and ranks them. */
 public final class TransferTargets {
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
 
-  /** States in which a node must not be made leader. */
-  private static final List<String> UNFIT =
+  /** The node states that make a voter ineligible for leadership. */
+  private static final List<String> INELIGIBLE_STATES =
       List.of(
           "draining",
           "disk_full",
@@ -45,76 +45,82 @@ public final class TransferTargets {
     this.probe = probe;
   }
 
-  /** The voters that could take over, best first, and why each of the others could not. */
-  public record Choice(List<PeerAddress> able, List<String> obstacles) {
-    public Choice {
-      able = List.copyOf(able);
-      obstacles = List.copyOf(obstacles);
+  /** The eligible voters, best first, and the reason why each remaining voter is not eligible. */
+  public record Candidates(List<PeerAddress> eligible, List<String> rejectionReasons) {
+    public Candidates {
+      eligible = List.copyOf(eligible);
+      rejectionReasons = List.copyOf(rejectionReasons);
     }
   }
 
   /**
-   * In the order of succession, then the longest log first, then the one heard most recently: it
-   * follows at once and misses least. Blocks up to half a second per peer.
+   * Ranks the eligible voters by election priority, then by log length, then by most recent
+   * response. This favors the voter that can become the leader soonest and has the least to catch
+   * up on. Blocks for up to half a second per peer.
    */
-  public Choice choose() {
+  public Candidates rank() {
     Membership membership = replicator.membership();
-    List<PeerAddress> able = new ArrayList<>();
-    Map<String, Integer> places = new TreeMap<>();
-    List<String> obstacles = new ArrayList<>();
+    List<PeerAddress> eligible = new ArrayList<>();
+    Map<String, Integer> priorities = new TreeMap<>();
+    List<String> rejectionReasons = new ArrayList<>();
     for (PeerAddress peer : membership.peers()) {
       if (!peer.id().equals(replicator.self()) && membership.voters().contains(peer.id())) {
-        obstacle(peer, status -> places.put(peer.id(), ElectionPriority.of(status.getSuccession())))
-            .ifPresentOrElse(obstacles::add, () -> able.add(peer));
+        ineligibilityReason(
+                peer,
+                status -> priorities.put(peer.id(), ElectionPriority.of(status.getSuccession())))
+            .ifPresentOrElse(rejectionReasons::add, () -> eligible.add(peer));
       }
     }
-    able.sort(
-        Comparator.comparingInt((PeerAddress peer) -> places.getOrDefault(peer.id(), 0))
-            .thenComparingLong(peer -> health.behind(peer.id()))
-            .thenComparing(peer -> health.silence(peer.id())));
-    return new Choice(able, obstacles);
+    eligible.sort(
+        Comparator.comparingInt((PeerAddress peer) -> priorities.getOrDefault(peer.id(), 0))
+            .thenComparingLong(peer -> health.lagEntries(peer.id()))
+            .thenComparing(peer -> health.timeSinceLastReply(peer.id())));
+    return new Candidates(eligible, rejectionReasons);
   }
 
-  /** Why this peer could not take leadership over now; empty when it could. */
-  public Optional<String> obstacle(PeerAddress peer) {
-    return obstacle(peer, status -> {});
+  /** Returns the reason why the peer cannot become the leader now, or empty if it is eligible. */
+  public Optional<String> ineligibilityReason(PeerAddress peer) {
+    return ineligibilityReason(peer, status -> {});
   }
 
-  private Optional<String> obstacle(PeerAddress peer, Consumer<NodeStatus> said) {
+  private Optional<String> ineligibilityReason(
+      PeerAddress peer, Consumer<NodeStatus> statusConsumer) {
     Membership membership = replicator.membership();
     if (!membership.voters().contains(peer.id())) {
       return Optional.of(peer.name() + " is not a voter");
     }
     if (!membership.previousVoters().isEmpty()) {
-      return Optional.of("a membership change is under way");
+      return Optional.of("a membership change is in progress");
     }
-    if (!health.isInTouch(peer.id())) {
-      return Optional.of(peer.name() + " does not answer the leader");
+    if (!health.isResponsive(peer.id())) {
+      return Optional.of(peer.name() + " is not responding to the leader");
     }
     if (!health.isCaughtUp(peer.id())) {
-      return Optional.of(peer.name() + " is " + health.behind(peer.id()) + " entries behind");
+      return Optional.of(peer.name() + " is " + health.lagEntries(peer.id()) + " entries behind");
     }
     Optional<NodeStatus> status = status(peer.id());
     if (status.isEmpty()) {
-      return Optional.of(peer.name() + " does not answer on its link");
+      return Optional.of(peer.name() + " did not respond to a status request");
     }
-    said.accept(status.get());
+    statusConsumer.accept(status.get());
     if (status.get().getRole().equals("witness")) {
       return Optional.of(peer.name() + " is a witness and has no data");
     }
     String state = status.get().getState();
-    return UNFIT.contains(state) ? Optional.of(peer.name() + " is " + state) : Optional.empty();
+    return INELIGIBLE_STATES.contains(state)
+        ? Optional.of(peer.name() + " is " + state)
+        : Optional.empty();
   }
 
-  /** Whether the peer says of itself that it leads and serves. */
+  /** Returns whether the peer reports that it is the leader and ready to serve. */
   boolean isServing(String id) {
     return status(id).filter(NodeStatus::getLeaderReady).isPresent();
   }
 
   private Optional<NodeStatus> status(String id) {
     try {
-      return Optional.of(probe.ask(id, PROBE_TIMEOUT).join());
-    } catch (CompletionException | CancellationException silent) {
+      return Optional.of(probe.fetchStatus(id, PROBE_TIMEOUT).join());
+    } catch (CompletionException | CancellationException e) {
       return Optional.empty();
     }
   }

@@ -1,20 +1,25 @@
 /**
- * Handing leadership over on purpose, and recording why it changed, on purpose or not.
+ * Leadership transfers, and the election history that explains every planned or unplanned leader
+ * change.
  *
- * <p>A hand-over is announced to all members before it begins ({@link
- * io.quorate.server.cluster.election.IntentPublisher}), so that the next leader can tell it from a
- * failure. The announcement is a courtesy: if it is lost the change is recorded as a time-out, and
- * nothing else depends on it. The next leader measures with its own clock only: {@code detected_ms}
- * from the last sign of the old leader to its own candidacy, {@code elected_ms} from there to the
- * won election, {@code unavailable_ms} from the last sign until it was ready to serve.
+ * <p>The leader announces a transfer to all members before it begins ({@link
+ * io.quorate.server.cluster.election.IntentPublisher}), so that the next leader can distinguish it
+ * from a failure. The announcement is best effort: if it is lost, the change is recorded as a
+ * timeout, and nothing else is affected.
  *
- * <p>The cause is taken from what nodes measure. The new leader ({@link
- * io.quorate.server.cluster.election.ElectionRecorder}) asks every voter what it sees of the old
- * one's process ({@link io.quorate.server.cluster.election.FailureReport}): refused connections
- * mean that it is gone, connections that are taken in silence that it stands still, and neither
- * that no way leads to it. A leader that comes back knows better, and reports what it measured of
- * itself ({@link io.quorate.server.cluster.election.FormerLeaderReporter}); then the record is
- * amended by a second one of the same term.
+ * <p>The new leader measures all durations with its own clock. {@code detected_ms} runs from its
+ * last contact with the old leader until it becomes a candidate, {@code elected_ms} from then until
+ * it wins the election, and {@code unavailable_ms} from the last contact until it is ready to
+ * serve.
+ *
+ * <p>The cause of a failure is derived from measurements. The new leader ({@link
+ * io.quorate.server.cluster.election.ElectionRecorder}) asks every voter to probe the old leader's
+ * process ({@link io.quorate.server.cluster.election.FailureReport}). A refused connection means
+ * that the process has exited. An accepted connection without a response means that it is paused. A
+ * connection that is neither accepted nor refused means that it is unreachable. An old leader that
+ * recovers has better information and reports its own diagnosis ({@link
+ * io.quorate.server.cluster.election.FormerLeaderReporter}). A second record for the same term then
+ * replaces the first.
  */
 @NullMarked
 package io.quorate.server.cluster.election;

@@ -5,25 +5,27 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Bounds what false alarms can do: one start for each leader and term, and one in {@link #PAUSE}
- * for the same run of the same leader's process. Not thread-safe.
+ * Rate-limits fast failover to bound the effect of false alarms. It allows one election per leader
+ * and term, and one per {@link #MIN_INTERVAL} against the same incarnation of a leader's process.
+ * Not thread-safe.
  */
 final class FailoverDamper {
-  static final Duration PAUSE = Duration.ofSeconds(3);
+  static final Duration MIN_INTERVAL = Duration.ofSeconds(3);
 
   private record Start(long term, long incarnation, long nanos) {}
 
-  private final Map<String, Start> lastOf = new HashMap<>();
+  private final Map<String, Start> lastStartByLeader = new HashMap<>();
 
-  /** Whether an election may be started now; if so it counts as started. */
-  boolean allows(String leader, long term, long incarnation, long nowNanos) {
-    Start last = lastOf.get(leader);
+  /** Returns whether an election may start now, and if so records it as started. */
+  boolean tryAcquire(String leader, long term, long incarnation, long nowNanos) {
+    Start last = lastStartByLeader.get(leader);
     boolean allowed =
         last == null
             || (term > last.term
-                && (incarnation != last.incarnation || nowNanos - last.nanos > PAUSE.toNanos()));
+                && (incarnation != last.incarnation
+                    || nowNanos - last.nanos > MIN_INTERVAL.toNanos()));
     if (allowed) {
-      lastOf.put(leader, new Start(term, incarnation, nowNanos));
+      lastStartByLeader.put(leader, new Start(term, incarnation, nowNanos));
     }
     return allowed;
   }

@@ -28,33 +28,40 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Starts an election at once when the leader's process is gone and a majority of the voters has
- * seen so, or when the leader has told them that it resigns; see the package for how. Everything is
- * decided on one thread, {@code quorate-failover}.
+ * Starts an election without waiting for the election timeout when a majority of the voters have
+ * observed that the leader's process has exited, or have received the leader's resignation. The
+ * package documentation describes the protocol. All decisions are made on the {@code
+ * quorate-failover} thread.
  */
 public final class FastFailover implements PeerConnectionListener, AutoCloseable {
   /**
-   * For each place behind the best: long enough for the best one's vote request to arrive, on a
-   * busy machine too.
+   * How long a voter delays its election for each better-ranked voter. This is long enough for the
+   * best candidate's vote request to arrive, even on a busy machine.
    */
   static final Duration STAGGER = Duration.ofMillis(250);
 
-  /** More, of peers that do not answer, look again with the next broken link. */
-  private static final int MOST_PROBES = 64;
+  /**
+   * The maximum number of concurrent probes. Excess probes are dropped; the peer is probed again
+   * the next time its connection breaks.
+   */
+  private static final int MAX_PROBES = 64;
 
-  /** How this node first knew that the leader of a term was lost. */
-  private record LostFirst(String leader, long term, boolean resigned) {}
+  /**
+   * Records how this node first learned that a term's leader was lost: by resignation or by process
+   * exit.
+   */
+  private record FirstDetection(String leader, long term, boolean resigned) {}
 
   private final Consensus replicator;
-  private final ElectionControl campaign;
-  private final PeerConnectionManager links;
+  private final ElectionControl electionControl;
+  private final PeerConnectionManager connections;
   private final ScheduledThreadPoolExecutor events = NodeThreads.scheduler("quorate-failover");
 
-  // No virtual threads: when a leader dies their carriers are busy with its callers.
+  // Platform threads, because the virtual thread carriers are busy with a failed leader's requests.
   private final ExecutorService probes =
       new ThreadPoolExecutor(
           0,
-          MOST_PROBES,
+          MAX_PROBES,
           10,
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
@@ -62,55 +69,59 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
           new ThreadPoolExecutor.DiscardPolicy());
 
   private final boolean enabled;
-  private final int succession;
+  private final int priority;
   private final Logger log;
 
-  private final SuspicionLog witnesses = new SuspicionLog();
+  private final SuspicionLog suspicionLog = new SuspicionLog();
 
-  /** Peer id → the term in which the link to it broke. */
-  private final Map<String, Long> brokenIn = new ConcurrentHashMap<>();
+  /** The term in which the connection to each peer broke, keyed by peer ID. */
+  private final Map<String, Long> disconnectTerms = new ConcurrentHashMap<>();
 
-  // Only touched by the events thread.
-  private final SuspicionTracker losses = new SuspicionTracker();
-  private final FailoverDamper damping = new FailoverDamper();
-  private LostFirst lostFirst = new LostFirst("", 0, false);
+  // Accessed only by the events thread.
+  private final SuspicionTracker suspicions = new SuspicionTracker();
+  private final FailoverDamper damper = new FailoverDamper();
+  private FirstDetection firstDetection = new FirstDetection("", 0, false);
 
   /**
-   * Begins to watch the links.
+   * Creates the failure detector and starts listening for peer connection events.
    *
-   * @param enabled false: it never starts an election
-   * @param succession this node's place: of equal logs the lowest is elected
-   * @param log for what it does
+   * @param enabled whether this node may start elections early
+   * @param priority this node's election priority; among voters with equal logs, the lowest value
+   *     wins
+   * @param log the logger for failover events
    */
   public FastFailover(
       Consensus replicator,
-      ElectionControl campaign,
-      PeerConnectionManager links,
+      ElectionControl electionControl,
+      PeerConnectionManager connections,
       boolean enabled,
-      int succession,
+      int priority,
       Logger log) {
     this.log = log;
     events.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy()); // after close
     this.replicator = replicator;
-    this.campaign = campaign;
-    this.links = links;
+    this.electionControl = electionControl;
+    this.connections = connections;
     this.enabled = enabled;
-    this.succession = succession;
-    links.listen(this);
+    this.priority = priority;
+    connections.addListener(this);
   }
 
   /**
-   * What this node sees of a peer's process: that it has just seen its end, or what it sees now.
-   * Blocks for a tenth of a second or two.
+   * Returns the state of a peer's process: {@code GONE} if this node recently saw it exit, and
+   * otherwise the result of a new probe. Blocks for up to about 200 ms.
    */
-  public ProbeResult sight(String peer) {
-    return witnesses.hasSeenGone(peer, System.nanoTime()) ? ProbeResult.GONE : probe(peer);
+  public ProbeResult processState(String peer) {
+    return suspicionLog.recentlySawExit(peer, System.nanoTime()) ? ProbeResult.GONE : probe(peer);
   }
 
-  /** One that never answered may be anywhere. */
+  /**
+   * Probes the peer's gRPC port. Returns {@code UNKNOWN} for a peer that has never responded,
+   * because its address may be wrong.
+   */
   private ProbeResult probe(String peer) {
     Optional<PeerAddress> address = replicator.membership().peer(peer);
-    if (links.incarnation(peer) == 0 || address.isEmpty()) {
+    if (connections.incarnation(peer) == 0 || address.isEmpty()) {
       return ProbeResult.UNKNOWN;
     }
     try {
@@ -121,42 +132,46 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     }
   }
 
-  /** The nodes of which is known that they saw the process of the leader of this term gone. */
-  public Set<String> sawGone(String leader, long term) {
-    return witnesses.of(leader, term);
+  /**
+   * Returns the IDs of the nodes that are known to have seen the process of this term's leader
+   * exit.
+   */
+  public Set<String> exitObservers(String leader, long term) {
+    return suspicionLog.observers(leader, term);
   }
 
-  // ---- what was lost ----
+  // ---- Failure detection ----
 
   @Override
-  public void up(String peer, boolean renewed) {
-    campaign.reachable(peer);
-    Long term = brokenIn.remove(peer);
-    // It may have been elected since, by those who can reach its Raft port.
+  public void onPeerUp(String peer, boolean renewed) {
+    electionControl.onPeerReachable(peer);
+    Long term = disconnectTerms.remove(peer);
+    // Ignore a restart if the term has changed: voters that can reach the new process on its Raft
+    // port may already have elected it.
     if (renewed && (term == null || term == replicator.leadership().term())) {
-      gone(peer);
+      onProcessExit(peer);
     }
   }
 
-  /** The connection may have broken alone. */
+  /** Probes the peer, because a broken connection does not prove that its process has exited. */
   @Override
-  public void down(String peer) {
-    brokenIn.put(peer, replicator.leadership().term());
-    look(peer);
+  public void onPeerDown(String peer) {
+    disconnectTerms.put(peer, replicator.leadership().term());
+    probeAsync(peer);
   }
 
-  private void look(String peer) {
+  private void probeAsync(String peer) {
     probes.execute(
         () -> {
           if (probe(peer) == ProbeResult.GONE) {
-            gone(peer);
+            onProcessExit(peer);
           }
         });
   }
 
-  private void gone(String peer) {
-    witnesses.sawGone(peer, System.nanoTime());
-    submit(() -> lost(peer, false));
+  private void onProcessExit(String peer) {
+    suspicionLog.recordExit(peer, System.nanoTime());
+    submit(() -> onLeaderLost(peer, false));
   }
 
   private void submit(Runnable event) {
@@ -165,7 +180,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
           try {
             event.run();
           } catch (RuntimeException e) {
-            log.error("fast fail-over failed; the election time-out decides", e);
+            log.error("fast failover failed; falling back to the election timeout", e);
           }
         });
   }
@@ -174,29 +189,35 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     return now.role() == Role.FOLLOWER && now.leader().equals(leader);
   }
 
-  /** The leader has said that it gives leadership away. Without a target it is lost. */
-  public void resigned(LeadershipIntent intent) {
+  /**
+   * Handles the leader's announcement that it is giving up leadership. An announcement without a
+   * transfer target is a resignation and is treated like a leader failure.
+   */
+  public void onLeadershipIntent(LeadershipIntent intent) {
     if (intent.getTarget().isEmpty()) {
       submit(
           () -> {
             if (replicator.leadership().term() == intent.getTerm()) {
-              lost(intent.getNodeId(), true);
+              onLeaderLost(intent.getNodeId(), true);
             }
           });
     }
   }
 
-  /** This node's own eyes and ears. */
-  private void lost(String peer, boolean resigned) {
+  /**
+   * Handles a leader failure or resignation that this node observed directly, and notifies the
+   * other members.
+   */
+  private void onLeaderLost(String peer, boolean resigned) {
     Leadership now = replicator.leadership();
-    if (!enabled || !campaign.isFit() || !follows(peer, now)) {
+    if (!enabled || !electionControl.canBecomeLeader() || !follows(peer, now)) {
       return;
     }
-    if (!lostFirst.leader().equals(peer) || lostFirst.term() != now.term()) {
-      lostFirst = new LostFirst(peer, now.term(), resigned);
+    if (!firstDetection.leader().equals(peer) || firstDetection.term() != now.term()) {
+      firstDetection = new FirstDetection(peer, now.term(), resigned);
     }
-    TermIndex last = campaign.lastEntry();
-    LinkFrame news =
+    TermIndex last = electionControl.lastEntry();
+    LinkFrame frame =
         LinkFrame.newBuilder()
             .setLeaderLost(
                 LeaderLost.newBuilder()
@@ -204,53 +225,54 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                     .setTerm(now.term())
                     .setLastTerm(last.term())
                     .setLastIndex(Math.max(0, last.index()))
-                    .setSuccession(succession)
+                    .setSuccession(priority)
                     .setResigned(resigned))
             .build();
     replicator.membership().peers().stream()
         .map(PeerAddress::id)
         .filter(id -> !id.equals(peer) && !id.equals(replicator.self()))
-        .forEach(id -> links.tell(id, news));
-    heardOf(new Suspicion(replicator.self(), peer, now.term(), last, succession, resigned));
+        .forEach(id -> connections.sendNotification(id, frame));
+    recordSuspicion(new Suspicion(replicator.self(), peer, now.term(), last, priority, resigned));
     evaluate(peer, now.term());
   }
 
-  /** Another one's word. */
-  public void heard(String from, LeaderLost lost) {
+  /** Handles another member's report that it has lost the leader. */
+  public void onLeaderLostReport(String from, LeaderLost report) {
     submit(
         () -> {
-          heardOf(
+          recordSuspicion(
               new Suspicion(
                   from,
-                  lost.getLeader(),
-                  lost.getTerm(),
-                  new TermIndex(lost.getLastTerm(), lost.getLastIndex()),
-                  ElectionPriority.of(lost.getSuccession()),
-                  lost.getResigned()));
-          if (!losses.contains(
-              replicator.self(), lost.getLeader(), lost.getTerm(), System.nanoTime())) {
-            look(lost.getLeader()); // our connection may not have told us yet
+                  report.getLeader(),
+                  report.getTerm(),
+                  new TermIndex(report.getLastTerm(), report.getLastIndex()),
+                  ElectionPriority.of(report.getSuccession()),
+                  report.getResigned()));
+          if (!suspicions.contains(
+              replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
+            probeAsync(report.getLeader()); // our connection may still appear open
           }
-          evaluate(lost.getLeader(), lost.getTerm());
+          evaluate(report.getLeader(), report.getTerm());
         });
   }
 
-  private void heardOf(Suspicion loss) {
-    losses.heard(loss, System.nanoTime());
-    if (!loss.resigned()) {
-      witnesses.saw(loss.leader(), loss.term(), loss.from());
+  private void recordSuspicion(Suspicion suspicion) {
+    suspicions.add(suspicion, System.nanoTime());
+    if (!suspicion.resigned()) {
+      suspicionLog.addObserver(suspicion.leader(), suspicion.term(), suspicion.from());
     }
   }
 
-  // ---- what is done about it ----
+  // ---- Starting the election ----
 
   private void evaluate(String leader, long term) {
     Membership membership = replicator.membership();
-    OptionalInt rank = losses.rank(replicator.self(), leader, term, membership, System.nanoTime());
+    OptionalInt rank =
+        suspicions.rank(replicator.self(), leader, term, membership, System.nanoTime());
     if (rank.isEmpty() || !membership.voters().contains(replicator.self())) {
       return;
     }
-    int count = losses.count(leader, term, membership, System.nanoTime());
+    int count = suspicions.count(leader, term, membership, System.nanoTime());
     if (rank.getAsInt() == 0) {
       start(leader, term, count);
     } else {
@@ -267,24 +289,26 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     if (!follows(leader, now)
         || now.term() != term
         || !replicator.membership().previousVoters().isEmpty()
-        || !damping.allows(leader, term, links.incarnation(leader), System.nanoTime())) {
+        || !damper.tryAcquire(leader, term, connections.incarnation(leader), System.nanoTime())) {
       return;
     }
-    boolean started = campaign.start(leader, term);
-    // Words afterwards: to format them the first time takes milliseconds.
-    String what =
+    boolean started = electionControl.start(leader, term);
+    // Build the message after starting the election: the first format call takes milliseconds.
+    String reason =
         "%s, as %d voters %s"
             .formatted(
-                lostFirst.resigned()
+                firstDetection.resigned()
                     ? replicator.membership().nameOf(leader) + " has resigned"
-                    : "the process of " + replicator.membership().nameOf(leader) + " is gone",
+                    : "the process of " + replicator.membership().nameOf(leader) + " has exited",
                 voters,
-                lostFirst.resigned() ? "heard" : "saw");
+                firstDetection.resigned() ? "reported" : "observed");
     if (started) {
-      log.info("{}: election started at once", what);
+      log.info("{}; started an election immediately", reason);
     } else {
       log.info(
-          "{}, and the election could not be started at once: the election time-out decides", what);
+          "{}, but an election could not be started immediately; falling back to the election"
+              + " timeout",
+          reason);
     }
   }
 
@@ -294,7 +318,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     events.shutdownNow();
     try {
       if (!events.awaitTermination(5, TimeUnit.SECONDS)) {
-        log.warn("the thread of fast fail-over did not end within 5 s");
+        log.warn("the fast failover thread did not stop within 5 s");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

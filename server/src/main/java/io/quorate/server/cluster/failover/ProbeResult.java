@@ -2,27 +2,30 @@ package io.quorate.server.cluster.failover;
 
 import java.util.Locale;
 
-/** What a node sees of another one's process when it dials its gRPC port. */
+/** The state of another node's process, as inferred from an attempt to connect to its gRPC port. */
 public enum ProbeResult {
-  /** It answers. */
+  /** The process responds. */
   ALIVE,
-  /** Nobody listens there, or another process answers. */
+  /** The process has exited: the connection was refused, or a different process responded. */
   GONE,
-  /** The connection is taken, and nothing said: it stands still. */
+  /** The connection was accepted but no data arrived, so the process is paused or hung. */
   SILENT,
-  /** The connection is neither taken nor refused: there is no way to it. */
+  /**
+   * The connection was neither accepted nor refused, so the host is down or there is no network
+   * path to it.
+   */
   UNREACHABLE,
-  /** It was never heard of before, or its address is not known. */
+  /** The peer has never responded to this node, or its address is unknown. */
   UNKNOWN;
 
-  public String word() {
+  public String wireName() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  public static ProbeResult of(String word) {
-    for (ProbeResult sight : values()) {
-      if (sight.word().equals(word)) {
-        return sight;
+  public static ProbeResult of(String wireName) {
+    for (ProbeResult result : values()) {
+      if (result.wireName().equals(wireName)) {
+        return result;
       }
     }
     return UNKNOWN;

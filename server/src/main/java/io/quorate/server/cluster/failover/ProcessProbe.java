@@ -13,46 +13,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks whether anybody listens at a gRPC port, and is awake: the server speaks first there. That
- * it is the process that was there before only its greeting on a link can tell.
+ * Checks whether a responsive process is listening on a gRPC port, using the fact that the server
+ * sends the first bytes. The probe cannot tell whether it is the same process as before; only the
+ * peer connection handshake can.
  */
 final class ProcessProbe {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessProbe.class);
-  private static final int LIMIT_MS = 100;
+  private static final int TIMEOUT_MS = 100;
 
-  /** While a process dies its port may still accept and then break: asked again so often. */
-  private static final int BROKEN_CONNECTIONS = 40;
+  /**
+   * The maximum number of connection attempts. While a process is exiting, its port may still
+   * accept connections and then drop them.
+   */
+  private static final int MAX_ATTEMPTS = 40;
 
   private ProcessProbe() {}
 
   /**
-   * Blocks for a tenth of a second or two, and as long as the name takes to be looked up.
+   * Probes an address. Blocks for up to about 200 ms, plus the time for the DNS lookup.
    *
-   * @param address host:port
+   * @param address the gRPC address as host:port
    */
   static ProbeResult of(String address) throws InterruptedException {
-    HostAndPort at = HostAndPort.fromString(address);
-    ProbeResult seen = ProbeResult.UNKNOWN;
+    HostAndPort hostAndPort = HostAndPort.fromString(address);
+    ProbeResult result = ProbeResult.UNKNOWN;
     try {
-      for (InetAddress each : InetAddress.getAllByName(at.getHost())) {
-        seen = of(new InetSocketAddress(each, at.getPort()));
-        if (seen != ProbeResult.GONE) { // it may listen at one of several only
-          return seen;
+      for (InetAddress ip : InetAddress.getAllByName(hostAndPort.getHost())) {
+        result = of(new InetSocketAddress(ip, hostAndPort.getPort()));
+        if (result != ProbeResult.GONE) { // it may listen on only one of the addresses
+          return result;
         }
       }
     } catch (UnknownHostException e) {
-      LOG.debug("{} is not known: {}", address, e.toString());
+      LOG.debug("cannot resolve {}: {}", address, e.toString());
     }
-    return seen;
+    return result;
   }
 
   private static ProbeResult of(InetSocketAddress address) throws InterruptedException {
-    for (int attempt = 0; attempt < BROKEN_CONNECTIONS; attempt++) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       boolean connected = false;
       try (Socket socket = new Socket()) {
-        socket.connect(address, LIMIT_MS);
+        socket.connect(address, TIMEOUT_MS);
         connected = true;
-        socket.setSoTimeout(LIMIT_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         if (socket.getInputStream().read() >= 0) {
           return ProbeResult.ALIVE;
         }
@@ -65,7 +69,7 @@ final class ProcessProbe {
       } catch (SocketTimeoutException e) {
         return connected ? ProbeResult.SILENT : ProbeResult.UNREACHABLE;
       } catch (IOException e) {
-        LOG.debug("{} accepts and breaks: {}", address, e.toString());
+        LOG.debug("{} accepted the connection and then dropped it: {}", address, e.toString());
       }
       Thread.sleep(1);
     }

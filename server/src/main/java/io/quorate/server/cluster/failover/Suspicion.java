@@ -3,13 +3,13 @@ package io.quorate.server.cluster.failover;
 import io.quorate.command.TermIndex;
 
 /**
- * A voter's word that the leader of a term is lost.
+ * A voter's report that the leader of a term has failed or resigned.
  *
- * @param from the voter's peer id
- * @param leader the leader's peer id
- * @param last where the voter's log ends
- * @param succession the voter's place in the order in which nodes take over
- * @param resigned it has said itself that it leads no more; else its process is gone
+ * @param from the voter's peer ID
+ * @param leader the leader's peer ID
+ * @param last the last entry in the voter's log
+ * @param priority the voter's election priority; lower values are preferred
+ * @param resigned true if the leader announced its resignation, false if its process exited
  */
 record Suspicion(
-    String from, String leader, long term, TermIndex last, int succession, boolean resigned) {}
+    String from, String leader, long term, TermIndex last, int priority, boolean resigned) {}

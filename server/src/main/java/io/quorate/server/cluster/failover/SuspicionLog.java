@@ -8,43 +8,48 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Who saw whose process gone, kept for those who ask later why a leader changed. Thread-safe. */
+/**
+ * Remembers which nodes saw which processes exit, so that a later leader change can be explained.
+ * Thread-safe.
+ */
 final class SuspicionLog {
-  /** What a node saw with its own eyes is about the present for so long. */
-  static final Duration FRESH = Duration.ofSeconds(3);
+  /** How long this node's own observation of a process exit is considered current. */
+  static final Duration OBSERVATION_TTL = Duration.ofSeconds(3);
 
-  private static final int ENDS = 32;
+  private static final int MAX_FAILURES = 32;
 
-  private record End(String leader, long term) {}
-
-  @GuardedBy("this")
-  private final Map<String, Long> seenGoneNanos = new HashMap<>();
+  private record LeaderFailure(String leader, long term) {}
 
   @GuardedBy("this")
-  private final Map<End, Set<String>> ends =
+  private final Map<String, Long> exitSeenNanos = new HashMap<>();
+
+  @GuardedBy("this")
+  private final Map<LeaderFailure, Set<String>> observersByFailure =
       new LinkedHashMap<>() {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<End, Set<String>> eldest) {
-          return size() > ENDS;
+        protected boolean removeEldestEntry(Map.Entry<LeaderFailure, Set<String>> eldest) {
+          return size() > MAX_FAILURES;
         }
       };
 
-  /** This node did, whoever leads. */
-  synchronized void sawGone(String peer, long nowNanos) {
-    seenGoneNanos.put(peer, nowNanos);
+  /** Records that this node saw a peer's process exit, whether or not that peer was the leader. */
+  synchronized void recordExit(String peer, long nowNanos) {
+    exitSeenNanos.put(peer, nowNanos);
   }
 
-  synchronized boolean hasSeenGone(String peer, long nowNanos) {
-    Long seen = seenGoneNanos.get(peer);
-    return seen != null && nowNanos - seen <= FRESH.toNanos();
+  synchronized boolean recentlySawExit(String peer, long nowNanos) {
+    Long seen = exitSeenNanos.get(peer);
+    return seen != null && nowNanos - seen <= OBSERVATION_TTL.toNanos();
   }
 
-  /** A node says so of the leader of a term. */
-  synchronized void saw(String leader, long term, String witness) {
-    ends.computeIfAbsent(new End(leader, term), end -> new HashSet<>()).add(witness);
+  /** Records a node's report that the process of this term's leader has exited. */
+  synchronized void addObserver(String leader, long term, String observer) {
+    observersByFailure
+        .computeIfAbsent(new LeaderFailure(leader, term), failure -> new HashSet<>())
+        .add(observer);
   }
 
-  synchronized Set<String> of(String leader, long term) {
-    return Set.copyOf(ends.getOrDefault(new End(leader, term), Set.of()));
+  synchronized Set<String> observers(String leader, long term) {
+    return Set.copyOf(observersByFailure.getOrDefault(new LeaderFailure(leader, term), Set.of()));
   }
 }

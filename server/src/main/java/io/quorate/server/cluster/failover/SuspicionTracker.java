@@ -11,48 +11,55 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What the voters have said of lost leaders, and whether that is enough. Time comes from outside.
- * Not thread-safe.
+ * Collects the voters' reports of a lost leader and determines whether they form a majority. The
+ * caller supplies the current time. Not thread-safe.
  */
 final class SuspicionTracker {
-  /** Older words count no more: whoever has lost the leader repeats it. */
-  static final Duration YOUNG = Duration.ofMillis(500);
+  /** How long a report counts. A voter that has lost the leader repeats its report. */
+  static final Duration REPORT_TTL = Duration.ofMillis(500);
 
-  private static final Comparator<Suspicion> BEST_PLACED_FIRST =
+  private static final Comparator<Suspicion> BEST_CANDIDATE_FIRST =
       Comparator.comparing(Suspicion::last)
           .reversed()
-          .thenComparingInt(Suspicion::succession)
+          .thenComparingInt(Suspicion::priority)
           .thenComparing(Suspicion::from, Comparator.reverseOrder());
 
-  private record Heard(Suspicion loss, long nanos) {}
+  private record Received(Suspicion suspicion, long nanos) {}
 
-  private final Map<String, Heard> lastOf = new HashMap<>();
+  private final Map<String, Received> latestByVoter = new HashMap<>();
 
-  void heard(Suspicion loss, long nowNanos) {
-    lastOf.put(loss.from(), new Heard(loss, nowNanos));
-  }
-
-  /** Whether {@code voter} has lost that leader, as far as is known. */
-  boolean contains(String voter, String leader, long term, long nowNanos) {
-    return of(leader, term, nowNanos).stream().anyMatch(loss -> loss.from().equals(voter));
+  void add(Suspicion suspicion, long nowNanos) {
+    latestByVoter.put(suspicion.from(), new Received(suspicion, nowNanos));
   }
 
   /**
-   * The place of {@code self} among those who lost the leader, 0 = the longest log; empty while
-   * they are no majority (of both sets of voters while the membership changes) or {@code self} is
-   * not among them.
+   * Returns whether there is an unexpired report from {@code voter} that it has lost this leader.
+   */
+  boolean contains(String voter, String leader, long term, long nowNanos) {
+    return of(leader, term, nowNanos).stream()
+        .anyMatch(suspicion -> suspicion.from().equals(voter));
+  }
+
+  /**
+   * Returns the rank of {@code self} among the voters that have lost the leader, where 0 is the
+   * voter with the longest log. Returns empty if {@code self} is not among them or if they are not
+   * a majority. During a membership change, they must be a majority of both configurations.
    */
   OptionalInt rank(String self, String leader, long term, Membership membership, long nowNanos) {
-    List<Suspicion> losses = ofVoters(leader, term, membership, nowNanos);
-    Set<String> who = losses.stream().map(Suspicion::from).collect(Collectors.toSet());
-    if (!membership.isMajority(who) || !who.contains(self)) {
+    List<Suspicion> suspicions = ofVoters(leader, term, membership, nowNanos);
+    Set<String> reporters = suspicions.stream().map(Suspicion::from).collect(Collectors.toSet());
+    if (!membership.isMajority(reporters) || !reporters.contains(self)) {
       return OptionalInt.empty();
     }
     return OptionalInt.of(
-        losses.stream().sorted(BEST_PLACED_FIRST).map(Suspicion::from).toList().indexOf(self));
+        suspicions.stream()
+            .sorted(BEST_CANDIDATE_FIRST)
+            .map(Suspicion::from)
+            .toList()
+            .indexOf(self));
   }
 
-  /** How many voters have lost that leader. */
+  /** Returns the number of voters that have reported losing this leader. */
   int count(String leader, long term, Membership membership, long nowNanos) {
     return ofVoters(leader, term, membership, nowNanos).size();
   }
@@ -60,15 +67,15 @@ final class SuspicionTracker {
   private List<Suspicion> ofVoters(String leader, long term, Membership membership, long nowNanos) {
     Set<String> voters = membership.allVoters().collect(Collectors.toSet());
     return of(leader, term, nowNanos).stream()
-        .filter(loss -> voters.contains(loss.from()))
+        .filter(suspicion -> voters.contains(suspicion.from()))
         .toList();
   }
 
   private List<Suspicion> of(String leader, long term, long nowNanos) {
-    return lastOf.values().stream()
-        .filter(heard -> nowNanos - heard.nanos <= YOUNG.toNanos())
-        .map(Heard::loss)
-        .filter(loss -> loss.term() == term && loss.leader().equals(leader))
+    return latestByVoter.values().stream()
+        .filter(received -> nowNanos - received.nanos <= REPORT_TTL.toNanos())
+        .map(Received::suspicion)
+        .filter(suspicion -> suspicion.term() == term && suspicion.leader().equals(leader))
         .toList();
   }
 }

@@ -22,16 +22,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches whether the cluster counts this node in, for as long as it hears of no leader. A node
- * that is not listed asks to be added: the leader that told it to start may have died before adding
- * it, or this node before it had caught up, with some of the log already here. Whether it was
- * removed instead is not for this node to judge: the leader knows, and then this node is told to
- * end its service.
+ * Checks periodically, while this node has no contact with a leader, that the cluster still lists
+ * it as a member. Runs on its own virtual thread.
+ *
+ * <p>A node that is not listed sends a new join request. The leader that admitted it may have
+ * failed before adding it to the configuration, or the node may have crashed while catching up,
+ * with only part of the log. The node cannot tell whether it was removed instead. The leader can,
+ * and in that case its response makes the node stop serving.
  */
 public final class AdmissionMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AdmissionMonitor.class);
-  private static final Duration EVERY = Duration.ofSeconds(2);
-  private static final Duration SILENT = Duration.ofSeconds(3);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration LEADER_CONTACT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(5);
 
   private final NodeProfile profile;
@@ -40,9 +42,9 @@ public final class AdmissionMonitor implements AutoCloseable {
   private final HelloClient client;
   private final Supplier<Identity> self;
   private final Thread thread = NodeThreads.virtual().name("admission").unstarted(this::run);
-  private final LogDeduplicator said = new LogDeduplicator();
-  private final Consumer<String> removed;
-  private boolean over; // only touched by the thread
+  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+  private final Consumer<String> removalListener;
+  private boolean stopped; // accessed only by the monitor thread
 
   public AdmissionMonitor(
       NodeProfile profile,
@@ -50,13 +52,13 @@ public final class AdmissionMonitor implements AutoCloseable {
       PeerHealth health,
       HelloClient client,
       Supplier<Identity> self,
-      Consumer<String> removed) {
+      Consumer<String> removalListener) {
     this.profile = profile;
     this.replicator = replicator;
     this.health = health;
     this.client = client;
     this.self = self;
-    this.removed = removed;
+    this.removalListener = removalListener;
   }
 
   public void start() {
@@ -65,8 +67,8 @@ public final class AdmissionMonitor implements AutoCloseable {
 
   private void run() {
     try {
-      while (!over) {
-        Thread.sleep(EVERY);
+      while (!stopped) {
+        Thread.sleep(CHECK_INTERVAL);
         check();
       }
     } catch (InterruptedException e) {
@@ -74,68 +76,74 @@ public final class AdmissionMonitor implements AutoCloseable {
     }
   }
 
-  /** One round. Blocks up to a second per silent node. */
+  /** Runs one check. Blocks for up to one second per unresponsive node. */
   void check() {
-    if (!isUnheard() && hearsOfALeader()) {
-      said.clear();
+    if (!isAwaitingFirstEntry() && hasLeaderContact()) {
+      logDeduplicator.clear();
       return;
     }
-    Optional<HelloReply> member = ledMember();
+    Optional<HelloReply> member = findMemberWithLeader();
     boolean listed =
         member
             .map(
-                answer ->
-                    GroupSpec.of(answer.getSelf().getGroup()).peer(replicator.self()).isPresent())
+                response ->
+                    GroupSpec.of(response.getSelf().getGroup()).peer(replicator.self()).isPresent())
             .orElse(true);
     if (listed) {
-      said.clear();
+      logDeduplicator.clear();
     } else {
-      ask(member.orElseThrow().getLeaderGrpc());
+      requestJoin(member.orElseThrow().getLeaderGrpc());
     }
   }
 
   /**
-   * A learner keeps the last leader that it had, for it never campaigns: one that was replaced
-   * while it staged this node will not be heard of any more.
+   * Returns whether this node has recently heard from a leader. Knowing a leader is not enough: a
+   * learner never starts elections, so it remembers its last leader even if that leader was
+   * replaced while it was adding this node.
    */
-  private boolean hearsOfALeader() {
+  private boolean hasLeaderContact() {
     return !replicator.leadership().leader().isEmpty()
         && replicator
-            .sinceLeaderHeard()
-            .filter(since -> since.compareTo(replicator.silence(SILENT)) < 0)
+            .sinceLeaderContact()
+            .filter(
+                since -> since.compareTo(replicator.unresponsiveAfter(LEADER_CONTACT_TIMEOUT)) < 0)
             .isPresent();
   }
 
   /**
-   * No log has come and no configuration counts this node in: the leader that was to add it may
-   * have died before it could. (What it was started with lists it as a learner, what a full sync
-   * brought with it may not.) Ratis counts an empty log's first entry as committed.
+   * Returns whether this node is not a voter and has received no log entries, which suggests that
+   * the leader failed before adding it. Being listed as a learner proves nothing: the startup
+   * configuration always lists this node, whereas one installed by a full sync may not. A commit
+   * index of 0 counts as empty, because Ratis treats the first entry of an empty log as committed.
    */
-  private boolean isUnheard() {
+  private boolean isAwaitingFirstEntry() {
     return !replicator.membership().voters().contains(replicator.self())
         && replicator.commitIndex() <= 0;
   }
 
-  /** Somebody in this group who knows a leader. */
-  private Optional<HelloReply> ledMember() {
+  /**
+   * Returns the Hello response of a member of this group that knows a leader, or empty if there is
+   * none.
+   */
+  private Optional<HelloReply> findMemberWithLeader() {
     Set<String> addresses = new LinkedHashSet<>(profile.initialMembers().values());
     replicator.membership().peers().stream().map(PeerAddress::grpc).forEach(addresses::add);
     addresses.remove(profile.grpc());
     for (String address : addresses) {
-      Optional<HelloReply> answer =
+      Optional<HelloReply> response =
           health
               .hello(address)
               .filter(reply -> !reply.getLeaderGrpc().isEmpty())
               .filter(
                   reply -> reply.getSelf().getGroup().getGroupId().equals(replicator.groupId()));
-      if (answer.isPresent()) {
-        return answer;
+      if (response.isPresent()) {
+        return response;
       }
     }
     return Optional.empty();
   }
 
-  private void ask(String leader) {
+  private void requestJoin(String leader) {
     JoinRequest request =
         JoinRequest.newBuilder()
             .setFrom(self.get())
@@ -144,23 +152,23 @@ public final class AdmissionMonitor implements AutoCloseable {
     try {
       JoinReply reply = client.join(leader, request, JOIN_TIMEOUT).join();
       if (reply.getRemoved()) {
-        over = true;
-        String why = reply.getError().getMessage();
-        LOG.warn("{} ({}) ends its service: {}", profile.name(), replicator.self(), why);
-        removed.accept(why);
+        stopped = true;
+        String reason = reply.getError().getMessage();
+        LOG.warn("{} ({}) is no longer serving: {}", profile.name(), replicator.self(), reason);
+        removalListener.accept(reason);
       } else if (reply.hasError()) {
-        say(leader + " does not add this node: " + reply.getError().getMessage());
+        logOnce(leader + " rejected this node's join request: " + reply.getError().getMessage());
       } else {
-        say("this node is not counted in yet; " + leader + " was asked to add it");
+        logOnce("this node is not a member yet; sent a join request to " + leader);
       }
-    } catch (CompletionException | CancellationException silent) {
-      say(leader + " was asked to add this node and did not answer: " + silent.getMessage());
+    } catch (CompletionException | CancellationException e) {
+      logOnce(leader + " did not respond to this node's join request: " + e.getMessage());
     }
   }
 
-  private void say(String news) {
-    if (said.isNews(profile.name(), news)) {
-      LOG.info("{}", news);
+  private void logOnce(String message) {
+    if (logDeduplicator.shouldLog(profile.name(), message)) {
+      LOG.info("{}", message);
     }
   }
 

@@ -21,49 +21,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers peers that ask to be admitted. The leader checks that the peer is who and where it says,
- * and that no living node has its name; then it tells the peer the group with it as a learner, and
- * the {@link MembershipReconciler} adds it once it has started. Asking again is harmless and
- * answers the same.
+ * Handles join requests from new nodes. Requests are idempotent.
+ *
+ * <p>The leader verifies the node's identity and address, and checks that no live member has the
+ * same name. It then returns the group with the new node listed as a learner. {@link
+ * MembershipReconciler} adds the node to the Raft configuration once the node has started.
  */
 public final class JoinService {
   private static final Logger LOG = LoggerFactory.getLogger(JoinService.class);
-  private static final Duration LIMIT = Duration.ofSeconds(4);
+  private static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(4);
 
   private final NodeProfile profile;
   private final Replicator replicator;
   private final PeerHealth health;
   private final Registration registration;
-  private final MembershipReconciler steward;
+  private final MembershipReconciler reconciler;
   private final Executor threads;
-  private final LogDeduplicator said = new LogDeduplicator();
+  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
 
   public JoinService(
       NodeProfile profile,
       Replicator replicator,
       PeerHealth health,
       Registration registration,
-      MembershipReconciler steward,
+      MembershipReconciler reconciler,
       Executor threads) {
     this.profile = profile;
     this.replicator = replicator;
     this.health = health;
     this.registration = registration;
-    this.steward = steward;
+    this.reconciler = reconciler;
     this.threads = threads;
   }
 
-  /** Never fails: a refusal is the reply's error. {@code threads} may block. */
+  /**
+   * Handles a join request on the executor, where it may block. A rejection is returned in the
+   * reply's error field instead of failing the future.
+   */
   public CompletableFuture<JoinReply> join(JoinRequest request) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
             JoinReply reply = admit(request.getFrom());
-            said.forget(request.getFrom().getNodeId());
+            logDeduplicator.forget(request.getFrom().getNodeId());
             return reply;
           } catch (RequestException e) {
-            if (said.isNews(request.getFrom().getNodeId(), String.valueOf(e.getMessage()))) {
-              LOG.info("{} is not admitted: {}", request.getFrom().getName(), e.getMessage());
+            if (logDeduplicator.shouldLog(
+                request.getFrom().getNodeId(), String.valueOf(e.getMessage()))) {
+              LOG.info(
+                  "rejected the join request from {}: {}",
+                  request.getFrom().getName(),
+                  e.getMessage());
             }
             return JoinReply.newBuilder().setError(e.error()).build();
           }
@@ -71,8 +79,8 @@ public final class JoinService {
         threads);
   }
 
-  /** Why a node that was a member cannot be one again as it is. */
-  static String removed(String name) {
+  /** Returns the error message for a removed member that tries to rejoin with its old identity. */
+  static String removedMessage(String name) {
     return name
         + " was removed from the cluster or replaced; to add it again, move its data directory"
         + " aside";
@@ -81,33 +89,33 @@ public final class JoinService {
   private JoinReply admit(Identity peer) {
     if (peer.getProtocol() != NodeProfile.PROTOCOL) {
       throw RequestException.refused(
-          "node protocol "
+          "this node uses node protocol "
               + NodeProfile.PROTOCOL
-              + " is spoken here, "
+              + ", but "
               + peer.getName()
-              + " speaks "
+              + " uses "
               + peer.getProtocol()
-              + "; run versions that fit");
+              + "; use compatible versions");
     }
     if (!peer.getCluster().equals(profile.cluster())) {
       throw RequestException.refused(
           "this is cluster \""
               + profile.cluster()
-              + "\", "
+              + "\", but "
               + peer.getName()
               + " is configured for \""
               + peer.getCluster()
-              + "\"; correct cluster or members there");
+              + "\"; correct the cluster or members setting on that node");
     }
     Reconfiguration.requireLeader(replicator);
-    if (VersionMonitor.of(peer) < steward.entryVersion()) {
+    if (VersionMonitor.supportedVersion(peer) < reconciler.entryVersion()) {
       throw RequestException.refused(
           "the log has entries of version "
-              + steward.entryVersion()
-              + ", "
+              + reconciler.entryVersion()
+              + ", but "
               + peer.getName()
-              + " applies none above version "
-              + VersionMonitor.of(peer)
+              + " supports only up to version "
+              + VersionMonitor.supportedVersion(peer)
               + "; upgrade it");
     }
     Membership membership = replicator.membership();
@@ -116,63 +124,66 @@ public final class JoinService {
       if (registration.isRemoved(peer.getNodeId())) {
         return JoinReply.newBuilder()
             .setRemoved(true)
-            .setError(RequestException.refused(removed(peer.getName())).error())
+            .setError(RequestException.refused(removedMessage(peer.getName())).error())
             .build();
       }
-      registration.checkVotes(peer);
+      registration.checkWitness(peer);
       checkIdentity(peer);
-      checkPlace(replicator, peer, health);
-      steward.expect(address);
+      checkReplacement(replicator, peer, health);
+      reconciler.expect(address);
       Waits.result(
-          registration.put(peer),
-          Deadline.after(LIMIT),
+          registration.register(peer),
+          Deadline.after(REGISTRATION_TIMEOUT),
           Outcome.UNKNOWN,
           "registering " + peer.getName());
     }
-    return JoinReply.newBuilder().setGroup(prospective(membership, address).toProto()).build();
+    return JoinReply.newBuilder().setGroup(prospectiveGroup(membership, address).toProto()).build();
   }
 
   private void checkIdentity(Identity peer) {
-    Optional<HelloReply> answer = health.hello(peer.getGrpc());
-    if (answer.isEmpty()) {
+    Optional<HelloReply> reply = health.hello(peer.getGrpc());
+    if (reply.isEmpty()) {
       throw RequestException.refused(
-          "nobody answers at "
+          "no response from "
               + peer.getGrpc()
-              + ", the address that "
+              + ", the advertised address of "
               + peer.getName()
-              + " gives as its own; correct advertise_host there, or open the port");
+              + "; correct advertise_host on that node, or open the port");
     }
-    if (!answer.get().getSelf().getNodeId().equals(peer.getNodeId())) {
+    if (!reply.get().getSelf().getNodeId().equals(peer.getNodeId())) {
       throw RequestException.refused(
           peer.getGrpc()
-              + " is answered by "
-              + answer.get().getSelf().getName()
+              + " belongs to "
+              + reply.get().getSelf().getName()
               + " ("
-              + answer.get().getSelf().getNodeId()
-              + "), not by "
+              + reply.get().getSelf().getNodeId()
+              + "), not to "
               + peer.getName()
               + " ("
               + peer.getNodeId()
-              + "); correct advertise_host there");
+              + "); correct advertise_host on the joining node");
     }
   }
 
-  /** Throws RequestException unless the members whose place the peer would take may go. */
-  static void checkPlace(Replicator replicator, Identity peer, PeerHealth health) {
+  /**
+   * Throws {@code RequestException} if the peer would replace an existing member that cannot be
+   * replaced safely yet.
+   */
+  static void checkReplacement(Replicator replicator, Identity peer, PeerHealth health) {
     for (PeerAddress other : replicator.membership().peers()) {
       if (other.name().equals(peer.getName())) {
         health
-            .keepsPlace(other)
+            .replacementBlocker(other)
             .ifPresent(
-                why -> {
-                  throw RequestException.refused(why);
+                reason -> {
+                  throw RequestException.refused(reason);
                 });
       }
     }
     var _ = LearnerRemoval.replacedBy(replicator, health, address(peer));
   }
 
-  private GroupSpec prospective(Membership membership, PeerAddress peer) {
+  private GroupSpec prospectiveGroup(Membership membership, PeerAddress peer) {
     GroupSpec group = replicator.origin().with(membership);
     return membership.peer(peer.id()).isPresent() ? group : group.withLearner(peer);
   }

@@ -7,74 +7,82 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Whether and how a learner becomes a voter: the rules, without effects. */
+/**
+ * Decides whether a learner can be promoted to voter, and computes the resulting configuration.
+ * This class changes no state.
+ */
 final class LearnerPromotion {
   private LearnerPromotion() {}
 
-  /** Either the new configuration or why there is none now. */
+  /**
+   * The result of a promotion check: either the new configuration, or the reason why the promotion
+   * must wait.
+   */
   sealed interface Verdict {
-    record Go(Target target) implements Verdict {}
+    record Approved(Target target) implements Verdict {}
 
-    record NotNow(String reason) implements Verdict {}
+    record Deferred(String reason) implements Verdict {}
   }
 
-  /** {@code health} is the leader's. Blocks up to two seconds. */
+  /** Checks on the leader whether the learner can be promoted now. Blocks for up to two seconds. */
   static Verdict of(Membership membership, String learner, PeerHealth health) {
     Optional<PeerAddress> found =
         membership.peer(learner).filter(peer -> membership.learners().contains(peer.id()));
     if (found.isEmpty()) {
-      return new Verdict.NotNow(learner + " is not a learner of this group");
+      return new Verdict.Deferred(learner + " is not a learner of this group");
     }
     PeerAddress peer = found.get();
-    if (!health.isInTouch(learner)) {
-      return new Verdict.NotNow(peer.name() + " does not answer the leader");
+    if (!health.isResponsive(learner)) {
+      return new Verdict.Deferred(peer.name() + " is not responding to the leader");
     }
     if (!health.isCaughtUp(learner)) {
-      return new Verdict.NotNow(peer.name() + " is " + health.behind(learner) + " entries behind");
+      return new Verdict.Deferred(
+          peer.name() + " is " + health.lagEntries(learner) + " entries behind");
     }
-    Optional<PeerAddress> namesake =
+    Optional<PeerAddress> sameNameVoter =
         membership.peers().stream()
             .filter(
                 other ->
                     membership.voters().contains(other.id()) && other.name().equals(peer.name()))
             .findFirst();
-    Set<String> replaced = namesake.map(PeerAddress::id).map(Set::of).orElse(Set.of());
+    Set<String> replaced = sameNameVoter.map(PeerAddress::id).map(Set::of).orElse(Set.of());
     Target target = Target.without(membership, replaced).plusVoter(peer);
-    // The namesake's address is this peer's: whatever seems to come from there does not count for
-    // it.
-    Optional<String> silent = silentMajority(membership, target, health, replaced);
-    if (silent.isPresent()) {
-      return new Verdict.NotNow(silent.get());
+    // The replaced voter shares this peer's address, so responses that appear to come from it must
+    // not count toward a majority.
+    Optional<String> quorumProblem = missingQuorumReason(membership, target, health, replaced);
+    if (quorumProblem.isPresent()) {
+      return new Verdict.Deferred(quorumProblem.get());
     }
-    // Last, for these ask over the network.
+    // These checks come last because they make network requests.
     if (!health.hasApplied(learner)) {
-      return new Verdict.NotNow(
+      return new Verdict.Deferred(
           peer.name() + " has not confirmed yet that its state is up to date");
     }
-    return namesake
-        .flatMap(health::keepsPlace)
-        .<Verdict>map(Verdict.NotNow::new)
-        .orElseGet(() -> new Verdict.Go(target));
+    return sameNameVoter
+        .flatMap(health::replacementBlocker)
+        .<Verdict>map(Verdict.Deferred::new)
+        .orElseGet(() -> new Verdict.Approved(target));
   }
 
   /**
-   * Why the change could not be completed now; empty when majorities of the voters before and after
-   * it are in touch, without counting {@code gone}.
+   * Returns the reason why a configuration change could not commit now. Returns empty if the leader
+   * is in contact with a majority of both the old and the new voters, not counting the peers in
+   * {@code excluded}.
    */
-  static Optional<String> silentMajority(
-      Membership before, Target target, PeerHealth health, Set<String> gone) {
+  static Optional<String> missingQuorumReason(
+      Membership before, Target target, PeerHealth health, Set<String> excluded) {
     Set<String> after = new HashSet<>();
     target.voters().forEach(voter -> after.add(voter.id()));
     Set<String> all = new HashSet<>(after);
     all.addAll(before.voters());
-    all.removeAll(gone);
-    Set<String> inTouch = health.inTouch(all);
-    if (!before.isMajority(inTouch)) {
-      return Optional.of("the leader is not in touch with a majority of the voters");
+    all.removeAll(excluded);
+    Set<String> responsive = health.responsivePeers(all);
+    if (!before.isMajority(responsive)) {
+      return Optional.of("the leader is not in contact with a majority of the voters");
     }
-    return new Membership(after, Set.of(), Set.of(), target.voters()).isMajority(inTouch)
+    return new Membership(after, Set.of(), Set.of(), target.voters()).isMajority(responsive)
         ? Optional.empty()
         : Optional.of(
-            "of the voters after the change no majority would be in touch with the leader");
+            "after the change, the leader would not be in contact with a majority of the voters");
   }
 }

@@ -13,48 +13,60 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Whether learners may leave the configuration: the rules, without effects. A primary gives up a
- * replica that has left, and sends it nothing more. That replica and the silent ones must be too
- * few to take over, or two sides would take writes.
+ * Decides whether learners can safely be removed from the configuration. This class changes no
+ * state.
+ *
+ * <p>A primary sends nothing to a replica after removing it, so the replica never learns of its
+ * removal. The removed and the unresponsive replicas together must be too few to promote a new
+ * primary; otherwise two primaries could accept writes.
  */
 final class LearnerRemoval {
   private LearnerRemoval() {}
 
-  /** Throws RequestException when members could take over that would not know of the removal. */
+  /**
+   * Throws {@code RequestException} if the members that would not learn of the removal could
+   * promote a new primary.
+   */
   static void check(Replicator replicator, PeerHealth health, String id) {
-    Set<String> rivals = rivals(replicator, health, Set.of(id));
+    Set<String> rivals = possibleRivals(replicator, health, Set.of(id));
     if (!rivals.isEmpty()) {
-      throw refusal(replicator.membership(), rivals);
+      throw rejection(replicator.membership(), rivals);
     }
   }
 
   /**
-   * The learners that leave when this peer is added: those of its name or address that are gone.
-   * Blocks up to a second for each silent member that it asks.
+   * Returns the IDs of the learners to remove when this peer is added: those that have its name or
+   * address and are permanently gone. Blocks for up to one second per unresponsive member.
    *
-   * @throws RequestException when members could take over that would not know of it
+   * @throws RequestException if the members that would not learn of the change could promote a new
+   *     primary
    */
   static Set<String> replacedBy(Replicator replicator, PeerHealth health, PeerAddress peer) {
     Membership membership = replicator.membership();
-    Set<String> gone = new HashSet<>();
+    Set<String> replaced = new HashSet<>();
     for (PeerAddress other : membership.peers()) {
       if (membership.learners().contains(other.id())
-          && peer.hasPlaceOf(other)
-          && health.keepsPlace(other).isEmpty()) {
-        gone.add(other.id());
+          && peer.conflictsWith(other)
+          && health.replacementBlocker(other).isEmpty()) {
+        replaced.add(other.id());
       }
     }
-    // A wiped member may have helped another one to take over before, which has the newest writes.
-    Set<String> rivals = rivals(replicator, health, gone);
+    // Before it was wiped, a member may have helped promote another, which now has the latest
+    // writes.
+    Set<String> rivals = possibleRivals(replicator, health, replaced);
     if (!rivals.stream().allMatch(id -> membership.peer(id).filter(health::isWiped).isPresent())) {
-      throw refusal(membership, rivals);
+      throw rejection(membership, rivals);
     }
-    gone.addAll(rivals); // at once: a member that has left has no address to prove it by
-    return gone;
+    replaced.addAll(rivals); // together: a removed member can no longer be probed
+    return replaced;
   }
 
-  /** The members that would not learn that these are given up; empty unless they can take over. */
-  private static Set<String> rivals(Replicator replicator, PeerHealth health, Set<String> leaving) {
+  /**
+   * Returns the members that would not learn of this removal if they are enough to promote a new
+   * primary, and an empty set otherwise.
+   */
+  private static Set<String> possibleRivals(
+      Replicator replicator, PeerHealth health, Set<String> leaving) {
     ReplicaSet now = replicator.replicas().orElse(null);
     if (now == null || Collections.disjoint(now.members(), leaving)) {
       return Set.of();
@@ -64,14 +76,16 @@ final class LearnerRemoval {
         now.members().stream()
             .filter(
                 id ->
-                    leaving.contains(id) || membership.peer(id).isEmpty() || !health.isInTouch(id))
+                    leaving.contains(id)
+                        || membership.peer(id).isEmpty()
+                        || !health.isResponsive(id))
             .collect(Collectors.toSet());
-    return Quorums.mayFound(List.of(now), unaware) ? unaware : Set.of();
+    return Quorums.canStartEpoch(List.of(now), unaware) ? unaware : Set.of();
   }
 
-  private static RequestException refusal(Membership membership, Set<String> rivals) {
+  private static RequestException rejection(Membership membership, Set<String> rivals) {
     return RequestException.refused(
-        "members that would not learn of the change (%s) could make one of them the primary, and writes would be lost: start those that are down; or stop them all for good, then quorate node remove --force for each"
+        "members that would not learn of this change (%s) could promote a new primary, and writes would be lost; start the members that are down, or stop all of these members permanently and run `quorate node remove --force` for each"
             .formatted(membership.names(rivals)));
   }
 }

@@ -5,39 +5,43 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * What was last said about whom, so that the log repeats nothing. Numbers may change without being
- * news. Remembers the last {@link #MOST} subjects. Any thread.
+ * Suppresses repeated log messages by remembering the last message for each of the {@link
+ * #MAX_SUBJECTS} most recent subjects. Messages that differ only in their numbers count as repeats.
+ * Thread-safe.
  */
 public final class LogDeduplicator {
-  static final int MOST = 100;
+  static final int MAX_SUBJECTS = 100;
 
-  /** Of a number, or of an id that contains one. */
+  /** Matches runs of digits, including those within IDs. */
   private static final Pattern DIGITS = Pattern.compile("\\d+");
 
-  private final Map<String, String> texts = // guarded by this
+  private final Map<String, String> lastMessages = // guarded by this
       new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
-          return size() > MOST;
+          return size() > MAX_SUBJECTS;
         }
       };
 
-  /** Whether something else, or nothing, was last said about the subject. */
-  public synchronized boolean isNews(String subject, String text) {
-    String plain = DIGITS.matcher(text).replaceAll("#");
-    String before = texts.remove(subject);
-    texts.put(subject, plain);
-    return !plain.equals(before);
+  /**
+   * Records the message and returns whether it differs from the previous message about this
+   * subject. The first message always differs.
+   */
+  public synchronized boolean shouldLog(String subject, String text) {
+    String normalized = DIGITS.matcher(text).replaceAll("#");
+    String before = lastMessages.remove(subject);
+    lastMessages.put(subject, normalized);
+    return !normalized.equals(before);
   }
 
-  /** Whatever is said about it next is news. */
+  /** Forgets the subject's last message, so that the next one is logged. */
   synchronized void forget(String subject) {
-    texts.remove(subject);
+    lastMessages.remove(subject);
   }
 
   public synchronized void clear() {
-    texts.clear();
+    lastMessages.clear();
   }
 }

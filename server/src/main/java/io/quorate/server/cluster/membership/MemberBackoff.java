@@ -9,17 +9,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /**
- * Why peers are not yet what they are meant to be, and from when on a change that failed may be
- * tried again: after {@link #FIRST}, twice as long after each further failure up to {@link #MOST},
- * jittered between half and the whole. Any thread.
+ * Tracks why each pending membership change has not completed, and when a failed change may be
+ * retried. The delay starts at {@link #INITIAL_DELAY} and doubles after each failure up to {@link
+ * #MAX_DELAY}, with jitter between 50% and 100% of that value. Thread-safe.
  */
 final class MemberBackoff {
-  static final Duration FIRST = Duration.ofMillis(500);
-  static final Duration MOST = Duration.ofSeconds(8);
+  static final Duration INITIAL_DELAY = Duration.ofMillis(500);
+  static final Duration MAX_DELAY = Duration.ofSeconds(8);
 
-  private record Setback(String reason, int failures, long notBefore) {}
+  private record Pending(String reason, int failures, long notBefore) {}
 
-  private final Map<String, Setback> setbacks = new ConcurrentHashMap<>();
+  private final Map<String, Pending> pending = new ConcurrentHashMap<>();
   private final LongSupplier nanoTime;
 
   MemberBackoff(LongSupplier nanoTime) {
@@ -27,49 +27,51 @@ final class MemberBackoff {
   }
 
   boolean mayTry(String id) {
-    Setback last = setbacks.get(id);
+    Pending last = pending.get(id);
     return last == null || nanoTime.getAsLong() - last.notBefore >= 0;
   }
 
-  /** Nothing was tried: something else must happen first, and it may at any time. */
-  void waits(String id, String reason) {
+  /**
+   * Records that the change is waiting for a precondition. Nothing was attempted, so the change may
+   * be retried at any time.
+   */
+  void recordWaiting(String id, String reason) {
     long now = nanoTime.getAsLong();
-    setbacks.compute(
-        id, (same, last) -> new Setback(reason, last == null ? 0 : last.failures, now));
+    pending.compute(id, (key, last) -> new Pending(reason, last == null ? 0 : last.failures, now));
   }
 
-  void failed(String id, String reason) {
-    setbacks.compute(
+  void recordFailure(String id, String reason) {
+    pending.compute(
         id,
-        (same, last) -> {
+        (key, last) -> {
           int failures = last == null ? 0 : last.failures;
-          return new Setback(reason, failures + 1, nanoTime.getAsLong() + pause(failures));
+          return new Pending(reason, failures + 1, nanoTime.getAsLong() + delayNanos(failures));
         });
   }
 
-  private static long pause(int failures) {
-    long most = MOST.toNanos();
-    long whole = Math.min(most, FIRST.toNanos() << Math.min(failures, 10));
-    return whole / 2 + ThreadLocalRandom.current().nextLong(whole / 2 + 1);
+  private static long delayNanos(int failures) {
+    long max = MAX_DELAY.toNanos();
+    long delay = Math.min(max, INITIAL_DELAY.toNanos() << Math.min(failures, 10));
+    return delay / 2 + ThreadLocalRandom.current().nextLong(delay / 2 + 1);
   }
 
-  /** It is what it is meant to be, or nobody means it to be anything. */
-  void over(String id) {
-    setbacks.remove(id);
+  /** Clears the peer's entry because its change has completed or is no longer wanted. */
+  void remove(String id) {
+    pending.remove(id);
   }
 
   void clear() {
-    setbacks.clear();
+    pending.clear();
   }
 
   Optional<String> reason(String id) {
-    return Optional.ofNullable(setbacks.get(id)).map(Setback::reason);
+    return Optional.ofNullable(pending.get(id)).map(Pending::reason);
   }
 
-  /** By peer id. */
+  /** Returns the reason why each pending change has not completed, keyed by peer ID. */
   Map<String, String> reasons() {
     Map<String, String> reasons = new TreeMap<>();
-    setbacks.forEach((id, setback) -> reasons.put(id, setback.reason));
+    pending.forEach((id, entry) -> reasons.put(id, entry.reason));
     return reasons;
   }
 }

@@ -21,14 +21,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What operators can do to the membership, on the leader. Blocks until it is done or the deadline
- * passes.
+ * Implements the operator commands that add, promote, demote and remove members. They run on the
+ * leader and block until the change completes or the deadline passes.
  */
 public final class MembershipAdmin {
   private final Replicator replicator;
   private final Reconfiguration reconfiguration;
   private final Registration registration;
-  private final MembershipReconciler steward;
+  private final MembershipReconciler reconciler;
   private final PeerHealth health;
   private final Proposals proposals;
 
@@ -36,27 +36,29 @@ public final class MembershipAdmin {
       Replicator replicator,
       Reconfiguration reconfiguration,
       Registration registration,
-      MembershipReconciler steward,
+      MembershipReconciler reconciler,
       PeerHealth health,
       Proposals proposals) {
     this.replicator = replicator;
     this.reconfiguration = reconfiguration;
     this.registration = registration;
-    this.steward = steward;
+    this.reconciler = reconciler;
     this.health = health;
     this.proposals = proposals;
   }
 
   /**
-   * The running, empty node at this address becomes a member.
+   * Adds the node at the given address to the cluster. The node must be running with an empty data
+   * directory.
    *
-   * @param wanted voter or learner; a node that is configured as a witness becomes that
+   * @param requestedRole {@code voter} or {@code learner}; a node that is configured as a witness
+   *     is added as a witness regardless
    */
-  public MembershipReply add(String address, String wanted, Deadline deadline) {
+  public MembershipReply add(String address, String requestedRole, Deadline deadline) {
     long start = System.nanoTime();
     Reconfiguration.requireLeader(replicator);
-    if (wanted.equals("voter")) {
-      requireVotes();
+    if (requestedRole.equals("voter")) {
+      requireVotingReplicas();
     }
     Identity peer =
         health
@@ -64,13 +66,13 @@ public final class MembershipAdmin {
             .orElseThrow(
                 () ->
                     RequestException.refused(
-                        "nobody answers at " + address + "; start the node there first"))
+                        "no response from " + address + "; start the node first"))
             .getSelf();
-    registration.checkVotes(peer);
-    String as = peer.getIntended().equals("witness") ? "witness" : wanted;
+    registration.checkWitness(peer);
+    String role = peer.getIntended().equals("witness") ? "witness" : requestedRole;
     if (!peer.getCluster().equals(health.cluster())) {
       throw RequestException.refused(
-          "%s at %s is configured for cluster \"%s\", this is cluster \"%s\"; correct its configuration and start it again"
+          "%s at %s is configured for cluster \"%s\", but this is cluster \"%s\"; correct its configuration and restart it"
               .formatted(peer.getName(), address, peer.getCluster(), health.cluster()));
     }
     String group = GroupSpec.of(peer.getGroup()).groupId();
@@ -81,68 +83,78 @@ public final class MembershipAdmin {
               + address
               + " belongs to another group ("
               + group
-              + "); move its data directory aside first, and keep it: it may be the last copy of"
-              + " that group");
+              + "); move its data directory aside first, but keep it, because it may be the last"
+              + " copy of that group's data");
     }
     String id = peer.getNodeId();
-    if (isNoMember(id)) {
+    if (isNonMember(id)) {
       if (registration.isRemoved(id)) {
-        throw RequestException.refused(JoinService.removed(peer.getName()));
+        throw RequestException.refused(JoinService.removedMessage(peer.getName()));
       }
-      JoinService.checkPlace(replicator, peer, health);
-      steward.expect(
+      JoinService.checkReplacement(replicator, peer, health);
+      reconciler.expect(
           new PeerAddress(id, peer.getName(), peer.getGrpc(), peer.getRaft(), peer.getHttp()));
       Waits.result(
-          registration.put(peer, as), deadline, Outcome.UNKNOWN, "registering " + peer.getName());
-      if (!Waits.until(() -> !isNoMember(id), deadline)) {
+          registration.register(peer, role),
+          deadline,
+          Outcome.UNKNOWN,
+          "registering " + peer.getName());
+      if (!Waits.until(() -> !isNonMember(id), deadline)) {
         throw RequestException.timeout(
             Outcome.UNKNOWN,
             peer.getName()
-                + " has not joined yet; it asks for admission by itself once it reaches the leader"
-                + steward.setback(id).map(reason -> "; last: " + reason).orElse(""));
+                + " has not joined yet; it will send a join request automatically once it reaches"
+                + " the leader"
+                + reconciler
+                    .pendingReason(id)
+                    .map(reason -> "; last status: " + reason)
+                    .orElse(""));
       }
-    } else if (!as.equals("witness")) {
-      intend(id, as, deadline);
+    } else if (!role.equals("witness")) {
+      setIntendedRole(id, role, deadline);
     }
-    if (!as.equals("learner")) {
-      if (!hasCaughtUp(id, deadline)) {
+    if (!role.equals("learner")) {
+      if (!awaitCaughtUp(id, deadline)) {
         throw RequestException.timeout(
             Outcome.UNKNOWN,
             peer.getName()
-                + " is a learner and gets its vote by itself once it has caught up"
-                + steward.setback(id).map(reason -> "; last: " + reason).orElse(""));
+                + " is a learner and will be promoted to voter automatically once it has caught up"
+                + reconciler
+                    .pendingReason(id)
+                    .map(reason -> "; last status: " + reason)
+                    .orElse(""));
       }
-      steward.promoteNow(id, deadline);
+      reconciler.promoteNow(id, deadline);
     }
-    return reply(peer.getName(), start, peer.getName() + " is a " + as);
+    return reply(peer.getName(), start, peer.getName() + " is a " + role);
   }
 
-  /** The learner becomes a voter as soon as it has caught up. */
+  /** Promotes a learner to voter as soon as it has caught up. */
   public MembershipReply promote(PeerAddress peer, Deadline deadline) {
     long start = System.nanoTime();
     Reconfiguration.requireLeader(replicator);
-    requireVotes();
-    intend(peer.id(), "voter", deadline);
-    var _ = hasCaughtUp(peer.id(), deadline); // if not, it is refused with the reason
-    steward.promoteNow(peer.id(), deadline);
+    requireVotingReplicas();
+    setIntendedRole(peer.id(), "voter", deadline);
+    var _ = awaitCaughtUp(peer.id(), deadline); // if not, promoteNow reports the reason
+    reconciler.promoteNow(peer.id(), deadline);
     return reply(peer.name(), start, peer.name() + " is a voter");
   }
 
-  private boolean hasCaughtUp(String id, Deadline deadline) {
+  private boolean awaitCaughtUp(String id, Deadline deadline) {
     return Waits.until(
         () -> isVoter(id) || (health.isCaughtUp(id) && health.hasApplied(id)), deadline);
   }
 
   /**
-   * The voter becomes a learner and will not be promoted again by itself. The leader must have
-   * handed over before.
+   * Demotes a voter to learner and prevents its automatic promotion. To demote the leader, the
+   * caller must transfer leadership first.
    */
   public MembershipReply demote(PeerAddress peer, boolean force, Deadline deadline) {
     long start = System.nanoTime();
     Reconfiguration.requireLeader(replicator);
-    intend(peer.id(), "learner", deadline);
+    setIntendedRole(peer.id(), "learner", deadline);
     reconfiguration.change(
-        "Demoting " + peer.name(),
+        "demoting " + peer.name(),
         deadline,
         membership -> {
           if (!membership.voters().contains(peer.id())) {
@@ -155,14 +167,17 @@ public final class MembershipAdmin {
     return reply(peer.name(), start, peer.name() + " is a learner");
   }
 
-  /** The peer leaves the group. The leader must have handed over before. */
+  /**
+   * Removes a member from the group. To remove the leader, the caller must transfer leadership
+   * first.
+   */
   public MembershipReply remove(PeerAddress peer, boolean force, Deadline deadline) {
     long start = System.nanoTime();
     Reconfiguration.requireLeader(replicator);
-    // If this leader dies half-way, the next one must know that it was a member.
+    // If this leader fails midway, the next leader must know that the peer was a member.
     registration.recordMembers(deadline);
     reconfiguration.change(
-        "Removing " + peer.name(),
+        "removing " + peer.name(),
         deadline,
         membership -> {
           if (membership.peer(peer.id()).isEmpty()) {
@@ -179,24 +194,27 @@ public final class MembershipAdmin {
         proposals.propose(new ForgetNode(peer.id(), true)),
         deadline,
         Outcome.UNKNOWN,
-        "forgetting " + peer.name());
+        "unregistering " + peer.name());
     return reply(
         peer.name(),
         start,
-        peer.name() + " is not a member any more; to add it again, move its data directory aside");
+        peer.name() + " is no longer a member; to add it again, move its data directory aside");
   }
 
-  private void requireVotes() {
+  private void requireVotingReplicas() {
     if (replicator.replicas().isPresent()) {
       throw RequestException.refused(
           replicator.membership().nameOf(replicator.self())
-              + " is the primary of this cluster, and the others are its replicas: none of them"
-              + " votes; add one as a learner");
+              + " is the primary of this cluster, and its replicas do not vote; add the node as a"
+              + " learner");
     }
   }
 
-  /** Writes would wait for a replica that nobody has started. */
-  private void requireEnough(Target target) {
+  /**
+   * Rejects a change that would leave too few members for the write quorum, because writes would
+   * block until another replica joined.
+   */
+  private void requireWriteQuorum(Target target) {
     Optional<ReplicaSet> replicas =
         replicator
             .replicas()
@@ -209,37 +227,38 @@ public final class MembershipAdmin {
                         < now.rule());
     if (replicas.isPresent()) {
       throw RequestException.refused(
-          "mode %s wants every write on %d members: without it no write is taken until another replica has joined. Add that first, or start the primary with replication.mode async; with force it is removed nevertheless"
+          "mode %s requires every write on %d members, so without this member writes would block until another replica joins. Add a replica first, start the primary with replication.mode async, or use --force to remove it anyway"
               .formatted(replicas.get().mode(), replicas.get().rule()));
     }
   }
 
   private void check(Membership membership, Target target, boolean force) {
     if (target.voters().isEmpty()) {
-      throw RequestException.refused("it is the last voter: without it there is no cluster");
+      throw RequestException.refused("cannot remove or demote the last voter");
     }
     if (target.voters().stream().noneMatch(voter -> voter.id().equals(replicator.self()))) {
       throw RequestException.refused(
-          "the leader must hand leadership over before it leaves the voters");
+          "the leader must transfer leadership before it can be removed or demoted");
     }
     if (!force) {
-      requireEnough(target);
-      LearnerPromotion.silentMajority(membership, target, health, Set.of())
+      requireWriteQuorum(target);
+      LearnerPromotion.missingQuorumReason(membership, target, health, Set.of())
           .ifPresent(
-              silent -> {
-                throw RequestException.refused(silent + "; with force it is tried nevertheless");
+              reason -> {
+                throw RequestException.refused(reason + "; use --force to try anyway");
               });
     }
   }
 
-  private void intend(String id, String intended, Deadline deadline) {
+  private void setIntendedRole(String id, String intended, Deadline deadline) {
     registration
-        .intend(id, intended)
+        .setIntendedRole(id, intended)
         .ifPresent(
-            logged -> Waits.result(logged, deadline, Outcome.UNKNOWN, "recording the intention"));
+            proposal ->
+                Waits.result(proposal, deadline, Outcome.UNKNOWN, "recording the intended role"));
   }
 
-  private boolean isNoMember(String id) {
+  private boolean isNonMember(String id) {
     return replicator.membership().peer(id).isEmpty();
   }
 

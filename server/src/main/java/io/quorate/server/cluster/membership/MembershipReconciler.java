@@ -27,18 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's standing duties towards the members, done one after the other by one thread: admit
- * peers that have started, promote learners, forget those that left and those that never came. On
- * other nodes it only keeps the node's own registration right.
+ * Reconciles the Raft configuration with the member registry on a single background thread. On the
+ * leader, it adds admitted peers once they have started, promotes learners, and unregisters peers
+ * that have left or never joined. On other nodes, it only keeps the node's own registration up to
+ * date.
  */
 public final class MembershipReconciler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipReconciler.class);
-  private static final Duration TICK = Duration.ofMillis(250);
-  private static final Duration IDLE = Duration.ofSeconds(2);
-  private static final Duration CHANGE_LIMIT = Duration.ofSeconds(35);
-  private static final Duration EXPECTED_FOR = Duration.ofSeconds(60);
+  private static final Duration BUSY_INTERVAL = Duration.ofMillis(250);
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(35);
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
 
-  /** What is said of no peer; no id is empty. */
+  /** The log deduplication key for messages that are not about a peer. No peer ID is empty. */
   private static final String THIS_NODE = "";
 
   private record Expected(PeerAddress peer, Deadline until) {}
@@ -48,19 +49,26 @@ public final class MembershipReconciler implements AutoCloseable {
   private final Registration registration;
   private final PeerHealth health;
   private final Proposals proposals;
-  private final VersionMonitor census;
+  private final VersionMonitor versionMonitor;
 
-  /** Peers that were told that they are learners and are not yet added, by id. */
+  /**
+   * The peers that were admitted as learners but are not in the Raft configuration yet, keyed by
+   * ID.
+   */
   private final Map<String, Expected> expected = new ConcurrentHashMap<>();
 
-  private final MemberBackoff setbacks;
-  private final LogDeduplicator said = new LogDeduplicator();
+  private final MemberBackoff backoff;
+  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
 
-  /** Term in which {@link Registration#recordVotes} was done. Only touched by the thread. */
-  private long votesRecorded;
+  /**
+   * The last term in which {@link Registration#recordIntendedVoters} ran. Accessed only by the
+   * reconciler thread.
+   */
+  private long votersRecordedTerm;
 
   private final CoalescingSignal wakeup = new CoalescingSignal();
-  private final Thread thread = NodeThreads.virtual().name("steward").unstarted(this::run);
+  private final Thread thread =
+      NodeThreads.virtual().name("membership-reconciler").unstarted(this::run);
 
   public MembershipReconciler(
       Replicator replicator,
@@ -85,8 +93,8 @@ public final class MembershipReconciler implements AutoCloseable {
     this.registration = registration;
     this.health = health;
     this.proposals = proposals;
-    this.census = new VersionMonitor(replicator, health, versions);
-    this.setbacks = new MemberBackoff(nanoTime);
+    this.versionMonitor = new VersionMonitor(replicator, health, versions);
+    this.backoff = new MemberBackoff(nanoTime);
   }
 
   public void start() {
@@ -94,9 +102,9 @@ public final class MembershipReconciler implements AutoCloseable {
     thread.start();
   }
 
-  /** This peer will start as a learner and is to be added when it has. */
+  /** Schedules a peer to be added as a learner once it has started. */
   void expect(PeerAddress peer) {
-    expected.put(peer.id(), new Expected(peer, Deadline.after(EXPECTED_FOR)));
+    expected.put(peer.id(), new Expected(peer, Deadline.after(JOIN_TIMEOUT)));
     wakeup.signal();
   }
 
@@ -105,67 +113,71 @@ public final class MembershipReconciler implements AutoCloseable {
       boolean busy;
       try {
         busy = tick();
-        said.forget(THIS_NODE);
+        logDeduplicator.forget(THIS_NODE);
       } catch (RequestException e) {
-        // Leadership, quorum or data went away in the middle; the next round looks again.
-        LOG.debug("Steward: {}", e.getMessage());
+        // Leadership, the quorum or the local state was lost midway; the next round retries.
+        LOG.debug("membership reconciliation was interrupted: {}", e.getMessage());
         busy = true;
       } catch (StorageException e) {
-        // The disk's trouble is told by whoever writes to it; nothing of it is the members'.
-        if (said.isNews(THIS_NODE, e.toString())) {
-          LOG.warn("the members cannot be looked after now: {}", e.getMessage());
+        // This is not a membership problem; the component that writes to the disk reports it.
+        if (logDeduplicator.shouldLog(THIS_NODE, e.toString())) {
+          LOG.warn(
+              "cannot reconcile the membership because of a storage error: {}", e.getMessage());
         }
         busy = true;
       } catch (RuntimeException e) {
-        LOG.error("Steward failed and goes on", e);
+        LOG.error("membership reconciliation failed; will retry", e);
         busy = true;
       }
-      wakeup.await(busy ? TICK : IDLE);
+      wakeup.await(busy ? BUSY_INTERVAL : IDLE_INTERVAL);
     }
   }
 
-  /** One round; whether there is work left. */
+  /** Runs one reconciliation round and returns whether work remains. */
   boolean tick() {
-    boolean busy = !registration.settle();
+    boolean busy = !registration.syncOwnEntry();
     if (!replicator.leadership().ready()) {
       expected.clear();
-      setbacks.clear();
-      said.clear();
-      census.forget();
+      backoff.clear();
+      logDeduplicator.clear();
+      versionMonitor.reset();
       return busy;
     }
     registration.recordMembers(Deadline.after(Deadline.DEFAULT));
-    recordVotes();
+    recordIntendedVoters();
     busy |= admit();
     busy |= promote();
-    forget();
-    census.look();
-    tidy();
+    unregisterNonMembers();
+    versionMonitor.poll();
+    pruneBackoff();
     return busy;
   }
 
-  /** Once in each term: operators may take a vote away later. */
-  private void recordVotes() {
+  /**
+   * Registers the members as intended voters if the current epoch uses elections. This runs only
+   * once per term, so that it does not undo a later demotion by an operator.
+   */
+  private void recordIntendedVoters() {
     long term = replicator.leadership().term();
-    EpochHistory lineage = replicator.origin().lineage();
-    if (lineage != null && lineage.founding().elected() && term != votesRecorded) {
+    EpochHistory history = replicator.origin().lineage();
+    if (history != null && history.founding().elected() && term != votersRecordedTerm) {
       Membership now = replicator.membership();
-      boolean hadPrimary = !lineage.before().getLast().elected();
-      registration.recordVotes(
-          hadPrimary && now.voters().stream().anyMatch(registration::isMeantToLearn)
+      boolean hadPrimary = !history.before().getLast().elected();
+      registration.recordIntendedVoters(
+          hadPrimary && now.voters().stream().anyMatch(registration::isIntendedLearner)
               ? now.peers().stream().map(PeerAddress::id).toList()
               : now.voters(),
           Deadline.after(Deadline.DEFAULT));
-      votesRecorded = term;
+      votersRecordedTerm = term;
     }
   }
 
-  /** Nothing is meant for these any more. */
-  private void tidy() {
+  /** Clears the backoff state of peers that no longer have a pending change. */
+  private void pruneBackoff() {
     Membership membership = replicator.membership();
-    for (String id : setbacks.reasons().keySet()) {
+    for (String id : backoff.reasons().keySet()) {
       if (!expected.containsKey(id) && !membership.learners().contains(id)) {
-        over(id);
+        clearPending(id);
       }
     }
   }
@@ -174,137 +186,145 @@ public final class MembershipReconciler implements AutoCloseable {
     expected.values().removeIf(entry -> entry.until().isPast());
     for (Expected entry : List.copyOf(expected.values())) {
       PeerAddress peer = entry.peer();
-      if (isNoMember(peer) && setbacks.mayTry(peer.id())) {
+      if (isNonMember(peer) && backoff.mayTry(peer.id())) {
         add(peer);
       }
-      if (!isNoMember(peer)) {
+      if (!isNonMember(peer)) {
         expected.remove(peer.id());
-        over(peer.id());
+        clearPending(peer.id());
       }
     }
     return !expected.isEmpty();
   }
 
-  private boolean isNoMember(PeerAddress peer) {
+  private boolean isNonMember(PeerAddress peer) {
     return replicator.membership().peer(peer.id()).isEmpty();
   }
 
   private void add(PeerAddress peer) {
     if (!hasStarted(peer)) {
-      setbacks.waits(peer.id(), peer.name() + " has not started in this group yet");
+      backoff.recordWaiting(peer.id(), peer.name() + " has not started in this group yet");
       return;
     }
     attempt(
         peer.id(),
-        peer.name() + " is not added yet",
+        peer.name() + " has not been added yet",
         () ->
             reconfiguration.change(
-                "Adding " + peer.name(),
-                Deadline.after(CHANGE_LIMIT),
+                "adding " + peer.name(),
+                Deadline.after(CHANGE_TIMEOUT),
                 membership -> withLearner(membership, peer)));
   }
 
-  /** Makes a change for the peer; if it fails, not again at once. */
-  private void attempt(String id, String meanwhile, Runnable change) {
+  /** Attempts a membership change for the peer, and backs off if it fails. */
+  private void attempt(String id, String logPrefix, Runnable change) {
     try {
       change.run();
-      over(id);
+      clearPending(id);
     } catch (RequestException e) {
       if (!replicator.leadership().ready()) {
-        throw e; // it is not this node's task any more
+        throw e; // this node is no longer the leader
       }
       String reason = e.error().getMessage();
-      setbacks.failed(id, reason);
-      say(id, meanwhile, reason);
+      backoff.recordFailure(id, reason);
+      logOnce(id, logPrefix, reason);
     }
   }
 
-  private void say(String id, String meanwhile, String reason) {
-    if (said.isNews(id, reason)) {
-      LOG.info("{}: {}", meanwhile, reason);
+  private void logOnce(String id, String logPrefix, String reason) {
+    if (logDeduplicator.shouldLog(id, reason)) {
+      LOG.info("{}: {}", logPrefix, reason);
     }
   }
 
-  private void over(String id) {
-    setbacks.over(id);
-    said.forget(id);
+  private void clearPending(String id) {
+    backoff.remove(id);
+    logDeduplicator.forget(id);
   }
 
-  /** On the leader, by peer id: why peers are not yet what they are meant to be. */
-  public Map<String, String> setbacks() {
-    return setbacks.reasons();
+  /**
+   * Returns the reason why each pending addition or promotion has not completed, keyed by peer ID.
+   * Only the leader has pending changes.
+   */
+  public Map<String, String> pendingReasons() {
+    return backoff.reasons();
   }
 
-  /** The version of log entries that a new peer must be able to apply. */
+  /** Returns the log entry version that a new peer must support. */
   int entryVersion() {
-    return census.needed();
+    return versionMonitor.requiredVersion();
   }
 
-  /** Why this peer is not yet what it is meant to be, as far as is known. */
-  Optional<String> setback(String id) {
-    return setbacks.reason(id);
+  /** Returns the reason why the peer's addition or promotion has not completed, if known. */
+  Optional<String> pendingReason(String id) {
+    return backoff.reason(id);
   }
 
   private boolean hasStarted(PeerAddress peer) {
     return health
         .invite(peer.grpc())
-        .filter(answer -> answer.getSelf().getNodeId().equals(peer.id()))
-        .filter(answer -> answer.getSelf().getGroup().getGroupId().equals(replicator.groupId()))
+        .filter(reply -> reply.getSelf().getNodeId().equals(peer.id()))
+        .filter(reply -> reply.getSelf().getGroup().getGroupId().equals(replicator.groupId()))
         .isPresent();
   }
 
-  /** Learners of its name or address that are gone leave in the same change. */
+  /**
+   * Returns the configuration with the peer added as a learner, or empty if it is already a member.
+   * The same change removes dead learners that have the peer's name or address.
+   */
   private Optional<Target> withLearner(Membership membership, PeerAddress peer) {
     if (membership.peer(peer.id()).isPresent()) {
       return Optional.empty();
     }
-    Set<String> gone = LearnerRemoval.replacedBy(replicator, health, peer);
-    return Optional.of(Target.without(membership, gone).plusLearner(peer));
+    Set<String> replaced = LearnerRemoval.replacedBy(replicator, health, peer);
+    return Optional.of(Target.without(membership, replaced).plusLearner(peer));
   }
 
   private boolean promote() {
     boolean waiting = false;
     for (String learner : replicator.membership().learners()) {
-      if (registration.isMeantToVote(learner)) {
-        waiting |= !setbacks.mayTry(learner) || !promote(learner);
+      if (registration.isIntendedVoter(learner)) {
+        waiting |= !backoff.mayTry(learner) || !promote(learner);
       } else {
-        over(learner);
+        clearPending(learner);
       }
     }
     return waiting;
   }
 
-  /** Whether it votes now. */
+  /** Tries to promote the learner and returns whether it is now a voter. */
   private boolean promote(String learner) {
-    String meanwhile = replicator.membership().nameOf(learner) + " does not vote yet";
+    String logPrefix =
+        replicator.membership().nameOf(learner) + " has not been promoted to voter yet";
     Verdict verdict = LearnerPromotion.of(replicator.membership(), learner, health);
-    if (verdict instanceof Verdict.NotNow(var reason)) {
-      setbacks.waits(learner, reason);
-      say(learner, meanwhile, reason);
+    if (verdict instanceof Verdict.Deferred(var reason)) {
+      backoff.recordWaiting(learner, reason);
+      logOnce(learner, logPrefix, reason);
       return false;
     }
-    attempt(learner, meanwhile, () -> promoteNow(learner, Deadline.after(CHANGE_LIMIT)));
+    attempt(learner, logPrefix, () -> promoteNow(learner, Deadline.after(CHANGE_TIMEOUT)));
     return replicator.membership().voters().contains(learner);
   }
 
   /**
-   * Makes the learner a voter now. @throws RequestException REFUSED with the reason when the rules
-   * forbid it
+   * Promotes the learner to voter immediately.
+   *
+   * @throws RequestException {@code REFUSED} with the reason if the learner cannot be promoted yet
    */
   void promoteNow(String learner, Deadline deadline) {
     reconfiguration.change(
-        "Promoting " + replicator.membership().nameOf(learner),
+        "promoting " + replicator.membership().nameOf(learner),
         deadline,
         membership ->
             membership.voters().contains(learner)
                 ? Optional.empty()
                 : switch (LearnerPromotion.of(membership, learner, health)) {
-                  case Verdict.Go(var target) -> Optional.of(target);
-                  case Verdict.NotNow(var reason) -> throw RequestException.refused(reason);
+                  case Verdict.Approved(var target) -> Optional.of(target);
+                  case Verdict.Deferred(var reason) -> throw RequestException.refused(reason);
                 });
   }
 
-  private void forget() {
+  private void unregisterNonMembers() {
     Membership membership = replicator.membership();
     registration
         .entries()
@@ -316,7 +336,7 @@ public final class MembershipReconciler implements AutoCloseable {
                     proposals.propose(new ForgetNode(entry.id(), !entry.joining())),
                     Deadline.after(Deadline.DEFAULT),
                     Outcome.UNKNOWN,
-                    "forgetting " + entry.name()));
+                    "unregistering " + entry.name()));
   }
 
   @Override

@@ -19,16 +19,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** What the leader knows of its peers: who answers, who keeps up, and who is gone for good. */
+/**
+ * Gives the leader's view of its peers: whether each one is responsive, caught up, or permanently
+ * gone. Thread-safe.
+ */
 public final class PeerHealth {
   /**
-   * Within this of the commit index a peer has caught up: what is missing flows in well under a
-   * second.
+   * The maximum number of entries by which a caught-up peer may trail the commit index. Replicating
+   * this many takes well under a second.
    */
   public static final long CAUGHT_UP_ENTRIES = 1000;
 
-  private static final Duration IN_TOUCH = Duration.ofSeconds(1);
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
 
   private final Replicator replicator;
   private final HelloClient client;
@@ -37,11 +40,17 @@ public final class PeerHealth {
 
   private final Duration replaceAfter;
 
-  /** Members that this leader has never heard, and since when it knows that. */
-  private final Map<String, Long> unheard = new ConcurrentHashMap<>();
+  /**
+   * The {@link System#nanoTime} at which this leader first noticed that a member had never
+   * responded to it, keyed by peer ID.
+   */
+  private final Map<String, Long> unresponsiveSince = new ConcurrentHashMap<>();
 
   /**
-   * @param replaceAfter how long a silent member keeps its place against another node of its name
+   * Creates a view of the peers' health.
+   *
+   * @param replaceAfter how long a member must be unresponsive before a new node with the same name
+   *     may replace it
    */
   public PeerHealth(
       Replicator replicator,
@@ -54,7 +63,7 @@ public final class PeerHealth {
     this.probe = probe;
     this.self = self;
     this.replaceAfter = replaceAfter;
-    replicator.onLeadershipChange(unheard::clear);
+    replicator.onLeadershipChange(unresponsiveSince::clear);
   }
 
   String cluster() {
@@ -62,53 +71,58 @@ public final class PeerHealth {
   }
 
   /**
-   * Whether the peer answered the leader within the last second, or the time in which it should
-   * have; the leader itself always.
+   * Returns whether the peer has responded to the leader within the last second, or within a longer
+   * window if heartbeats are less frequent. Always true for the leader itself.
    */
-  public boolean isInTouch(String id) {
-    return id.equals(replicator.self()) || repliedWithin(id, replicator.silence(IN_TOUCH));
+  public boolean isResponsive(String id) {
+    return id.equals(replicator.self())
+        || repliedWithin(id, replicator.unresponsiveAfter(CONTACT_TIMEOUT));
   }
 
-  /** How many committed entries the peer's log is not known to have; 0 for the leader. */
-  public long behind(String id) {
+  /**
+   * Returns the number of committed entries that the peer is not known to have stored, or 0 for the
+   * leader.
+   */
+  public long lagEntries(String id) {
     return id.equals(replicator.self())
         ? 0
         : Math.max(0, replicator.commitIndex() - Math.max(-1, replicator.matchIndex(id)));
   }
 
   /**
-   * Whether the peer is in touch and its log is known to reach the configuration in force, as well
-   * as nearly the commit index. That configuration is younger than the peer's membership and than
-   * this leader's election, so the log has all that was acknowledged before. The distance alone
-   * would let a peer without any data pass while the log is short.
+   * Returns whether the peer is responsive, has stored the current configuration entry, and is
+   * close to the commit index. That entry is newer than both the peer's admission and this leader's
+   * election, so the peer has every write acknowledged before then. Checking only the lag would
+   * accept an empty peer while the log is short.
    */
   public boolean isCaughtUp(String id) {
-    return isInTouch(id)
+    return isResponsive(id)
         && (id.equals(replicator.self())
-            // First what it has: that is forgotten with each election, before the other changes.
+            // Read the match index first: an election resets it before the other index changes.
             || replicator.matchIndex(id) >= replicator.configurationIndex())
-        && behind(id) <= CAUGHT_UP_ENTRIES;
+        && lagEntries(id) <= CAUGHT_UP_ENTRIES;
   }
 
   /**
-   * Whether the peer says now that its state holds the configuration in force. One that is about to
-   * open a checkpoint does not, though its log may go on from there already; nor does one that was
-   * wiped after it had acknowledged everything. Blocks up to a second.
+   * Queries the peer and returns whether it has applied the current configuration entry. This is
+   * false for a peer that is still installing a checkpoint, even if its log already continues from
+   * there, and for a peer that was wiped after acknowledging all entries. Blocks for up to one
+   * second.
    */
   boolean hasApplied(String id) {
     try {
-      return probe.ask(id, ANSWER_TIMEOUT).join().getAppliedIndex()
+      return probe.fetchStatus(id, RESPONSE_TIMEOUT).join().getAppliedIndex()
           >= replicator.configurationIndex();
-    } catch (CompletionException | CancellationException silent) {
+    } catch (CompletionException | CancellationException e) {
       return false;
     }
   }
 
-  /** Those of the peers that are in touch. */
-  public Set<String> inTouch(Iterable<String> ids) {
+  /** Returns the subset of the given peers that are responsive. */
+  public Set<String> responsivePeers(Iterable<String> ids) {
     Set<String> found = new HashSet<>();
     for (String id : ids) {
-      if (isInTouch(id)) {
+      if (isResponsive(id)) {
         found.add(id);
       }
     }
@@ -116,38 +130,40 @@ public final class PeerHealth {
   }
 
   /**
-   * Why this peer keeps its place against another node of its name; empty when it is gone for good.
-   * An address that answers under another id proves that, however recent the last append reply is:
-   * each directory has one process, and that one is not there any more. Silence proves nothing
-   * before it has lasted long enough, for a node that restarts is silent, too. Blocks up to a
-   * second.
+   * Returns the reason why a new node with the same name may not replace this peer, or empty if the
+   * peer is permanently gone. Blocks for up to one second.
+   *
+   * <p>A different ID responding at the peer's address proves that the peer is gone, however recent
+   * its last append response, because each data directory has only one process. A lack of response
+   * counts only after the replacement timeout, because a restarting node is also unresponsive.
    */
-  public Optional<String> keepsPlace(PeerAddress peer) {
-    Optional<HelloReply> answer = hello(peer.grpc());
-    if (answer.isPresent()) {
-      return answer.get().getSelf().getNodeId().equals(peer.id())
+  public Optional<String> replacementBlocker(PeerAddress peer) {
+    Optional<HelloReply> reply = hello(peer.grpc());
+    if (reply.isPresent()) {
+      return reply.get().getSelf().getNodeId().equals(peer.id())
           ? Optional.of(
-              "%s is alive elsewhere: at %s as %s; stop it, or give the new node another name"
+              "%s is already running at %s with ID %s; stop it, or give the new node another name"
                   .formatted(peer.name(), peer.grpc(), peer.id()))
           : Optional.empty();
     }
-    Duration absence = absence(peer.id());
-    return absence.compareTo(replaceAfter) >= 0
+    Duration unresponsiveFor = unresponsiveFor(peer.id());
+    return unresponsiveFor.compareTo(replaceAfter) >= 0
         ? Optional.empty()
         : Optional.of(
-            "%s, at %s as %s, has been silent for %d s and may come back; its place is free after %d s (membership.replace_after), or at once with: quorate node remove %s"
+            "%s (at %s, ID %s) has been unresponsive for %d s and may come back; it can be replaced after %d s (membership.replace_after), or immediately after `quorate node remove %s`"
                 .formatted(
                     peer.name(),
                     peer.grpc(),
                     peer.id(),
-                    absence.toSeconds(),
+                    unresponsiveFor.toSeconds(),
                     replaceAfter.toSeconds(),
                     peer.id()));
   }
 
   /**
-   * Whether another identity answers under the peer's name at its address. A node of another name
-   * proves nothing: the peer may have moved. Blocks up to a second.
+   * Returns whether a different identity with the peer's name responds at the peer's address. A
+   * node with a different name proves nothing, because the peer may have moved. Blocks for up to
+   * one second.
    */
   boolean isWiped(PeerAddress peer) {
     boolean nameUnknown = peer.name().equals(peer.id());
@@ -158,41 +174,50 @@ public final class PeerHealth {
         .isPresent();
   }
 
-  /** As far as this leader can know: it does not count what was before it. */
-  private Duration absence(String id) {
+  /**
+   * Returns how long the peer has been unresponsive, not counting the time before this node became
+   * the leader.
+   */
+  private Duration unresponsiveFor(String id) {
     long now = System.nanoTime();
     return replicator
         .sinceLastReply(id)
-        .orElseGet(() -> Duration.ofNanos(now - unheard.computeIfAbsent(id, same -> now)));
+        .orElseGet(() -> Duration.ofNanos(now - unresponsiveSince.computeIfAbsent(id, key -> now)));
   }
 
-  /** What answers at this address, if anything does within a second. */
+  /**
+   * Sends a Hello request to the address. Returns empty if no response arrives within one second.
+   */
   public Optional<HelloReply> hello(String address) {
-    return ask(address, false);
+    return sendHello(address, false);
   }
 
-  /** The same, and a node that belongs to nothing yet asks this one to join. */
+  /**
+   * Sends a Hello request like {@link #hello}, and also invites a node that has no group yet to
+   * join this cluster.
+   */
   Optional<HelloReply> invite(String address) {
-    return ask(address, true);
+    return sendHello(address, true);
   }
 
-  private Optional<HelloReply> ask(String address, boolean invites) {
+  private Optional<HelloReply> sendHello(String address, boolean invites) {
     if (address.isEmpty()) {
       return Optional.empty();
     }
     HelloRequest request =
         HelloRequest.newBuilder().setFrom(self.get()).setInvites(invites).build();
     try {
-      return Optional.of(client.hello(address, request, ANSWER_TIMEOUT).join());
-    } catch (CompletionException | CancellationException silent) {
+      return Optional.of(client.hello(address, request, RESPONSE_TIMEOUT).join());
+    } catch (CompletionException | CancellationException e) {
       return Optional.empty();
     }
   }
 
   /**
-   * Tells whoever listens at these addresses who this node is, and where. Blocks up to a second.
+   * Announces this node's identity and addresses to the nodes at the given addresses. Blocks for up
+   * to one second.
    */
-  void greet(Stream<String> addresses) {
+  void announceSelf(Stream<String> addresses) {
     Identity me = self.get();
     HelloRequest request = HelloRequest.newBuilder().setFrom(me).build();
     CompletableFuture<?>[] replies =
@@ -202,8 +227,8 @@ public final class PeerHealth {
             .map(
                 address ->
                     client
-                        .hello(address, request, ANSWER_TIMEOUT)
-                        .handle((reply, silent) -> silent == null))
+                        .hello(address, request, RESPONSE_TIMEOUT)
+                        .handle((reply, e) -> e == null))
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(replies).join();
   }
@@ -212,8 +237,10 @@ public final class PeerHealth {
     return replicator.sinceLastReply(id).filter(since -> since.compareTo(limit) < 0).isPresent();
   }
 
-  /** Since the peer's last append reply; very long when there was none. */
-  public Duration silence(String id) {
+  /**
+   * Returns the time since the peer's last append response, or one day if it has never responded.
+   */
+  public Duration timeSinceLastReply(String id) {
     return replicator.sinceLastReply(id).orElse(Duration.ofDays(1));
   }
 }

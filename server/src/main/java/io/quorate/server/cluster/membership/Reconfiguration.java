@@ -20,31 +20,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only door to a change of the group's configuration: one at a time, each decided on the
- * membership then in force. Blocks.
+ * Serializes all changes to the Raft configuration, computing each one from the membership in
+ * effect when its turn comes. Thread-safe; callers block until their change completes.
  */
 public final class Reconfiguration {
   private static final Logger LOG = LoggerFactory.getLogger(Reconfiguration.class);
 
   private final Replicator replicator;
-  private final ReentrantLock oneAtATime = new ReentrantLock();
+  private final ReentrantLock lock = new ReentrantLock();
 
   public Reconfiguration(Replicator replicator) {
     this.replicator = replicator;
   }
 
-  /** A configuration to be. */
+  /** The desired voters and learners after a configuration change. */
   public record Target(List<PeerAddress> voters, List<PeerAddress> learners) {
     public Target {
       voters = List.copyOf(voters);
       learners = List.copyOf(learners);
     }
 
-    /** The configuration in force without these peers. */
-    static Target without(Membership membership, Set<String> gone) {
+    /** Returns the current configuration without the given peers. */
+    static Target without(Membership membership, Set<String> excluded) {
       return new Target(
-          peers(membership, membership.voters(), gone),
-          peers(membership, membership.learners(), gone));
+          peers(membership, membership.voters(), excluded),
+          peers(membership, membership.learners(), excluded));
     }
 
     Target plusVoter(PeerAddress peer) {
@@ -56,9 +56,9 @@ public final class Reconfiguration {
     }
 
     private static List<PeerAddress> peers(
-        Membership membership, Set<String> ids, Set<String> gone) {
+        Membership membership, Set<String> ids, Set<String> excluded) {
       return membership.peers().stream()
-          .filter(peer -> ids.contains(peer.id()) && !gone.contains(peer.id()))
+          .filter(peer -> ids.contains(peer.id()) && !excluded.contains(peer.id()))
           .toList();
     }
 
@@ -72,24 +72,26 @@ public final class Reconfiguration {
   }
 
   /**
-   * Changes the configuration to what {@code decide} makes of the present one; empty = nothing to
-   * do.
+   * Changes the configuration to the target that {@code decide} computes from the current
+   * membership. Does nothing if {@code decide} returns empty. Exceptions thrown by {@code decide}
+   * propagate to the caller.
    *
-   * @throws RequestException NOT_LEADER, UNAVAILABLE while another change is in force, TIMEOUT with
-   *     outcome UNKNOWN, or what {@code decide} throws
+   * @throws RequestException {@code NOT_LEADER}; {@code UNAVAILABLE} while a joint configuration is
+   *     in effect; or {@code TIMEOUT}, with outcome {@code UNKNOWN} if the change was already
+   *     submitted
    */
   public void change(
-      String what, Deadline deadline, Function<Membership, Optional<Target>> decide) {
+      String action, Deadline deadline, Function<Membership, Optional<Target>> decide) {
     if (!acquire(deadline)) {
       throw RequestException.timeout(
-          Outcome.NOT_APPLIED, what + ": another membership change is still under way");
+          Outcome.NOT_APPLIED, action + ": another membership change is still in progress");
     }
     try {
       requireLeader(replicator);
       Membership membership = replicator.membership();
       if (!membership.previousVoters().isEmpty()) {
         throw RequestException.unavailable(
-            what + ": a membership change of an earlier leader is not complete yet");
+            action + ": a membership change started by a previous leader has not completed yet");
       }
       Optional<Target> target = decide.apply(membership);
       if (target.isEmpty()) {
@@ -97,37 +99,42 @@ public final class Reconfiguration {
       }
       LOG.info(
           "{}: voters {}, learners {}",
-          what,
+          action,
           names(target.get().voters()),
           names(target.get().learners()));
       Waits.result(
           replicator.setConfiguration(target.get().voters(), target.get().learners()),
           deadline,
           Outcome.UNKNOWN,
-          what);
+          action);
     } finally {
-      oneAtATime.unlock();
+      lock.unlock();
     }
   }
 
   private boolean acquire(Deadline deadline) {
     try {
-      return oneAtATime.tryLock(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
+      return lock.tryLock(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw RequestException.unavailable("the node is stopping");
     }
   }
 
-  /** Throws NOT_LEADER, with the leader's address, unless this node is a ready leader. */
+  /**
+   * Throws {@code NOT_LEADER}, including the leader's address, unless this node is the leader and
+   * ready to serve.
+   */
   public static void requireLeader(Replicator replicator) {
     Leadership leadership = replicator.leadership();
     if (!leadership.ready()) {
       throw RequestException.notLeader(
           replicator.leaderAddress(),
-          leadership.leads()
-              ? replicator.unconfirmedBecause().orElse("this node leads but is not ready yet")
-              : "this node does not lead");
+          leadership.isLeader()
+              ? replicator
+                  .unconfirmedReason()
+                  .orElse("this node is the leader but is not ready yet")
+              : "this node is not the leader");
     }
   }
 

@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps every member's entry in the replicated registry equal to its configuration. A member that
- * finds its own entry wrong tells the leader by greeting it, and the leader logs what members greet
- * it with: so no write has to be forwarded.
+ * Keeps each member's entry in the replicated registry consistent with that member's configuration.
+ * A member whose entry is out of date sends a Hello request to the leader, and the leader proposes
+ * the update, so no write has to be forwarded.
  */
 public final class Registration {
   private static final String WITNESS = "witness";
@@ -38,7 +38,9 @@ public final class Registration {
   private final BooleanSupplier hasPrimary;
 
   /**
-   * @param hasPrimary whether this group is led by one primary, which nobody elects
+   * Creates the registration service.
+   *
+   * @param hasPrimary whether the group has an appointed primary instead of an elected leader
    */
   public Registration(
       Replicator replicator,
@@ -56,10 +58,10 @@ public final class Registration {
   }
 
   /**
-   * Whether this node's own entry is as configured; if not, sees to it. Blocks up to a second. On
-   * every node, now and then.
+   * Returns whether this node's registry entry matches its configuration, and starts an update if
+   * it does not. Called periodically on every node. Blocks for up to one second.
    */
-  boolean settle() {
+  boolean syncOwnEntry() {
     Identity identity = self.get();
     if (isCurrent(identity)) {
       return true;
@@ -67,54 +69,59 @@ public final class Registration {
     Leadership leadership = replicator.leadership();
     Membership membership = replicator.membership();
     if (leadership.ready()) {
-      return put(identity).isDone();
+      return register(identity).isDone();
     }
     if (leadership.leader().isEmpty()) {
-      // It may have moved, and then nobody calls it: it tells all, wherever they may be. Also when
-      // its registry is empty: what was not flushed before a crash is known again once a leader is.
-      health.greet(
+      // If this node has moved, its peers cannot reach it, so announce it to every known address.
+      // Do so even if the registry is empty: entries that were not flushed before a crash are
+      // reapplied only once there is a leader.
+      health.announceSelf(
           Stream.concat(
               identity.getInitialMembersList().stream()
                   .map(member -> member.substring(member.indexOf('=') + 1)),
               membership.peers().stream().map(PeerAddress::grpc)));
       return false;
     }
-    // Not every address is known while registries are being filled: whoever answers passes nothing
-    // on, the leader takes it.
+    // Only the leader can update the entry; other members do not forward Hello requests. The
+    // leader's address may still be unknown while the registry is being populated.
     membership.peer(leadership.leader()).map(PeerAddress::grpc).ifPresent(health::hello);
     return false;
   }
 
   /**
-   * A node greeted this one. If this one leads and that one is a member whose entry is wrong, the
-   * entry is replaced.
+   * Handles a Hello request. If this node is the leader and the sender is a member whose registry
+   * entry is out of date, proposes a new entry.
    */
-  public void greeted(Identity from) {
+  public void onHello(Identity from) {
     if (replicator.leadership().ready()
         && replicator.membership().peer(from.getNodeId()).isPresent()
         && !isCurrent(from)) {
-      // If it is not logged, the peer greets again.
-      var _ = put(from);
+      // If the proposal fails, the peer sends another Hello request.
+      var _ = register(from);
     }
   }
 
   /**
-   * Logs the entry of a peer; its intention is the registered one, or if there is none what its
-   * configuration says. Whether it has data it knows best: it may have been configured anew between
-   * its registration and its first start in the group.
+   * Proposes a registry entry for the peer. The entry keeps the registered intended role, or takes
+   * the role from the peer's configuration if the peer is new. The configuration always decides
+   * whether the peer is a witness, because the peer may have been reconfigured between its
+   * registration and its first start in the group.
    */
-  CompletableFuture<AppliedCommand> put(Identity peer) {
+  CompletableFuture<AppliedCommand> register(Identity peer) {
     RegisterNode known = registry.nodes().get(peer.getNodeId());
-    return put(
-        peer, known == null || !isAlike(known, peer) ? peer.getIntended() : known.intended());
+    return register(
+        peer,
+        known == null || !agreesOnWitnessRole(known, peer)
+            ? peer.getIntended()
+            : known.intendedRole());
   }
 
-  private static boolean isAlike(RegisterNode known, Identity peer) {
-    return known.intended().equals(WITNESS) == peer.getIntended().equals(WITNESS);
+  private static boolean agreesOnWitnessRole(RegisterNode known, Identity peer) {
+    return known.intendedRole().equals(WITNESS) == peer.getIntended().equals(WITNESS);
   }
 
-  /** Logs the entry of a peer with the operator's intention. */
-  CompletableFuture<AppliedCommand> put(Identity peer, String intended) {
+  /** Proposes a registry entry for the peer with the given intended role. */
+  CompletableFuture<AppliedCommand> register(Identity peer, String intended) {
     return proposals.propose(
         new RegisterNode(
             peer.getNodeId(),
@@ -128,15 +135,15 @@ public final class Registration {
   }
 
   /**
-   * Logs of every entry that its peer is a member by now, where it does not say so: whoever leaves
-   * later is then known to have been one.
+   * Clears the {@code joining} flag of every registered peer that is now in the Raft configuration.
+   * A peer that leaves later is then recognized as a former member.
    */
   void recordMembers(Deadline deadline) {
     Membership membership = replicator.membership();
     for (RegisterNode entry : registry.nodes().values()) {
       if (entry.joining() && membership.peer(entry.id()).isPresent()) {
         Waits.result(
-            proposals.propose(with(entry, entry.intended(), false)),
+            proposals.propose(with(entry, entry.intendedRole(), false)),
             deadline,
             Outcome.UNKNOWN,
             "recording that " + entry.name() + " is a member");
@@ -144,33 +151,38 @@ public final class Registration {
     }
   }
 
-  /** Logs that these members are meant to vote: they may have been replicas of a primary. */
-  void recordVotes(Collection<String> members, Deadline deadline) {
+  /**
+   * Sets the intended role of these members, except witnesses, to voter. They may previously have
+   * been non-voting replicas of a primary.
+   */
+  void recordIntendedVoters(Collection<String> members, Deadline deadline) {
     for (String voter : members) {
       if (isWitness(voter)) {
         continue;
       }
-      intend(voter, "voter")
+      setIntendedRole(voter, "voter")
           .ifPresent(
-              logged ->
-                  Waits.result(logged, deadline, Outcome.UNKNOWN, "recording who has a vote"));
+              proposal ->
+                  Waits.result(
+                      proposal, deadline, Outcome.UNKNOWN, "recording the intended voters"));
     }
   }
 
   /**
-   * Logs that the registered peer is meant to be {@code voter} or {@code learner} from now on;
-   * empty when it is so or not registered.
+   * Proposes changing a peer's intended role to {@code voter} or {@code learner}. Returns empty if
+   * the peer already has that role or is not registered.
    *
-   * @throws RequestException it is a witness, and stays one
+   * @throws RequestException if the peer is a witness, whose role cannot change
    */
-  Optional<CompletableFuture<AppliedCommand>> intend(String id, String intended) {
+  Optional<CompletableFuture<AppliedCommand>> setIntendedRole(String id, String intended) {
     if (isWitness(id)) {
       throw RequestException.refused(
           entry(id).orElseThrow().name()
-              + " is a witness: it has no data, so it votes or is removed (quorate node remove)");
+              + " is a witness and has no data, so its role cannot be changed; to remove it, run"
+              + " `quorate node remove`");
     }
     return entry(id)
-        .filter(entry -> !entry.intended().equals(intended))
+        .filter(entry -> !entry.intendedRole().equals(intended))
         .map(entry -> proposals.propose(with(entry, intended, entry.joining())));
   }
 
@@ -186,7 +198,7 @@ public final class Registration {
         joining);
   }
 
-  /** Whether this id was a member and was removed or replaced. */
+  /** Returns whether the ID belongs to a former member that was removed or replaced. */
   boolean isRemoved(String id) {
     return registry.isRemoved(id);
   }
@@ -199,44 +211,45 @@ public final class Registration {
     return registry.nodes().values().stream();
   }
 
-  boolean isMeantToLearn(String id) {
-    return entry(id).filter(entry -> entry.intended().equals("learner")).isPresent();
+  boolean isIntendedLearner(String id) {
+    return entry(id).filter(entry -> entry.intendedRole().equals("learner")).isPresent();
   }
 
-  boolean isMeantToVote(String id) {
-    return !hasPrimary.getAsBoolean() // else the others follow it
+  boolean isIntendedVoter(String id) {
+    return !hasPrimary.getAsBoolean() // a primary's replicas never vote
         && entry(id)
-            .filter(entry -> List.of("voter", WITNESS).contains(entry.intended()))
+            .filter(entry -> List.of("voter", WITNESS).contains(entry.intendedRole()))
             .isPresent();
   }
 
   private boolean isWitness(String id) {
-    return entry(id).filter(entry -> entry.intended().equals(WITNESS)).isPresent();
+    return entry(id).filter(entry -> entry.intendedRole().equals(WITNESS)).isPresent();
   }
 
   /**
-   * Throws RequestException when it is a witness, and nobody votes, or too few would have data to
-   * lead.
+   * Throws {@code RequestException} if the peer is a witness that cannot be admitted, either
+   * because the cluster holds no elections or because too few members with data would be left to
+   * become the leader.
    */
-  void checkVotes(Identity peer) {
+  void checkWitness(Identity peer) {
     if (!peer.getIntended().equals(WITNESS)) {
       return;
     }
     if (hasPrimary.getAsBoolean()) {
       throw RequestException.refused(
-          "a witness votes, and this cluster has a primary that nobody elects: quorate replication"
-              + " auto-failover on lets the members vote");
+          "a witness is only useful in elections, but this cluster has an appointed primary; enable"
+              + " elections with `quorate replication auto-failover on`");
     }
     for (RegisterNode entry : registry.nodes().values()) {
-      boolean namesake = entry.name().equals(peer.getName());
-      if (isWitness(entry.id()) && !namesake) {
+      boolean sameName = entry.name().equals(peer.getName());
+      if (isWitness(entry.id()) && !sameName) {
         throw RequestException.refused(
-            "%s is the witness of this cluster, which has one at most: quorate node remove %s first"
+            "%s is already the witness of this cluster, and only one is allowed; run `quorate node remove %s` first"
                 .formatted(entry.name(), entry.name()));
       }
-      if (!isWitness(entry.id()) && namesake && !entry.id().equals(peer.getNodeId())) {
+      if (!isWitness(entry.id()) && sameName && !entry.id().equals(peer.getNodeId())) {
         throw RequestException.refused(
-            "%s is a node with data, whose place a witness cannot take: give the witness another name"
+            "%s is a member with data and cannot be replaced by a witness; give the witness another name"
                 .formatted(entry.name()));
       }
     }
@@ -245,7 +258,7 @@ public final class Registration {
   private boolean isCurrent(Identity peer) {
     @Nullable RegisterNode entry = registry.nodes().get(peer.getNodeId());
     return entry != null
-        && isAlike(entry, peer)
+        && agreesOnWitnessRole(entry, peer)
         && entry.name().equals(peer.getName())
         && entry.grpc().equals(peer.getGrpc())
         && entry.raft().equals(peer.getRaft())

@@ -10,14 +10,17 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks every member which log entries it can apply, until all can apply those of today. */
+/**
+ * Polls the members for the newest log entry version that they support, until all of them support
+ * the current version. Used only by the membership reconciler thread.
+ */
 final class VersionMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(VersionMonitor.class);
 
   private final Replicator replicator;
   private final PeerHealth health;
   private final EntryVersions versions;
-  private final LogDeduplicator said = new LogDeduplicator();
+  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
 
   VersionMonitor(Replicator replicator, PeerHealth health, EntryVersions versions) {
     this.replicator = replicator;
@@ -25,55 +28,59 @@ final class VersionMonitor {
     this.versions = versions;
   }
 
-  /** The newest version of log entries that the node with this identity applies. */
-  static int of(Identity node) {
-    // The first version did not say its number.
+  /** Returns the newest log entry version that the node supports. */
+  static int supportedVersion(Identity node) {
+    // Nodes that support only version 1 do not report a version.
     return Math.max(1, node.getEntryVersion());
   }
 
-  /** The version that a member of this group must be able to apply. */
-  int needed() {
+  /** Returns the log entry version that every member of this group must support. */
+  int requiredVersion() {
     return versions.usable();
   }
 
-  /** Called on a node that does not lead, now and then. */
-  void forget() {
-    versions.forget();
-    said.clear();
+  /** Discards the negotiated version. Called periodically while this node is not the leader. */
+  void reset() {
+    versions.reset();
+    logDeduplicator.clear();
   }
 
-  /** On the leader, now and then. Blocks up to a second for each member. */
-  void look() {
+  /**
+   * Queries the members and updates the usable entry version. Called periodically on the leader.
+   * Blocks for up to one second per member.
+   */
+  void poll() {
     if (versions.usable() >= Entry.VERSION) {
       return;
     }
-    int least = Entry.VERSION;
+    int minVersion = Entry.VERSION;
     for (PeerAddress peer : replicator.membership().peers()) {
       if (peer.id().equals(replicator.self())) {
         continue;
       }
-      // Whoever is silent may be older, and comes back.
-      Optional<HelloReply> answer =
-          health.isInTouch(peer.id()) ? health.hello(peer.grpc()) : Optional.empty();
-      if (answer.filter(reply -> reply.getSelf().getNodeId().equals(peer.id())).isEmpty()) {
-        say(peer, peer.name() + " has not said which it applies");
+      // An unresponsive member may be running an older version and may come back.
+      Optional<HelloReply> response =
+          health.isResponsive(peer.id()) ? health.hello(peer.grpc()) : Optional.empty();
+      if (response.filter(reply -> reply.getSelf().getNodeId().equals(peer.id())).isEmpty()) {
+        logOnce(peer, peer.name() + " has not reported which version it supports");
         return;
       }
-      int known = of(answer.get().getSelf());
-      if (known < Entry.VERSION) {
-        say(peer, peer.name() + " applies none above version " + known);
+      int supported = supportedVersion(response.get().getSelf());
+      if (supported < Entry.VERSION) {
+        logOnce(peer, peer.name() + " supports only up to version " + supported);
       }
-      least = Math.min(least, known);
+      minVersion = Math.min(minVersion, supported);
     }
-    versions.allKnow(least);
-    if (least == Entry.VERSION) {
-      LOG.info("log entries are of version {}: every member applies them", least);
+    versions.setCommonVersion(minVersion);
+    if (minVersion == Entry.VERSION) {
+      LOG.info("using log entry version {}, which all members support", minVersion);
     }
   }
 
-  private void say(PeerAddress holder, String why) {
-    if (said.isNews(holder.id(), why)) {
-      LOG.info("log entries stay at version {} of {}: {}", needed(), Entry.VERSION, why);
+  private void logOnce(PeerAddress peer, String reason) {
+    if (logDeduplicator.shouldLog(peer.id(), reason)) {
+      LOG.info(
+          "using log entry version {} instead of {}: {}", requiredVersion(), Entry.VERSION, reason);
     }
   }
 }

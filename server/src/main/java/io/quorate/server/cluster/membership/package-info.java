@@ -1,31 +1,32 @@
 /**
- * Who is in the group, and how that changes: always one change at a time, on the leader, through
- * {@link io.quorate.server.cluster.membership.Reconfiguration}.
+ * Cluster membership changes. They run on the leader, one at a time, through {@link
+ * io.quorate.server.cluster.membership.Reconfiguration}.
  *
- * <p><b>Admission.</b> A new peer asks ({@link io.quorate.server.cluster.membership.JoinService}),
- * is told the group with itself as a learner, starts, and only then is added: consensus adds nobody
- * who does not answer. If either dies in between, the peer finds that it is not listed and asks
- * again ({@link io.quorate.server.cluster.membership.AdmissionMonitor}). A change that fails is
- * tried again later and later ({@code MemberBackoff}).
+ * <p><b>Admission.</b> A new peer sends a join request ({@link
+ * io.quorate.server.cluster.membership.JoinService}), receives the group with itself listed as a
+ * learner, and starts. Only then does the leader add it, because Raft cannot add a peer that does
+ * not respond. If either node fails in between, the peer notices that it is not listed and repeats
+ * the request ({@link io.quorate.server.cluster.membership.AdmissionMonitor}). Failed changes are
+ * retried with exponential backoff ({@code MemberBackoff}).
  *
- * <p><b>Removal.</b> The ids of members that were removed or replaced are remembered in the
- * replicated registry and never admitted again: the node itself cannot tell whether it was removed
- * or never added. A replica of a primary is neither removed nor replaced while members could take
- * over that would not know of it ({@code LearnerRemoval}).
+ * <p><b>Removal.</b> The replicated registry remembers the IDs of removed and replaced members, and
+ * they are never admitted again. This is necessary because a node cannot tell by itself whether it
+ * was removed or never added. A primary's replica is not removed or replaced while members that
+ * would not learn of the change could promote a new primary ({@code LearnerRemoval}).
  *
  * <p><b>Promotion and replacement.</b> The leader's {@link
- * io.quorate.server.cluster.membership.MembershipReconciler} promotes a learner that is meant to
- * vote and has caught up, which Ratis does not check. When a dead voter has its name, the same
- * joint change removes that one. The number of voters never shrinks by itself, so a cluster never
- * falls below a quorum of what was declared. Nothing is proposed while a majority of the old or the
- * new voters is silent: such a change would hang half-way. That is also why wiping one of three
- * voters while another lags is safe: the change itself must be acknowledged by a majority of the
- * old voters, hence by the one that lagged, and an acknowledgement of an entry covers all entries
- * before it.
+ * io.quorate.server.cluster.membership.MembershipReconciler} promotes a learner that is intended to
+ * vote once it has caught up, which Ratis does not check. If a dead voter has the same name, the
+ * same joint consensus change removes that voter. The number of voters never shrinks automatically,
+ * so a quorum is always a majority of the declared cluster size. No change is proposed while a
+ * majority of the old or the new voters is unresponsive, because it would stall in the joint
+ * configuration. Joint consensus also makes it safe to wipe one of three voters while another is
+ * lagging: a majority of the old voters, and therefore the lagging one, must acknowledge the
+ * change, and acknowledging an entry covers all earlier entries.
  *
- * <p><b>Intention.</b> A node says in its configuration whether it is meant to vote; that is taken
- * when it first registers. Later the operator's promote and demote decide, and are kept in the
- * replicated registry.
+ * <p><b>Intended role.</b> A node's configuration determines its intended role when it first
+ * registers. After that, the operator's promote and demote commands determine the role, which is
+ * stored in the replicated registry.
  */
 @NullMarked
 package io.quorate.server.cluster.membership;

@@ -3,7 +3,9 @@ package io.quorate.server.cluster.stall;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
-/** When the disk last took no writes. Thread-safe. */
+/**
+ * Remembers the most recent interval during which the disk did not complete writes. Thread-safe.
+ */
 public final class DiskStalls {
   @GuardedBy("this")
   private @Nullable Interval last;
@@ -19,20 +21,23 @@ public final class DiskStalls {
   }
 
   public synchronized void ended(long nanos) {
-    Interval spell = last;
-    if (spell != null && !ended) {
-      last = new Interval(spell.startNanos(), nanos);
+    Interval stall = last;
+    if (stall != null && !ended) {
+      last = new Interval(stall.startNanos(), nanos);
       ended = true;
     }
   }
 
-  /** The last stall if it touches this stretch of time; one that goes on ends at its end. */
+  /**
+   * Returns the most recent stall if it overlaps the given interval, or null otherwise. A stall
+   * that is still in progress is treated as ending at {@code untilNanos}.
+   */
   synchronized @Nullable Interval between(long fromNanos, long untilNanos) {
-    Interval spell = last;
-    if (spell == null) {
+    Interval stall = last;
+    if (stall == null) {
       return null;
     }
-    Interval whole = ended ? spell : new Interval(spell.startNanos(), untilNanos);
-    return whole.within(fromNanos, untilNanos) > 0 ? whole : null;
+    Interval interval = ended ? stall : new Interval(stall.startNanos(), untilNanos);
+    return interval.overlapNanos(fromNanos, untilNanos) > 0 ? interval : null;
   }
 }

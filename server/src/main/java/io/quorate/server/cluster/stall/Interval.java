@@ -1,13 +1,13 @@
 package io.quorate.server.cluster.stall;
 
-/** A stretch of time, in {@link System#nanoTime}. */
+/** A time interval whose bounds are {@link System#nanoTime} values. */
 record Interval(long startNanos, long endNanos) {
   long nanos() {
     return endNanos - startNanos;
   }
 
-  /** How much of it lies between the two instants. */
-  long within(long fromNanos, long untilNanos) {
+  /** Returns the number of nanoseconds by which this interval overlaps the given one. */
+  long overlapNanos(long fromNanos, long untilNanos) {
     long start = startNanos - fromNanos > 0 ? startNanos : fromNanos;
     long end = endNanos - untilNanos < 0 ? endNanos : untilNanos;
     return Math.max(0, end - start);

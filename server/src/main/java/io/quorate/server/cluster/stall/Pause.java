@@ -1,8 +1,8 @@
 package io.quorate.server.cluster.stall;
 
 /**
- * This process stood still.
+ * A period during which this process did not run.
  *
- * @param collectedMs how long it collected garbage meanwhile
+ * @param gcMillis the time spent on garbage collection during the pause
  */
-record Pause(Interval spell, long collectedMs) {}
+record Pause(Interval interval, long gcMillis) {}

@@ -12,75 +12,75 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
 /**
- * Notices that this process stood still, whoever stopped it: a daemon thread that sleeps for a
- * moment, and is late when it wakes. Remembers the last {@link #KEPT} pauses.
+ * Detects process pauses of any cause with a daemon thread that sleeps briefly and measures how
+ * late it wakes up. Retains the last {@link #MAX_PAUSES} pauses.
  */
 public final class PauseMonitor implements AutoCloseable {
-  private static final long LOOK_NANOS = Duration.ofMillis(20).toNanos();
-  private static final int KEPT = 32;
+  private static final long POLL_INTERVAL_NANOS = Duration.ofMillis(20).toNanos();
+  private static final int MAX_PAUSES = 32;
 
   private static final List<GarbageCollectorMXBean> COLLECTORS =
       ManagementFactory.getGarbageCollectorMXBeans();
 
-  private final long atLeastNanos;
-  private final LongSupplier collectedMs;
+  private final long thresholdNanos;
+  private final LongSupplier gcMillis;
 
   @GuardedBy("this")
   private final Deque<Pause> pauses = new ArrayDeque<>();
 
-  // Only touched by whoever looks.
+  // Accessed only by the polling thread.
   private long lastNanos;
-  private long lastCollectedMs;
+  private long lastGcMillis;
   private volatile boolean closed;
 
   /**
-   * Starts to look.
+   * Creates a monitor and starts its thread.
    *
-   * @param atLeast shorter pauses are none
+   * @param threshold the minimum delay that counts as a pause
    */
-  public PauseMonitor(Duration atLeast) {
-    this(atLeast, System.nanoTime(), PauseMonitor::collected);
+  public PauseMonitor(Duration threshold) {
+    this(threshold, System.nanoTime(), PauseMonitor::totalGcMillis);
     NodeThreads.platform().name("quorate-pauses").start(this::run);
   }
 
-  /** Without a thread. */
-  PauseMonitor(Duration atLeast, long nowNanos, LongSupplier collectedMs) {
-    this.atLeastNanos = atLeast.toNanos();
-    this.collectedMs = collectedMs;
+  /** Creates a monitor without a thread, for tests that poll it directly. */
+  PauseMonitor(Duration threshold, long nowNanos, LongSupplier gcMillis) {
+    this.thresholdNanos = threshold.toNanos();
+    this.gcMillis = gcMillis;
     this.lastNanos = nowNanos;
-    this.lastCollectedMs = collectedMs.getAsLong();
+    this.lastGcMillis = gcMillis.getAsLong();
   }
 
   private void run() {
     while (!closed) {
-      LockSupport.parkNanos(this, LOOK_NANOS);
-      look(System.nanoTime());
+      LockSupport.parkNanos(this, POLL_INTERVAL_NANOS);
+      poll(System.nanoTime());
     }
   }
 
-  void look(long nowNanos) {
-    long late = nowNanos - lastNanos - LOOK_NANOS;
-    long collected = collectedMs.getAsLong();
-    if (late >= atLeastNanos) {
-      add(new Pause(new Interval(lastNanos, nowNanos), collected - lastCollectedMs));
+  void poll(long nowNanos) {
+    long late = nowNanos - lastNanos - POLL_INTERVAL_NANOS;
+    long currentGcMillis = gcMillis.getAsLong();
+    if (late >= thresholdNanos) {
+      add(new Pause(new Interval(lastNanos, nowNanos), currentGcMillis - lastGcMillis));
     }
     lastNanos = nowNanos;
-    lastCollectedMs = collected;
+    lastGcMillis = currentGcMillis;
   }
 
   private synchronized void add(Pause pause) {
     pauses.addLast(pause);
-    if (pauses.size() > KEPT) {
+    if (pauses.size() > MAX_PAUSES) {
       pauses.removeFirst();
     }
   }
 
-  /** The oldest first. */
+  /** Returns the retained pauses, oldest first. */
   synchronized List<Pause> pauses() {
     return List.copyOf(pauses);
   }
 
-  private static long collected() {
+  private static long totalGcMillis() {
     long sum = 0;
     for (GarbageCollectorMXBean collector : COLLECTORS) {
       sum += collector.getCollectionTime();

@@ -1,9 +1,10 @@
 package io.quorate.server.cluster.stall;
 
 /**
- * What ailed this node for a while, as it measured itself.
+ * A temporary failure that this node detected in itself, such as a process pause or a stalled disk.
  *
- * @param kind disk_stall, pause, gc or link_lost
- * @param cause a predicate for people, whose subject is the node
+ * @param kind the category: disk_stall, pause, gc or link_lost
+ * @param cause a description for operators that is appended to the node's name, such as "was paused
+ *     for 900 ms"
  */
 public record Stall(String kind, String cause) {}

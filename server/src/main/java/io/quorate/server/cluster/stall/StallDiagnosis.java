@@ -4,56 +4,61 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Which of the things that this node measured of itself it was that cost it leadership. A stalled
- * disk makes the node fall silent on purpose, and a pause looks like a lost link from within: hence
- * the order, and what was a pause does not count as silence.
+ * Determines from local measurements why this node lost leadership.
+ *
+ * <p>The causes are checked in order: disk stall, process pause, then lost connectivity. A node
+ * with a stalled disk deliberately stops sending heartbeats, and a pause looks like a network
+ * failure from the inside, so time spent paused does not count as lost connectivity.
  */
 public record StallDiagnosis(PauseMonitor pauses, DiskStalls stalls) {
   /**
-   * What ailed it between the two instants; empty = nothing that it knows of.
+   * Returns the stall that affected this node between the two instants, or empty if none was
+   * detected.
    *
-   * @param silentSinceNanos since when it has heard of no majority of the voters, 0 = it has
+   * @param noQuorumSinceNanos the time at which this node lost contact with a majority of the
+   *     voters, or 0 if it has not lost contact
    */
-  public Optional<Stall> between(long fromNanos, long untilNanos, long silentSinceNanos) {
+  public Optional<Stall> between(long fromNanos, long untilNanos, long noQuorumSinceNanos) {
     Interval stall = stalls.between(fromNanos, untilNanos);
     if (stall != null) {
       return Optional.of(
           new Stall(
-              "disk_stall",
-              "had a disk that took no writes for %d ms".formatted(ms(stall.nanos()))));
+              "disk_stall", "could not write to its disk for %d ms".formatted(ms(stall.nanos()))));
     }
     Optional<Pause> pause =
         pauses.pauses().stream()
-            .filter(each -> each.spell().within(fromNanos, untilNanos) > 0)
-            .max(Comparator.comparingLong(each -> each.spell().nanos()));
-    long silence = silentSinceNanos == 0 ? 0 : silence(silentSinceNanos, untilNanos);
-    if (pause.isPresent() && pause.get().spell().nanos() >= silence) {
+            .filter(candidate -> candidate.interval().overlapNanos(fromNanos, untilNanos) > 0)
+            .max(Comparator.comparingLong(candidate -> candidate.interval().nanos()));
+    long noQuorumNanos =
+        noQuorumSinceNanos == 0 ? 0 : nanosWithoutQuorum(noQuorumSinceNanos, untilNanos);
+    if (pause.isPresent() && pause.get().interval().nanos() >= noQuorumNanos) {
       return Optional.of(of(pause.get()));
     }
-    return silence == 0
+    return noQuorumNanos == 0
         ? Optional.empty()
         : Optional.of(
             new Stall(
                 "link_lost",
-                "ran on and heard of no majority of the voters for %d ms".formatted(ms(silence))));
+                "kept running but had no contact with a majority of the voters for %d ms"
+                    .formatted(ms(noQuorumNanos))));
   }
 
-  private long silence(long sinceNanos, long untilNanos) {
+  private long nanosWithoutQuorum(long sinceNanos, long untilNanos) {
     long paused =
         pauses.pauses().stream()
-            .mapToLong(each -> each.spell().within(sinceNanos, untilNanos))
+            .mapToLong(candidate -> candidate.interval().overlapNanos(sinceNanos, untilNanos))
             .sum();
     return Math.max(0, untilNanos - sinceNanos - paused);
   }
 
   private static Stall of(Pause pause) {
-    long stood = ms(pause.spell().nanos());
-    return pause.collectedMs() * 2 > stood
+    long pausedMs = ms(pause.interval().nanos());
+    return pause.gcMillis() * 2 > pausedMs
         ? new Stall(
             "gc",
-            "stood still for %d ms, of which it collected garbage for %d ms"
-                .formatted(stood, pause.collectedMs()))
-        : new Stall("pause", "stood still for %d ms".formatted(stood));
+            "was paused for %d ms, including %d ms of garbage collection"
+                .formatted(pausedMs, pause.gcMillis()))
+        : new Stall("pause", "was paused for %d ms".formatted(pausedMs));
   }
 
   private static long ms(long nanos) {

@@ -1,9 +1,9 @@
 /**
- * What this node measures of itself, so that it can say why it lost leadership when it comes back:
- * that it stood still ({@link io.quorate.server.cluster.stall.PauseMonitor}), that its disk took no
- * writes ({@link io.quorate.server.cluster.stall.DiskStalls}), that it ran and heard of nobody.
- * {@link io.quorate.server.cluster.stall.StallDiagnosis} says which of them it was. Nothing here
- * depends on consensus, the network or the disk.
+ * Local measurements that let a node explain, after it recovers, why it lost leadership. The
+ * possible causes are a process pause ({@link io.quorate.server.cluster.stall.PauseMonitor}), a
+ * stalled disk ({@link io.quorate.server.cluster.stall.DiskStalls}), and loss of contact with the
+ * other voters. {@link io.quorate.server.cluster.stall.StallDiagnosis} chooses among them. This
+ * package does not depend on the consensus, network or disk code.
  */
 @NullMarked
 package io.quorate.server.cluster.stall;

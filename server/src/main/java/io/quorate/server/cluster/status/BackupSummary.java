@@ -28,7 +28,8 @@ final class BackupSummary {
     BackupStatus freshest =
         Collections.min(
             reports,
-            Comparator.comparingLong(it -> it.hasAgeMs() ? it.getAgeMs() : Long.MAX_VALUE));
+            Comparator.comparingLong(
+                report -> report.hasAgeMs() ? report.getAgeMs() : Long.MAX_VALUE));
     status.setBackup(
         freshest.toBuilder()
             .clearError()

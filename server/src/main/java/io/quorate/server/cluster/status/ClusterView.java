@@ -23,104 +23,110 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members and what each said of itself, at about one time.
+ * A snapshot of the membership and of each member's self-reported status, from which the cluster
+ * status is derived. The statuses are collected at about the same time.
  *
- * @param observer peer id of the node that has asked the members
- * @param answers peer id → its own status; silent members are absent
- * @param strangers who answers in the place of a member, by the member's id
- * @param silence for which the leader must have heard nothing from a member that does not count
+ * @param observer the peer ID of the node that queried the members
+ * @param statuses each member's own status, keyed by peer ID; unresponsive members are absent
+ * @param foreignNodes a description of the foreign node that responded at a member's address, keyed
+ *     by that member's ID
+ * @param contactTimeout how long a member may go without responding to the leader before it no
+ *     longer counts as live
  */
 record ClusterView(
     String observer,
     Membership membership,
-    Map<String, NodeStatus> answers,
-    Map<String, String> strangers,
-    Duration silence) {
-  /** A node in one of these states acknowledges no entries although it answers. */
+    Map<String, NodeStatus> statuses,
+    Map<String, String> foreignNodes,
+    Duration contactTimeout) {
+  /**
+   * The states in which a node acknowledges no log entries, even though it may respond to status
+   * requests.
+   */
   private static final Set<String> NOT_ACKNOWLEDGING =
       Set.of("starting", "disk_full", "disk_stalled", "halted", "stopped", "unreachable");
 
   ClusterView {
-    answers = Map.copyOf(answers);
-    strangers = Map.copyOf(strangers);
+    statuses = Map.copyOf(statuses);
+    foreignNodes = Map.copyOf(foreignNodes);
   }
 
   /**
-   * Whoever says that it leads in the highest term: an old leader that is cut off may say so too,
-   * in a lower one.
+   * Returns the status of the node that claims leadership in the highest term. A partitioned former
+   * leader may still claim it in a lower term.
    */
   Optional<NodeStatus> leader() {
-    return answers.values().stream()
+    return statuses.values().stream()
         .filter(status -> status.getRole().equals("leader"))
         .max(Comparator.comparingLong(NodeStatus::getTerm));
   }
 
-  /** 0 for a silent one. */
+  /** Returns the member's applied index, or 0 if the member did not respond. */
   long appliedIndex(String id) {
-    NodeStatus answer = answers.get(id);
-    return answer == null ? 0 : answer.getAppliedIndex();
+    NodeStatus reported = statuses.get(id);
+    return reported == null ? 0 : reported.getAppliedIndex();
   }
 
-  /** Peer ids of the voters that acknowledge entries. */
+  /** Returns the peer IDs of the voters that are acknowledging log entries. */
   Set<String> liveVoters() {
     return membership
         .allVoters()
-        .filter(id -> isAcknowledging(answers.get(id)) || !answers.containsKey(id))
-        .filter(id -> silence(id).isEmpty())
+        .filter(id -> isAcknowledging(statuses.get(id)) || !statuses.containsKey(id))
+        .filter(id -> unresponsiveReason(id).isEmpty())
         .collect(Collectors.toCollection(HashSet::new));
   }
 
   /**
-   * Those of them that answer this node, too: one that has just died was heard by the leader a
-   * moment ago.
+   * Returns the live voters that also responded to this node. This excludes a voter that has only
+   * just failed, which the leader still considers live.
    */
-  Set<String> answeringVoters() {
+  Set<String> respondingVoters() {
     Set<String> live = liveVoters();
-    live.retainAll(answers.keySet());
+    live.retainAll(statuses.keySet());
     return live;
   }
 
   /**
-   * Why this member's acknowledgement does not count; empty when it does. Only the leader knows:
-   * who answers here may be out of its reach, and the other way round. Without a leader, who
-   * answers counts.
+   * Returns the reason why a member does not count toward a quorum, or empty if it does. The
+   * leader's view is authoritative, because a member may be reachable from this node but not from
+   * the leader, or vice versa. Without a leader, every member that responded counts.
    */
-  private Optional<String> silence(String id) {
+  private Optional<String> unresponsiveReason(String id) {
     Optional<NodeStatus> leader = leader();
     if (leader.isEmpty() || leader.get().getAcknowledgementsCount() == 0) {
-      return answers.containsKey(id) ? Optional.empty() : Optional.of("does not answer");
+      return statuses.containsKey(id) ? Optional.empty() : Optional.of("not responding");
     }
     if (leader.get().getNodeId().equals(id)) {
       return Optional.empty();
     }
     long silentMs =
         leader.get().getAcknowledgementsList().stream()
-            .filter(known -> known.getPeerId().equals(id))
+            .filter(ack -> ack.getPeerId().equals(id))
             .mapToLong(Acknowledgement::getSilentMs)
             .findFirst()
             .orElse(-1);
-    return silentMs >= 0 && silentMs < silence.toMillis()
+    return silentMs >= 0 && silentMs < contactTimeout.toMillis()
         ? Optional.empty()
         : Optional.of(
             "leader "
                 + leader.get().getId()
                 + (silentMs < 0
-                    ? " has heard nothing from it"
-                    : " has heard nothing from it for " + silentMs + " ms"));
+                    ? " has received no response from it"
+                    : " has received no response from it for " + silentMs + " ms"));
   }
 
-  private static boolean isAcknowledging(@Nullable NodeStatus answer) {
-    return answer != null
-        && !answer.getCannotAppend()
-        && (!NOT_ACKNOWLEDGING.contains(answer.getState())
-            // It goes on with what is left, until nothing is.
-            || (answer.getState().equals(DiskFullPolicy.STATE)
-                && !answer.getRole().equals("none")));
+  private static boolean isAcknowledging(@Nullable NodeStatus reported) {
+    return reported != null
+        && !reported.getCannotAppend()
+        && (!NOT_ACKNOWLEDGING.contains(reported.getState())
+            // A node with a nearly full disk keeps acknowledging until no space is left.
+            || (reported.getState().equals(DiskFullPolicy.STATE)
+                && !reported.getRole().equals("none")));
   }
 
   /**
-   * How many more of the live voters may fail, whichever they are; -1 when there is no majority
-   * already.
+   * Returns how many more of the live voters can fail without losing the majority, or -1 if the
+   * majority is already lost.
    */
   private static int majorityTolerance(Membership membership, Set<String> live) {
     int tolerance = spare(membership.voters(), live);
@@ -133,17 +139,17 @@ record ClusterView(
   int tolerance(Set<String> live) {
     int majority = majorityTolerance(membership, live);
     return replication()
-        .filter(rule -> rule.getAutoFailover() && rule.getMode().equals("sync"))
+        .filter(settings -> settings.getAutoFailover() && settings.getMode().equals("sync"))
         .map(
-            rule ->
-                rule.getMemberIdsList().stream()
+            settings ->
+                settings.getMemberIdsList().stream()
                         .filter(
                             id ->
                                 live.contains(id)
                                     || (membership.learners().contains(id)
-                                        && silence(id).isEmpty()))
+                                        && unresponsiveReason(id).isEmpty()))
                         .count()
-                    - rule.getMembers())
+                    - settings.getMembers())
         .map(spare -> (int) Math.min(majority, spare))
         .orElse(majority);
   }
@@ -155,47 +161,55 @@ record ClusterView(
   }
 
   /**
-   * As the primary says, or its replicas while it is silent; empty = the cluster has no primary.
+   * Returns the replication settings reported by the primary, or by a replica if the primary is
+   * unresponsive. Returns empty if the cluster is not in a primary-replica mode.
    */
   private Optional<ReplicationRule> replication() {
     return leader()
-        .or(() -> answers.values().stream().filter(NodeStatus::hasReplication).findFirst())
+        .or(() -> statuses.values().stream().filter(NodeStatus::hasReplication).findFirst())
         .filter(NodeStatus::hasReplication)
         .map(NodeStatus::getReplication);
   }
 
-  /** Returns whether the cluster has a primary that no election replaces. */
+  /**
+   * Returns whether the cluster has an appointed primary, that is, a primary without automatic
+   * failover.
+   */
   private boolean hasAppointedPrimary() {
-    return replication().filter(rule -> !rule.getAutoFailover()).isPresent();
+    return replication().filter(settings -> !settings.getAutoFailover()).isPresent();
   }
 
-  /** Why writes would wait if this replica stopped; empty = they would not. */
-  Optional<String> unheldWithout(PeerAddress node) {
+  /**
+   * Returns the reason why writes would block if this replica stopped, or empty if the write quorum
+   * would still be met.
+   */
+  Optional<String> writeQuorumProblemWithout(PeerAddress node) {
     return replication()
-        .filter(rule -> !rule.getAutoFailover() || rule.getMode().equals("sync"))
+        .filter(settings -> !settings.getAutoFailover() || settings.getMode().equals("sync"))
         .filter(
-            rule ->
-                rule.getMemberIdsList().stream()
-                        .filter(id -> !id.equals(node.id()) && silence(id).isEmpty())
-                        .filter(id -> !answers.containsKey(id) || isAcknowledging(answers.get(id)))
+            settings ->
+                settings.getMemberIdsList().stream()
+                        .filter(id -> !id.equals(node.id()) && unresponsiveReason(id).isEmpty())
+                        .filter(
+                            id -> !statuses.containsKey(id) || isAcknowledging(statuses.get(id)))
                         .count()
-                    < rule.getMembers())
+                    < settings.getMembers())
         .map(
-            rule ->
-                "mode %s wants every write on %d members: without %s writes would wait"
-                    .formatted(rule.getMode(), rule.getMembers(), node.name()));
+            settings ->
+                "mode %s requires every write on %d members; without %s, writes would block"
+                    .formatted(settings.getMode(), settings.getMembers(), node.name()));
   }
 
-  /** Why no write could succeed; empty when one could. */
-  Optional<String> obstacle() {
+  /** Returns the reason why the cluster cannot accept writes, or empty if it can. */
+  Optional<String> unwritableReason() {
     Set<String> live = liveVoters();
     Optional<ReplicationRule> replication = replication();
     if (!membership.isMajority(live)) {
       Optional<NodeStatus> recovering =
           membership
               .allVoters()
-              .map(answers::get)
-              .filter(answer -> answer != null && answer.getCannotAppend())
+              .map(statuses::get)
+              .filter(reported -> reported != null && reported.getCannotAppend())
               .min(Comparator.comparing(NodeStatus::getId));
       if (recovering.isPresent()) {
         return recovering.map(
@@ -213,7 +227,7 @@ record ClusterView(
             UnreachablePrimary.advice(
                 membership.names(membership.voters()), membership.nameOf(observer)));
       }
-      String silent =
+      String unavailable =
           membership
               .allVoters()
               .filter(id -> !live.contains(id))
@@ -225,132 +239,144 @@ record ClusterView(
               + live.size()
               + " of "
               + membership.allVoters().count()
-              + " voters can be reached, not "
-              + silent);
+              + " voters reachable; unavailable: "
+              + unavailable);
     }
     Optional<NodeStatus> leader = leader();
     if (leader.isEmpty()) {
-      return Optional.of("no leader: an election is under way");
+      return Optional.of("no leader: an election is in progress");
     }
-    if (replication.filter(rule -> !rule.getObstacle().isEmpty()).isPresent()) {
+    if (replication.filter(settings -> !settings.getObstacle().isEmpty()).isPresent()) {
       return Optional.of(replication.get().getObstacle());
     }
     return leader.get().getLeaderReady()
-        ? DiskFullPolicy.judge(nodes())
+        ? DiskFullPolicy.evaluate(nodes())
         : Optional.of(
             "leader "
                 + leader.get().getId()
                 + " is not ready yet"
                 + Optional.of(leader.get().getReason())
-                    .filter(why -> !why.isEmpty())
-                    .map(why -> ": " + why)
+                    .filter(reason -> !reason.isEmpty())
+                    .map(reason -> ": " + reason)
                     .orElse(""));
   }
 
   ClusterStatus.Builder toStatus() {
-    Optional<String> obstacle = obstacle();
+    Optional<String> unwritable = unwritableReason();
     ClusterStatus.Builder status =
         ClusterStatus.newBuilder()
             .setReportedBy(membership.nameOf(observer))
             .setMode(hasAppointedPrimary() ? "primary-replica" : "consensus")
             .setFailureTolerance(Math.max(0, tolerance(liveVoters())))
-            .setWritable(obstacle.isEmpty())
-            .setReason(obstacle.orElse(""));
-    answers.values().stream().mapToLong(NodeStatus::getTerm).max().ifPresent(status::setTerm);
-    answers.values().stream()
+            .setWritable(unwritable.isEmpty())
+            .setReason(unwritable.orElse(""));
+    statuses.values().stream().mapToLong(NodeStatus::getTerm).max().ifPresent(status::setTerm);
+    statuses.values().stream()
         .mapToLong(NodeStatus::getCommitIndex)
         .max()
         .ifPresent(status::setCommitIndex);
     leader().ifPresent(leader -> status.setLeader(leader.getId()).setTerm(leader.getTerm()));
-    replication().ifPresent(rule -> status.setReplication(rule.toBuilder().setPrimary(primary())));
+    replication()
+        .ifPresent(settings -> status.setReplication(settings.toBuilder().setPrimary(primary())));
     leader().filter(NodeStatus::hasAtRisk).ifPresent(it -> status.setAtRisk(it.getAtRisk()));
-    BackupSummary.addTo(status, answers.values());
+    BackupSummary.addTo(status, statuses.values());
     return status
         .addAllSuccessors(successors())
-        .addAllWarnings(nobodyElse().stream().toList())
-        .addAllWarnings(lossAtFailOver().stream().toList())
+        .addAllWarnings(tooFewVotersWarning().stream().toList())
+        .addAllWarnings(asyncLossWarning().stream().toList())
         .addAllWarnings(settingWarnings())
         .addAllWarnings(modeAfterFailover())
-        .addAllWarnings(LatencyWarnings.warnings(answers.values()))
+        .addAllWarnings(LatencyWarnings.warnings(statuses.values()))
         .addAllNodes(nodes());
   }
 
   /** Returns the members' warnings, with one line for all members that have the same warning. */
   private List<String> settingWarnings() {
     Map<String, Set<String>> nodesByWarning = new TreeMap<>();
-    for (NodeStatus node : answers.values()) {
+    for (NodeStatus node : statuses.values()) {
       for (String warning : node.getSettingWarningsList()) {
         nodesByWarning.computeIfAbsent(warning, _ -> new TreeSet<>()).add(node.getId());
       }
     }
     return nodesByWarning.entrySet().stream()
-        .map(each -> String.join(", ", each.getValue()) + ": " + each.getKey())
+        .map(entry -> String.join(", ", entry.getValue()) + ": " + entry.getKey())
         .toList();
   }
 
-  /** In the first epoch each elected leader uses its own configuration, so all must agree. */
+  /**
+   * Returns a warning for each voter whose configured replication mode differs from the leader's.
+   * In the first epoch, each elected leader uses its own configuration, so a failover would change
+   * the mode.
+   */
   private List<String> modeAfterFailover() {
     Optional<NodeStatus> leader = leader().filter(it -> it.getReplication().getAutoFailover());
     if (leader.isEmpty() || TermHistory.epochOf(leader.get().getTerm()) > 1) {
       return List.of();
     }
-    String inForce = modeArguments(leader.get());
-    return answers.values().stream()
+    String currentMode = modeArguments(leader.get());
+    return statuses.values().stream()
         .filter(node -> node.getVoter() && !node.getRole().equals("witness"))
-        .filter(node -> !modeArguments(node).equals(inForce))
+        .filter(node -> !modeArguments(node).equals(currentMode))
         .map(
             node ->
-                "%s: its configuration would change replication.mode to %s after a failover; run `quorate replication mode %s` to keep the mode in force"
-                    .formatted(node.getId(), modeArguments(node), inForce))
+                "%s: its configuration would change replication.mode to %s after a failover; run `quorate replication mode %s` to keep the current mode"
+                    .formatted(node.getId(), modeArguments(node), currentMode))
         .sorted()
         .toList();
   }
 
   private static String modeArguments(NodeStatus node) {
-    ReplicationRule rule = node.getReplication();
-    return switch (rule.getMode()) {
+    ReplicationRule settings = node.getReplication();
+    return switch (settings.getMode()) {
       case "" -> "consensus";
-      case "sync" -> "sync --sync-quorum " + rule.getSyncQuorum();
-      default -> rule.getMode();
+      case "sync" -> "sync --sync-quorum " + settings.getSyncQuorum();
+      default -> settings.getMode();
     };
   }
 
-  /** The name of the only voter; empty where there are several, or with automatic failover. */
+  /**
+   * Returns the name of the appointed primary, which is the only voter. Returns an empty string if
+   * there are several voters or automatic failover is enabled.
+   */
   private String primary() {
     List<String> voters = membership.allVoters().distinct().toList();
     return voters.size() == 1 && hasAppointedPrimary() ? membership.nameOf(voters.getFirst()) : "";
   }
 
-  private Optional<String> lossAtFailOver() {
+  private Optional<String> asyncLossWarning() {
     return leader()
         .filter(NodeStatus::getAnswersTentatively)
         .map(
             _ ->
-                "mode async: a fail-over can lose the last acknowledged puts; concern majority"
-                    + " prevents that");
+                "mode async: a failover can lose the most recently acknowledged puts; use write"
+                    + " concern majority to prevent this");
   }
 
-  /** Where members are to take over by themselves, and too few vote for it; else empty. */
-  private Optional<String> nobodyElse() {
+  /**
+   * Returns a warning if the cluster relies on elections but has too few voters to elect a new
+   * leader after a failure.
+   */
+  private Optional<String> tooFewVotersWarning() {
     int voters = membership.voters().size();
     return hasAppointedPrimary() || voters > 2 || membership.peers().size() < 2
         ? Optional.empty()
         : Optional.of(
-            "nobody would take over by itself: that needs 3 members that vote, and there %s. The third may be a witness, which keeps no data (replication.role: witness)"
+            "automatic failover is not possible: it requires 3 voters, but there %s. The third voter can be a witness, which stores no data (replication.role: witness)"
                 .formatted(voters == 1 ? "is 1" : "are " + voters));
   }
 
   /**
-   * Who would lead next, best first, if the leader were gone and all logs as equal as they are.
-   * Nobody without a majority besides the leader, nor among the replicas of a primary.
+   * Returns the names of the likely next leaders, best first, assuming that the leader fails and
+   * the logs are equally long. The list is empty if the other voters are not a majority or the
+   * primary is appointed.
    */
   private List<String> successors() {
-    Set<String> others = answeringVoters();
+    Set<String> others = respondingVoters();
     leader().ifPresent(leader -> others.remove(leader.getNodeId()));
     if (leader().isEmpty() || hasAppointedPrimary() || !membership.isMajority(others)) {
       return List.of();
     }
-    return answers.values().stream()
+    return statuses.values().stream()
         .filter(node -> others.contains(node.getNodeId()) && node.getState().equals("running"))
         .filter(node -> !node.getRole().equals("witness"))
         .sorted(
@@ -363,15 +389,15 @@ record ClusterView(
   private List<NodeStatus> nodes() {
     List<NodeStatus> nodes = new ArrayList<>();
     for (PeerAddress peer : membership.peers()) {
-      NodeStatus answer = answers.get(peer.id());
-      nodes.add(answer == null ? silent(peer) : withLag(peer, answer));
+      NodeStatus reported = statuses.get(peer.id());
+      nodes.add(reported == null ? unreachableStatus(peer) : withLag(peer, reported));
     }
     nodes.sort(Comparator.comparing(NodeStatus::getId));
     return nodes;
   }
 
-  private NodeStatus silent(PeerAddress peer) {
-    return known(NodeStatus.getDefaultInstance(), peer.id())
+  private NodeStatus unreachableStatus(PeerAddress peer) {
+    return mergeLeaderView(NodeStatus.getDefaultInstance(), peer.id())
         .setId(peer.name())
         .setNodeId(peer.id())
         .setAddress(peer.grpc())
@@ -381,50 +407,51 @@ record ClusterView(
         .setVoter(membership.voters().contains(peer.id()))
         .setState("unreachable")
         .setReachable(false)
-        .setReason(strangers.getOrDefault(peer.id(), "does not answer"))
+        .setReason(foreignNodes.getOrDefault(peer.id(), "not responding"))
         .build();
   }
 
   /**
-   * How far its state is behind what the leader says is committed, and what the leader says keeps
-   * it from its place. Without a leader, behind the highest commit index that is known.
+   * Returns the member's status with its lag and the leader's reason for any pending membership
+   * change. The lag is measured against the leader's commit index, or against the highest known
+   * commit index if there is no leader.
    */
-  private NodeStatus withLag(PeerAddress peer, NodeStatus answer) {
-    NodeStatus front =
+  private NodeStatus withLag(PeerAddress peer, NodeStatus reported) {
+    NodeStatus reference =
         leader()
             .orElseGet(
                 () ->
-                    answers.values().stream()
+                    statuses.values().stream()
                         .max(Comparator.comparingLong(NodeStatus::getCommitIndex))
-                        .orElse(answer));
-    long entries = Math.max(0, front.getCommitIndex() - answer.getAppliedIndex());
-    long operations = Math.max(0, front.getOperations() - answer.getOperations());
+                        .orElse(reported));
+    long entries = Math.max(0, reference.getCommitIndex() - reported.getAppliedIndex());
+    long operations = Math.max(0, reference.getOperations() - reported.getOperations());
     NodeStatus.Builder status =
-        known(answer, peer.id())
+        mergeLeaderView(reported, peer.id())
             .setReachable(true)
             .setVoter(membership.voters().contains(peer.id()))
             .setLagEntries(entries)
             .setLagOperations(operations);
-    if (answer.getRole().equals("witness")) {
-      status.clearLagOperations(); // it counts none
+    if (reported.getRole().equals("witness")) {
+      status.clearLagOperations(); // a witness counts no operations
     }
-    if (entries == 0 && leader().isPresent()) { // else the member says how old its state may be
+    if (entries == 0 && leader().isPresent()) { // otherwise keep the member's own estimate
       status.setLagMs(0).setLagBytes(0).setCatchUpMs(0);
     }
-    if (leader().isPresent() && answer.hasClockOffsetMs() && front.hasClockOffsetMs()) {
-      status.setClockOffsetMs(answer.getClockOffsetMs() - front.getClockOffsetMs());
+    if (leader().isPresent() && reported.hasClockOffsetMs() && reference.hasClockOffsetMs()) {
+      status.setClockOffsetMs(reported.getClockOffsetMs() - reference.getClockOffsetMs());
     } else {
       status.clearClockOffsetMs();
     }
     if (status.getReason().isEmpty()) {
-      front.getSetbacksList().stream()
-          .filter(setback -> setback.getPeerId().equals(peer.id()))
-          .forEach(setback -> status.setReason(setback.getReason()));
+      reference.getSetbacksList().stream()
+          .filter(pending -> pending.getPeerId().equals(peer.id()))
+          .forEach(pending -> status.setReason(pending.getReason()));
     }
     if (status.getState().equals("running")) {
-      Optional<String> silence = silence(peer.id());
-      if (silence.isPresent()) {
-        status.setState("cut_off").setReason(silence.get());
+      Optional<String> cutOffReason = unresponsiveReason(peer.id());
+      if (cutOffReason.isPresent()) {
+        status.setState("cut_off").setReason(cutOffReason.get());
       } else if (status.getReplicaState().equals("lagging")) {
         status.setState("lagging");
       }
@@ -432,14 +459,14 @@ record ClusterView(
     return status.build();
   }
 
-  /** What it says of itself, and over that what the leader says of it. */
-  private NodeStatus.Builder known(NodeStatus answer, String id) {
-    NodeStatus.Builder known =
-        NodeStatus.newBuilder().setLagMs(-1).setCatchUpMs(-1).mergeFrom(answer).clearReplicas();
+  /** Returns the member's own status, overlaid with the fields that the leader reports about it. */
+  private NodeStatus.Builder mergeLeaderView(NodeStatus reported, String id) {
+    NodeStatus.Builder merged =
+        NodeStatus.newBuilder().setLagMs(-1).setCatchUpMs(-1).mergeFrom(reported).clearReplicas();
     leader().stream()
         .flatMap(leader -> leader.getReplicasList().stream())
         .filter(replica -> replica.getNodeId().equals(id))
-        .forEach(replica -> ReplicaFields.merge(replica, known));
-    return known;
+        .forEach(replica -> ReplicaFields.merge(replica, merged));
+    return merged;
   }
 }

@@ -10,30 +10,35 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Whether the leader must refuse what makes the data grow: with what would be left of the voters
- * whose disks have room there is no majority. One full disk alone is that node's affair: it leaves
- * when nothing fits any more, and the others go on.
+ * Decides whether the leader must reject writes that grow the data. It must when the reachable
+ * voters with free disk space are no longer a majority. A single full disk affects only that node,
+ * which leaves the group when it runs out of space while the others continue.
  */
 public final class DiskFullPolicy {
-  /** A node's state in its status. */
+  /** The state that a node with a full disk reports in its status. */
   public static final String STATE = "disk_full";
 
-  /** One look in so many asks the others, by what is left on this node's disk. */
-  private static final Map<DiskSpace, Integer> ASKS =
+  /**
+   * The number of polls per query of the cluster status, depending on the free space on the local
+   * disk.
+   */
+  private static final Map<DiskSpace, Integer> POLLS_PER_QUERY =
       Map.of(DiskSpace.OK, 25, DiskSpace.LOW, 5, DiskSpace.FULL, 1);
 
   private final Replicator replicator;
   private final Supplier<DiskSpace> space;
   private final Supplier<ClusterStatus> status;
-  private volatile Optional<String> refusal = Optional.empty();
+  private volatile Optional<String> rejectionReason = Optional.empty();
 
-  /** Only touched by the thread that looks. */
-  private int looks;
+  /** The number of polls since this node became the leader. Accessed only by the polling thread. */
+  private int polls;
 
   /**
-   * @param space of this node's disk. Members hold the same: where little is left, others may have
-   *     none
-   * @param status may block for a moment, and fail
+   * Creates a policy that initially allows all writes.
+   *
+   * @param space supplies the free space on the local disk; members store the same data, so low
+   *     space here suggests that other disks may be full
+   * @param status supplies the cluster status; may block briefly or throw
    */
   public DiskFullPolicy(
       Replicator replicator, Supplier<DiskSpace> space, Supplier<ClusterStatus> status) {
@@ -42,37 +47,42 @@ public final class DiskFullPolicy {
     this.status = status;
   }
 
-  /** Why nothing may grow; empty = it may. Any thread. */
-  public Optional<String> refusal() {
-    return refusal;
+  /**
+   * Returns the reason why writes that grow the data are rejected, or empty if they are allowed.
+   * Thread-safe.
+   */
+  public Optional<String> rejectionReason() {
+    return rejectionReason;
   }
 
-  /** Called every so often, always by one thread. */
-  public void look() {
-    if (!replicator.leadership().leads()) {
-      refusal = Optional.empty();
-      looks = 0;
-    } else if (looks++ % ASKS.getOrDefault(space.get(), 1) == 0 || refusal.isPresent()) {
-      refusal = judge(status.get().getNodesList());
+  /** Re-evaluates the policy if a check is due. Called periodically, always by the same thread. */
+  public void poll() {
+    if (!replicator.leadership().isLeader()) {
+      rejectionReason = Optional.empty();
+      polls = 0;
+    } else if (polls++ % POLLS_PER_QUERY.getOrDefault(space.get(), 1) == 0
+        || rejectionReason.isPresent()) {
+      rejectionReason = evaluate(status.get().getNodesList());
     }
   }
 
-  static Optional<String> judge(List<NodeStatus> nodes) {
+  static Optional<String> evaluate(List<NodeStatus> nodes) {
     List<NodeStatus> voters = nodes.stream().filter(NodeStatus::getVoter).toList();
     List<String> full =
         voters.stream()
-            .filter(each -> each.getState().equals(STATE))
+            .filter(node -> node.getState().equals(STATE))
             .map(NodeStatus::getId)
             .toList();
-    long roomy =
+    long withFreeSpace =
         voters.stream()
-            .filter(each -> each.getReachable() && !each.getState().equals(STATE))
+            .filter(node -> node.getReachable() && !node.getState().equals(STATE))
             .count();
-    return full.isEmpty() || roomy > voters.size() / 2
+    return full.isEmpty() || withFreeSpace > voters.size() / 2
         ? Optional.empty()
         : Optional.of(
             "the disks of "
                 + String.join(", ", full)
-                + " are full: delete keys, or make room there; until then only deletes are taken");
+                + " are full; delete keys or free up disk space. Until then, the only writes"
+                + " accepted are deletes");
   }
 }

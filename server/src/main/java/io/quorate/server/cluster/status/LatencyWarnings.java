@@ -7,10 +7,13 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
-/** Warns of nodes that are further apart than those of one region should be. */
+/**
+ * Produces warnings for pairs of nodes in the same region that have an unexpectedly high round-trip
+ * time.
+ */
 final class LatencyWarnings {
-  /** Within a region each write should wait for no more than this. */
-  private static final long MOST_US = 1000;
+  /** The highest round-trip time, in microseconds, that is expected within a region. */
+  private static final long MAX_ROUND_TRIP_US = 1000;
 
   private LatencyWarnings() {}
 
@@ -23,7 +26,7 @@ final class LatencyWarnings {
             .filter(to -> to.getNodeId().equals(link.getPeerId()))
             .filter(to -> from.getId().compareTo(to.getId()) < 0) // each pair once
             .filter(to -> !to.getRegion().isEmpty() && to.getRegion().equals(from.getRegion()))
-            .filter(to -> link.getRoundTripUs() > MOST_US)
+            .filter(to -> link.getRoundTripUs() > MAX_ROUND_TRIP_US)
             .forEach(to -> warnings.add(warning(from, to, link.getRoundTripUs())));
       }
     }
@@ -31,7 +34,7 @@ final class LatencyWarnings {
   }
 
   private static String warning(NodeStatus from, NodeStatus to, long microseconds) {
-    return "%s and %s in region %s are %d.%d ms apart (there and back): a write waits for that"
+    return "%s and %s in region %s have a round-trip time of %d.%d ms, which adds to write latency"
         .formatted(
             from.getId(),
             to.getId(),

@@ -14,31 +14,33 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** This node's status, without asking any other. */
+/** Builds this node's own status without contacting other nodes. */
 public final class LocalStatus implements Supplier<NodeStatus> {
   private final NodeProfile profile;
   private final Replicator replicator;
   private final StateAccess replica;
   private final BooleanSupplier draining;
-  private final Supplier<Map<String, String>> setbacks;
+  private final Supplier<Map<String, String>> pendingReasons;
   private final Consumer<NodeStatus.Builder> details;
 
   /**
-   * {@code details} adds what only other parts know (digest, log and disk figures) and may replace
-   * the state, with a reason.
+   * Creates the status supplier.
+   *
+   * @param details adds the fields that other components own (digest, log and disk statistics); may
+   *     also override the node's state and give a reason
    */
   public LocalStatus(
       NodeProfile profile,
       Replicator replicator,
       StateAccess replica,
       BooleanSupplier draining,
-      Supplier<Map<String, String>> setbacks,
+      Supplier<Map<String, String>> pendingReasons,
       Consumer<NodeStatus.Builder> details) {
     this.profile = profile;
     this.replicator = replicator;
     this.replica = replica;
     this.draining = draining;
-    this.setbacks = setbacks;
+    this.pendingReasons = pendingReasons;
     this.details = details;
   }
 
@@ -55,7 +57,7 @@ public final class LocalStatus implements Supplier<NodeStatus> {
             .setRaft(profile.raft())
             .setHttp(profile.http())
             .setVersion(profile.version())
-            .setRole(leadership.role().word())
+            .setRole(leadership.role().label())
             .setVoter(membership.voters().contains(replicator.self()))
             .setReachable(true)
             .setTerm(leadership.term())
@@ -64,19 +66,21 @@ public final class LocalStatus implements Supplier<NodeStatus> {
             .setAppliedIndex(Math.max(0, applied.index()))
             .setDurableIndex(Math.max(0, replica.durable().index()))
             .setCommitIndex(Math.max(0, replicator.commitIndex()))
-            .setLagMs(leadership.leads() ? 0 : -1)
-            .setCatchUpMs(leadership.leads() ? 0 : -1)
+            .setLagMs(leadership.isLeader() ? 0 : -1)
+            .setCatchUpMs(leadership.isLeader() ? 0 : -1)
             .setWallMs(System.currentTimeMillis())
             .setState(state(leadership));
-    if (leadership.leads()) {
-      for (String peer : replicator.others()) {
+    if (leadership.isLeader()) {
+      for (String peer : replicator.otherMemberIds()) {
         status
             .addAcknowledgementsBuilder()
             .setPeerId(peer)
             .setSilentMs(replicator.sinceLastReply(peer).map(Duration::toMillis).orElse(-1L));
       }
     }
-    setbacks.get().forEach((id, why) -> status.addSetbacksBuilder().setPeerId(id).setReason(why));
+    pendingReasons
+        .get()
+        .forEach((id, reason) -> status.addSetbacksBuilder().setPeerId(id).setReason(reason));
     details.accept(status);
     return status.build();
   }
@@ -88,7 +92,7 @@ public final class LocalStatus implements Supplier<NodeStatus> {
     if (draining.getAsBoolean()) {
       return "draining";
     }
-    // Before the first entry there is nothing to serve, and nothing that could be stale.
+    // A learner that has no entries yet has no data to serve, not even stale data.
     return leadership.role() == Role.LEARNER && replicator.commitIndex() < 0
         ? "joining"
         : "running";

@@ -9,106 +9,116 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What stopping a node would do, told before it is done. A pure function of the view. */
+/**
+ * Predicts whether the cluster stays available if a node is stopped, and lists the consequences.
+ * The result is a pure function of a {@link ClusterView}.
+ */
 final class OkToStop {
-  /** A voter this far behind must catch up before its acknowledgement counts for anything new. */
-  private static final long BEHIND_ENTRIES = 1000;
+  /**
+   * The lag, in entries, above which a voter must catch up before it can acknowledge new writes.
+   */
+  private static final long MAX_LAG_ENTRIES = 1000;
 
   private OkToStop() {}
 
-  static OkToStopReply judge(ClusterView view, PeerAddress node) {
+  static OkToStopReply evaluate(ClusterView view, PeerAddress node) {
     Membership membership = view.membership();
-    Set<String> before = view.answeringVoters();
+    Set<String> before = view.respondingVoters();
     Set<String> after = new HashSet<>(before);
     after.remove(node.id());
     OkToStopReply.Builder reply =
         OkToStopReply.newBuilder().setFailureToleranceAfter(Math.max(0, view.tolerance(after)));
     boolean voter = membership.allVoters().anyMatch(node.id()::equals);
-    boolean answers = view.answers().containsKey(node.id());
-    if (!answers) {
+    boolean responding = view.statuses().containsKey(node.id());
+    if (!responding) {
       reply.addConsequences(
-          node.name() + " does not answer already: stopping it changes nothing for the others");
+          node.name()
+              + " is already unreachable, so stopping it does not affect the other members");
     } else if (view.leader().filter(leader -> leader.getNodeId().equals(node.id())).isPresent()) {
       reply.addConsequences(
           node.name()
-              + " leads: a graceful stop hands leadership over first, writes pause for a moment");
+              + " is the leader: a graceful stop transfers leadership first, and writes pause"
+              + " briefly");
       view.leader()
           .filter(NodeStatus::hasAtRisk)
-          .map(OkToStop::lost)
+          .map(OkToStop::describeWritesAtRisk)
           .ifPresent(reply::addConsequences);
     }
     if (!membership.isMajority(after)) {
       return reply
           .setOk(false)
-          .setReason(noMajority(membership, node, before, after, voter))
+          .setReason(describeLostMajority(membership, node, before, after, voter))
           .build();
     }
-    Optional<String> unheld = view.unheldWithout(node);
-    if (answers && unheld.isPresent()) {
-      return reply.setOk(false).setReason(unheld.get()).build();
+    Optional<String> writeQuorumProblem = view.writeQuorumProblemWithout(node);
+    if (responding && writeQuorumProblem.isPresent()) {
+      return reply.setOk(false).setReason(writeQuorumProblem.get()).build();
     }
-    if (answers) {
-      reply.addConsequences("writes with concern ALL are not acknowledged while it is stopped");
+    if (responding) {
+      reply.addConsequences(
+          "writes with write concern ALL cannot be acknowledged while it is stopped");
       if (voter) {
         reply.addConsequences(
             reply.getFailureToleranceAfter() == 0
-                ? "no further voter may fail while it is stopped"
-                : "then " + reply.getFailureToleranceAfter() + " more may fail");
+                ? "the cluster cannot tolerate another voter failure while it is stopped"
+                : "the cluster can tolerate the failure of "
+                    + reply.getFailureToleranceAfter()
+                    + " more of its voters while it is stopped");
       } else {
-        reply.addConsequences(node.name() + " does not vote: majorities do not need it");
+        reply.addConsequences(node.name() + " does not vote, so it is not needed for a majority");
       }
     }
     if (voter) {
-      lagging(view, after).ifPresent(reply::addConsequences);
+      lagWarning(view, after).ifPresent(reply::addConsequences);
     }
     return reply
         .setOk(true)
-        .setReason(
-            "the remaining voters that can be reached are a majority: " + names(membership, after))
+        .setReason("the remaining reachable voters form a majority: " + names(membership, after))
         .build();
   }
 
-  private static String lost(NodeStatus leader) {
+  private static String describeWritesAtRisk(NodeStatus leader) {
     if (leader.getAtRisk().getOperations() == 0) {
       return "no other node has confirmed that it stores the latest writes of " + leader.getId();
     }
-    return "only %s has the last %d acknowledged writes (%d bytes of log): they are away with it, and lost if its disk is"
+    return "only %s has the last %d acknowledged writes (%d bytes of log): they are unavailable while it is stopped, and lost if its disk fails"
         .formatted(
             leader.getId(), leader.getAtRisk().getOperations(), leader.getAtRisk().getBytes());
   }
 
-  private static String noMajority(
+  private static String describeLostMajority(
       Membership membership,
       PeerAddress node,
       Set<String> before,
       Set<String> after,
       boolean voter) {
     if (!membership.isMajority(before)) {
-      return "the cluster has no majority as it is: only "
-          + names(membership, before)
-          + " can be reached";
+      return "the cluster has already lost its majority; reachable voters: "
+          + names(membership, before);
     }
     return after.isEmpty()
-        ? node.name() + " is the only voter that can be reached: reads and writes would stop"
-        : "without "
+        ? node.name() + " is the only reachable voter; reads and writes would stop"
+        : "stopping "
             + node.name()
-            + " no majority would be left: only "
-            + names(membership, after)
+            + " would leave no majority: only "
+            + after.size()
             + " of "
             + membership.allVoters().count()
-            + " voters; reads and writes would stop"
+            + " voters ("
+            + names(membership, after)
+            + ") would remain, so reads and writes would stop"
             + (voter ? "" : " (it does not vote)");
   }
 
-  private static Optional<String> lagging(ClusterView view, Set<String> after) {
-    long front = view.leader().map(NodeStatus::getCommitIndex).orElse(0L);
+  private static Optional<String> lagWarning(ClusterView view, Set<String> after) {
+    long commitIndex = view.leader().map(NodeStatus::getCommitIndex).orElse(0L);
     Set<String> current = new HashSet<>(after);
-    current.removeIf(id -> front - view.appliedIndex(id) > BEHIND_ENTRIES);
+    current.removeIf(id -> commitIndex - view.appliedIndex(id) > MAX_LAG_ENTRIES);
     return view.membership().isMajority(current)
         ? Optional.empty()
         : Optional.of(
-            "the remaining majority needs a voter that is behind: writes wait until it has caught"
-                + " up; up to date are only "
+            "the remaining majority depends on a lagging voter, so writes would block until it"
+                + " catches up; up-to-date voters: "
                 + names(view.membership(), current));
   }
 

@@ -4,14 +4,17 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 
-/** What the leader says of a replica, in the status of the replica's node. */
+/** Copies the leader's measurements of a replica into that replica's node status. */
 public final class ReplicaFields {
   private ReplicaFields() {}
 
-  /** What the leader does not know stays as it is. */
+  /**
+   * Merges the replica's fields into the node status. Fields that the leader has not set keep their
+   * values.
+   */
   public static void merge(ReplicaStatus replica, NodeStatus.Builder status) {
     try {
-      status.mergeFrom(replica.toByteString()); // The same fields: see cluster.proto.
+      status.mergeFrom(replica.toByteString()); // same field numbers; see cluster.proto
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(e);
     }

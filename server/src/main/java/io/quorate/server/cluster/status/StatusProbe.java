@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The port that asks a member for its own status, by peer id. The future fails when it does not
- * answer in time.
+ * Requests a member's own status, given its peer ID. The future fails if the member does not
+ * respond within the timeout.
  */
 public interface StatusProbe {
-  CompletableFuture<NodeStatus> ask(String peerId, Duration timeout);
+  CompletableFuture<NodeStatus> fetchStatus(String peerId, Duration timeout);
 }

@@ -20,12 +20,15 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Puts the cluster's status together from what every member says of itself. Never blocks. */
+/** Assembles the cluster status from the status that each member reports. Never blocks. */
 public final class StatusService {
-  /** A member that takes longer is called unreachable; the caller may allow less. */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  /**
+   * How long a member has to respond before it is reported as unreachable. The caller's deadline
+   * may shorten this.
+   */
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final Duration SILENT = Duration.ofSeconds(2);
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(2);
 
   private final String cluster;
   private final Replicator replicator;
@@ -55,24 +58,29 @@ public final class StatusService {
                     .build());
   }
 
-  /** Fails with NOT_FOUND when there is no such member. */
+  /**
+   * Predicts the effect of stopping a member. The future fails with {@code NOT_FOUND} if there is
+   * no such member.
+   */
   public CompletableFuture<OkToStopReply> okToStop(String node, Deadline deadline) {
     return view(deadline)
         .thenApply(
             view -> {
-              return OkToStop.judge(view, member(view.membership(), node));
+              return OkToStop.evaluate(view, member(view.membership(), node));
             });
   }
 
   /**
-   * The member that is meant by a name, an id or a gRPC address. Throws NOT_FOUND, or
-   * INVALID_ARGUMENT when several have it.
+   * Returns the member with the given name, ID or gRPC address.
+   *
+   * @throws RequestException {@code NOT_FOUND} if no member matches, or {@code INVALID_ARGUMENT} if
+   *     several do
    */
   public static PeerAddress member(Membership membership, String node) {
     List<PeerAddress> found = membership.find(node);
     if (found.size() > 1) {
       throw RequestException.invalid(
-          "%d members are called %s; give the id of the one you mean: %s"
+          "%d members match %s; specify one by its ID: %s"
               .formatted(
                   found.size(),
                   node,
@@ -85,43 +93,45 @@ public final class StatusService {
         .orElseThrow(() -> RequestException.notFound("no node " + node + " in this cluster"));
   }
 
-  /** The answer, with the offset of the member's clock to this node's. */
-  private CompletableFuture<NodeStatus> askNow(String peer, Duration patience) {
-    long asked = System.currentTimeMillis();
+  /**
+   * Requests a peer's status and adds the estimated offset of the peer's clock from this node's.
+   */
+  private CompletableFuture<NodeStatus> fetchWithClockOffset(String peer, Duration timeout) {
+    long sentAtMs = System.currentTimeMillis();
     return probe
-        .ask(peer, patience)
+        .fetchStatus(peer, timeout)
         .thenApply(
             status ->
                 status.getWallMs() == 0
                     ? status
                     : status.toBuilder()
                         .setClockOffsetMs(
-                            status.getWallMs() - (asked + System.currentTimeMillis()) / 2)
+                            status.getWallMs() - (sentAtMs + System.currentTimeMillis()) / 2)
                         .build());
   }
 
   private CompletableFuture<ClusterView> view(Deadline deadline) {
     Membership membership = replicator.membership();
-    Duration patience =
-        Stream.of(PATIENCE, deadline.remaining().dividedBy(2)).min(Duration::compareTo).get();
+    Duration timeout =
+        Stream.of(STATUS_TIMEOUT, deadline.remaining().dividedBy(2)).min(Duration::compareTo).get();
     Map<String, CompletableFuture<Optional<NodeStatus>>> pending = new HashMap<>();
-    Map<String, String> strangers = new ConcurrentHashMap<>();
+    Map<String, String> foreignNodes = new ConcurrentHashMap<>();
     for (PeerAddress peer : membership.peers()) {
-      CompletableFuture<NodeStatus> answer =
+      CompletableFuture<NodeStatus> response =
           peer.id().equals(replicator.self())
               ? CompletableFuture.completedFuture(
                   local.get().toBuilder().setClockOffsetMs(0).build())
-              : askNow(peer.id(), patience);
+              : fetchWithClockOffset(peer.id(), timeout);
       pending.put(
           peer.id(),
-          answer
+          response
               .thenApply(Optional::of)
               .exceptionally(
-                  silent -> {
-                    // After thenApply it always has a cause.
-                    if (silent.getCause() instanceof RequestException refusal
-                        && refusal.error().getCode() == ErrorCode.WRONG_CLUSTER) {
-                      strangers.put(peer.id(), refusal.error().getMessage());
+                  failure -> {
+                    // thenApply wraps the failure, so it always has a cause.
+                    if (failure.getCause() instanceof RequestException rejection
+                        && rejection.error().getCode() == ErrorCode.WRONG_CLUSTER) {
+                      foreignNodes.put(peer.id(), rejection.error().getMessage());
                     }
                     return Optional.empty();
                   }));
@@ -129,11 +139,15 @@ public final class StatusService {
     return CompletableFuture.allOf(pending.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
             all -> {
-              Map<String, NodeStatus> answers = new HashMap<>();
+              Map<String, NodeStatus> statuses = new HashMap<>();
               pending.forEach(
-                  (id, answer) -> answer.join().ifPresent(status -> answers.put(id, status)));
+                  (id, response) -> response.join().ifPresent(status -> statuses.put(id, status)));
               return new ClusterView(
-                  replicator.self(), membership, answers, strangers, replicator.silence(SILENT));
+                  replicator.self(),
+                  membership,
+                  statuses,
+                  foreignNodes,
+                  replicator.unresponsiveAfter(CONTACT_TIMEOUT));
             });
   }
 }

@@ -1,7 +1,7 @@
 /**
- * What the cluster looks like from here, and what stopping a node would do. Every node can answer,
- * with or without a leader: it asks each member for its own status and says so of those that do not
- * answer. Nothing is guessed: what cannot be known is -1 or absent.
+ * Cluster status and the ok-to-stop check. Any node can serve both, with or without a leader: it
+ * queries each member for its own status and reports those that do not respond as unreachable.
+ * Unknown values are reported as -1 or left unset, never guessed.
  */
 @NullMarked
 package io.quorate.server.cluster.status;

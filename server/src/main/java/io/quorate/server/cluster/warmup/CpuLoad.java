@@ -6,22 +6,22 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Whether the machine's processors, or the container's, have little left. What is done about it
- * lowers the load, so it counts as high until it falls well below. Looked at every {@value
- * #INTERVAL_NANOS} ns at most. For one thread.
+ * Reports whether the CPU load of the machine or container is high. The result has hysteresis,
+ * because reacting to a high load lowers it. The load is sampled at most once every {@value
+ * #INTERVAL_NANOS} ns. Not thread-safe.
  */
 final class CpuLoad {
-  /** Of all processors, 0 to 1. */
+  /** The utilization of all CPUs, from 0 to 1, at which the load becomes high. */
   static final double HIGH = 0.8;
 
-  /** Below it the load is high no more. */
+  /** The utilization below which the load is no longer considered high. */
   static final double NO_LONGER_HIGH = 0.6;
 
   static final long INTERVAL_NANOS = 100_000_000;
 
   private final DoubleSupplier load;
   private final LongSupplier nanoTime;
-  private long lookedNanos;
+  private long sampledNanos;
   private boolean high;
 
   public CpuLoad() {
@@ -31,18 +31,21 @@ final class CpuLoad {
   }
 
   /**
-   * @param load 0 to 1; below 0 = unknown, which is not high
+   * Creates an instance with the given load source and clock.
+   *
+   * @param load supplies the CPU utilization from 0 to 1; a negative value means unknown and does
+   *     not count as high
    */
   CpuLoad(DoubleSupplier load, LongSupplier nanoTime) {
     this.load = load;
     this.nanoTime = nanoTime;
-    this.lookedNanos = nanoTime.getAsLong() - INTERVAL_NANOS;
+    this.sampledNanos = nanoTime.getAsLong() - INTERVAL_NANOS;
   }
 
   public boolean isHigh() {
     long now = nanoTime.getAsLong();
-    if (now - lookedNanos >= INTERVAL_NANOS) {
-      lookedNanos = now;
+    if (now - sampledNanos >= INTERVAL_NANOS) {
+      sampledNanos = now;
       high = load.getAsDouble() >= (high ? NO_LONGER_HIGH : HIGH);
     }
     return high;

@@ -37,102 +37,109 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Plays fail-over some seconds after the start: again and again clients write to the leader of a
- * throw-away group, the links to it break, and another one of the group takes over. In a thread of
- * its own.
+ * Warms up the failover code path a few seconds after startup, on its own thread. It repeatedly
+ * writes to the leader of a temporary in-process group, closes that leader's peer connections, and
+ * waits for another member to be elected.
  */
 public final class FailoverWarmup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FailoverWarmup.class);
 
-  /** The start itself needs the processors first, and a node that ends soon never gets here. */
-  private static final Duration AFTER = Duration.ofSeconds(6);
+  /**
+   * The minimum delay before the warm-up. It leaves the CPUs to the startup itself, and lets
+   * short-lived nodes skip the warm-up.
+   */
+  private static final Duration MIN_DELAY = Duration.ofSeconds(6);
 
-  /** Up to so much later: nodes of one machine are often started at once. */
-  private static final Duration SPREAD = Duration.ofSeconds(10);
+  /**
+   * The maximum random delay added to the minimum, because nodes on one machine often start at the
+   * same time.
+   */
+  private static final Duration MAX_JITTER = Duration.ofSeconds(10);
 
-  /** How much longer it waits, at most, while the processors are busy. */
-  private static final Duration BUSY = Duration.ofSeconds(10);
+  /** The maximum additional delay while the CPUs are busy. */
+  private static final Duration MAX_BUSY_WAIT = Duration.ofSeconds(10);
 
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
-  private static final Duration GOODBYE = Duration.ofSeconds(2);
+  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final int ELECTIONS = 6;
 
-  /** Of writes to each leader, with so many in each. */
+  /** The number of write bursts sent to each leader. */
   private static final int BURSTS = 12;
 
-  private static final int BURST = 10;
-  private static final long LOOK_MS = 5;
+  private static final int BURST_SIZE = 10;
+  private static final long POLL_INTERVAL_MS = 5;
 
   private static final Proposer.Bounds BOUNDS = new Proposer.Bounds(1000, 1 << 20, 100, 1 << 20, 4);
 
-  private final Path folder;
-  private final Duration after;
+  private final Path directory;
+  private final Duration delay;
   private final BooleanSupplier useful;
   private final CountDownLatch stopping = new CountDownLatch(1);
-  private final WarmupThrottle pace;
+  private final WarmupThrottle throttle;
   private final Thread thread;
 
-  /** Only touched by the thread. */
-  private final Map<String, WarmupNode> watchers = new HashMap<>();
+  /**
+   * The peer endpoints of the temporary members, keyed by ID. Accessed only by the warm-up thread.
+   */
+  private final Map<String, WarmupNode> nodes = new HashMap<>();
 
-  private volatile @Nullable Duration took;
+  private volatile @Nullable Duration duration;
 
   private FailoverWarmup(
-      Path folder, Duration after, BooleanSupplier busy, BooleanSupplier useful) {
-    this.folder = folder;
-    this.after = after;
-    this.pace = new WarmupThrottle(busy, stopping);
+      Path directory, Duration delay, BooleanSupplier busy, BooleanSupplier useful) {
+    this.directory = directory;
+    this.delay = delay;
+    this.throttle = new WarmupThrottle(busy, stopping);
     this.useful = useful;
-    this.thread = NodeThreads.platform().name("quorate-rehearsal").unstarted(this::run);
+    this.thread = NodeThreads.platform().name("quorate-warmup").unstarted(this::run);
   }
 
   /**
-   * Begins it in a thread of its own.
+   * Starts the warm-up on a new thread.
    *
-   * @param folder for the throw-away group; deleted afterwards
-   * @param useful whether the node has a use for it and a disk to spare; asked before it waits for
-   *     the processors, since a leader's look at them would disturb its own, and right before it
-   *     begins
+   * @param directory the directory for the temporary group, which is deleted afterward
+   * @param useful whether the node would benefit from a warm-up and has disk capacity for it. It is
+   *     checked before waiting for idle CPUs, because sampling the load would disturb a leader's
+   *     own sampling, and again just before the warm-up begins
    */
-  public static FailoverWarmup begin(Path folder, BooleanSupplier useful) {
-    long extra = ThreadLocalRandom.current().nextLong(SPREAD.toMillis());
-    return begin(folder, AFTER.plusMillis(extra), new CpuLoad()::isHigh, useful);
+  public static FailoverWarmup start(Path directory, BooleanSupplier useful) {
+    long extra = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
+    return start(directory, MIN_DELAY.plusMillis(extra), new CpuLoad()::isHigh, useful);
   }
 
-  static FailoverWarmup begin(
-      Path folder, Duration after, BooleanSupplier busy, BooleanSupplier useful) {
-    FailoverWarmup rehearsal = new FailoverWarmup(folder, after, busy, useful);
-    rehearsal.thread.start();
-    return rehearsal;
+  static FailoverWarmup start(
+      Path directory, Duration delay, BooleanSupplier busy, BooleanSupplier useful) {
+    FailoverWarmup warmup = new FailoverWarmup(directory, delay, busy, useful);
+    warmup.thread.start();
+    return warmup;
   }
 
-  /** Empty = it is not done, or it failed. */
-  Optional<Duration> took() {
-    return Optional.ofNullable(took);
+  /** Returns how long the warm-up took, or empty if it has not finished or has failed. */
+  Optional<Duration> duration() {
+    return Optional.ofNullable(duration);
   }
 
   private void run() {
     try {
-      if (stopping.await(after.toMillis(), TimeUnit.MILLISECONDS)
+      if (stopping.await(delay.toMillis(), TimeUnit.MILLISECONDS)
           || !useful.getAsBoolean()
-          || !pace.await(BUSY)
+          || !throttle.await(MAX_BUSY_WAIT)
           || !useful.getAsBoolean()) {
         return;
       }
       long begin = System.nanoTime();
-      try (WarmupGroup group = new WarmupGroup(folder)) {
-        play(group);
+      try (WarmupGroup group = new WarmupGroup(directory)) {
+        runFailovers(group);
       }
       if (isStopping()) {
         return;
       }
       Duration time = Duration.ofNanos(System.nanoTime() - begin);
-      LOG.info("fail-over was rehearsed, {} elections in {} ms", ELECTIONS, time.toMillis());
-      took = time;
+      LOG.info("failover warm-up completed: {} elections in {} ms", ELECTIONS, time.toMillis());
+      duration = time;
     } catch (Exception e) {
       if (!isStopping()) {
-        LOG.info(
-            "fail-over could not be rehearsed; the first one will be slower: {}", e.toString());
+        LOG.info("failover warm-up failed; the first failover will be slower: {}", e.toString());
       }
     }
   }
@@ -141,42 +148,46 @@ public final class FailoverWarmup implements AutoCloseable {
     return stopping.getCount() == 0;
   }
 
-  private void play(WarmupGroup group) throws Exception {
+  private void runFailovers(WarmupGroup group) throws Exception {
     try {
       for (WarmupMember member : group.members()) {
-        watch(member);
+        connect(member);
       }
       WarmupMember leader = awaitLeader(group, 0);
       for (int election = 0; election < ELECTIONS && !isStopping(); election++) {
         write(leader);
         long term = leader.leadership().term();
-        awaitLinks(group);
-        unwatch(leader); // to the others its process is gone
+        awaitConnections(group);
+        disconnect(leader); // looks like a process exit to its peers
         WarmupMember next = awaitLeader(group, term);
-        watch(leader);
+        connect(leader);
         leader = next;
       }
     } finally {
-      watchers.values().forEach(WarmupNode::close);
+      nodes.values().forEach(WarmupNode::close);
     }
   }
 
-  private void watch(WarmupMember member) {
-    watchers.put(member.self(), new WarmupNode(member));
+  private void connect(WarmupMember member) {
+    nodes.put(member.self(), new WarmupNode(member));
   }
 
-  private void unwatch(WarmupMember member) {
-    WarmupNode watcher = watchers.remove(member.self());
-    if (watcher != null) {
-      watcher.close();
+  private void disconnect(WarmupMember member) {
+    WarmupNode node = nodes.remove(member.self());
+    if (node != null) {
+      node.close();
     }
   }
 
-  /** Nobody notices the end of a link that was not there. */
-  private void awaitLinks(WarmupGroup group) throws InterruptedException, TimeoutException {
+  /**
+   * Waits until all members are connected to each other, because a member can only detect the loss
+   * of an established connection.
+   */
+  private void awaitConnections(WarmupGroup group) throws InterruptedException, TimeoutException {
     int others = group.members().size() - 1;
     await(
-        "links", () -> watchers.values().stream().allMatch(watcher -> watcher.linked() == others));
+        "peer connections",
+        () -> nodes.values().stream().allMatch(node -> node.connectedCount() == others));
   }
 
   private void write(WarmupMember leader) throws IOException, InterruptedException {
@@ -195,22 +206,25 @@ public final class FailoverWarmup implements AutoCloseable {
               leader,
               proposer,
               new WriteConcerns(leader, new ReplicationTracker(Runnable::run), id -> false),
-              (requests, call, answering) ->
+              (requests, call, replyExecutor) ->
                   Collections.nCopies(
                       requests.size(),
                       CompletableFuture.failedFuture(
-                          RequestException.unavailable("nobody forwards in a rehearsal"))),
+                          RequestException.unavailable(
+                              "forwarding is not supported during warm-up"))),
               new WriteValidator(WarmupClient.MESSAGE_BYTES),
               new WriteReplies(leader.groupId(), leader.self()),
               () -> CompletableFuture.completedFuture(null));
-      WarmupClient.write(writes, new NoReads(), new NoChange(), BURSTS, BURST, this::isStopping);
+      WarmupClient.write(
+          writes, new NoReads(), new StaticTopology(), BURSTS, BURST_SIZE, this::isStopping);
     }
   }
 
   private WarmupMember awaitLeader(WarmupGroup group, long afterTerm)
       throws InterruptedException, TimeoutException {
-    await("a leader", () -> leader(group, afterTerm).isPresent());
-    return leader(group, afterTerm).orElseThrow(() -> new TimeoutException("it leads no more"));
+    await("leader", () -> leader(group, afterTerm).isPresent());
+    return leader(group, afterTerm)
+        .orElseThrow(() -> new TimeoutException("the new leader lost leadership"));
   }
 
   private static Optional<WarmupMember> leader(WarmupGroup group, long afterTerm) {
@@ -223,36 +237,36 @@ public final class FailoverWarmup implements AutoCloseable {
       throws InterruptedException, TimeoutException {
     long begin = System.nanoTime();
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - begin > PATIENCE.toNanos()) {
-        throw new TimeoutException("no " + what + " within " + PATIENCE.toSeconds() + " s");
+      if (System.nanoTime() - begin > STEP_TIMEOUT.toNanos()) {
+        throw new TimeoutException("no " + what + " within " + STEP_TIMEOUT.toSeconds() + " s");
       }
-      if (stopping.await(LOOK_MS, TimeUnit.MILLISECONDS)) {
+      if (stopping.await(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
         throw new TimeoutException("the node is stopping");
       }
     }
   }
 
-  /** Lets it end soon; returns at once. */
+  /** Requests that the warm-up stop, and returns immediately. */
   public void cancel() {
     stopping.countDown();
   }
 
-  /** Cancels it, and waits a moment for the group to end. */
+  /** Cancels the warm-up and waits briefly for the temporary group to shut down. */
   @Override
   public void close() {
     cancel();
     try {
-      thread.join(GOODBYE);
+      thread.join(CLOSE_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Nobody reads in a rehearsal. */
+  /** A read API that rejects all requests, because the warm-up only writes. */
   private record NoReads() implements ReadApi {
     private static <T> CompletableFuture<T> none() {
       return CompletableFuture.failedFuture(
-          RequestException.unavailable("nobody reads in a rehearsal"));
+          RequestException.unavailable("reads are not supported during warm-up"));
     }
 
     @Override
@@ -266,8 +280,8 @@ public final class FailoverWarmup implements AutoCloseable {
     }
   }
 
-  /** The client of a rehearsal knows its node. */
-  private record NoChange() implements TopologySource {
+  /** An empty, constant topology, because the warm-up client needs no discovery. */
+  private record StaticTopology() implements TopologySource {
     @Override
     public Topology current() {
       return Topology.getDefaultInstance();

@@ -24,21 +24,24 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Writes as a client does, by a stream to a gRPC port of its own on loopback. */
+/**
+ * Exercises the client write path by sending puts over a gRPC stream to a temporary loopback
+ * server.
+ */
 public final class WarmupClient {
   private static final int VALUE_BYTES = 256;
   static final int MESSAGE_BYTES = 1 << 20;
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
-  private static final Duration GRACE = Duration.ofSeconds(1);
-  private static final long LOOK_MS = 50;
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
+  private static final long POLL_INTERVAL_MS = 50;
 
   private WarmupClient() {}
 
   /**
-   * Opens the port, puts, and closes it again. Throws IOException when a put is refused or not
-   * answered, and when it shall end.
+   * Starts a loopback server, sends the puts, and stops the server.
    *
-   * @param bursts of requests, each of which is answered before the next begins
+   * @param bursts the number of request bursts; each burst completes before the next begins
+   * @throws IOException if a put is rejected or times out, or if the node is stopping
    */
   public static void write(
       WriteApi writes,
@@ -46,14 +49,14 @@ public final class WarmupClient {
       TopologySource topology,
       int bursts,
       int requests,
-      BooleanSupplier ending)
+      BooleanSupplier stopping)
       throws IOException, InterruptedException {
-    StatusMapper errors = new StatusMapper("rehearsal");
-    GrpcServer edge = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
+    StatusMapper errors = new StatusMapper("warmup");
+    GrpcServer server = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
     KvService kv = new KvService(writes, reads, topology, errors);
-    edge.add(kv);
-    edge.start();
-    ManagedChannel channel = Dialer.plaintext().dial("127.0.0.1:" + edge.port());
+    server.add(kv);
+    server.start();
+    ManagedChannel channel = Dialer.plaintext().dial("127.0.0.1:" + server.port());
     try {
       Replies replies = new Replies();
       StreamObserver<ClientFrame> stream = KvGrpc.newStub(channel).stream(replies);
@@ -61,13 +64,13 @@ public final class WarmupClient {
         for (int number = 0; number < requests; number++) {
           stream.onNext(put(burst * requests + number));
         }
-        replies.await(requests, ending);
+        replies.await(requests, stopping);
       }
       stream.onCompleted();
     } finally {
       kv.close();
       channel.shutdownNow();
-      edge.stop(GRACE);
+      server.stop(SHUTDOWN_GRACE);
     }
   }
 
@@ -82,26 +85,26 @@ public final class WarmupClient {
                             Operation.newBuilder()
                                 .setPut(
                                     Put.newBuilder()
-                                        .setKey(ByteString.copyFromUtf8("rehearsal/" + number))
+                                        .setKey(ByteString.copyFromUtf8("warmup/" + number))
                                         .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))))))
         .build();
   }
 
   private static final class Replies implements StreamObserver<ServerFrame> {
     private final Semaphore done = new Semaphore(0);
-    private volatile String trouble = "";
+    private volatile String error = "";
 
-    void await(int replies, BooleanSupplier ending) throws IOException, InterruptedException {
+    void await(int replies, BooleanSupplier stopping) throws IOException, InterruptedException {
       long begin = System.nanoTime();
-      while (!done.tryAcquire(replies, LOOK_MS, TimeUnit.MILLISECONDS)) {
-        if (ending.getAsBoolean()) {
+      while (!done.tryAcquire(replies, POLL_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
+        if (stopping.getAsBoolean()) {
           throw new IOException("the node is stopping");
         }
-        if (!trouble.isEmpty()) {
-          throw new IOException("a rehearsed write failed: " + trouble);
+        if (!error.isEmpty()) {
+          throw new IOException("a warm-up write failed: " + error);
         }
-        if (System.nanoTime() - begin > PATIENCE.toNanos()) {
-          throw new IOException("a rehearsed write was not answered");
+        if (System.nanoTime() - begin > REPLY_TIMEOUT.toNanos()) {
+          throw new IOException("a warm-up write timed out");
         }
       }
     }
@@ -112,14 +115,14 @@ public final class WarmupClient {
         if (reply.hasWrite()) {
           done.release();
         } else {
-          trouble = reply.getError().getMessage();
+          error = reply.getError().getMessage();
         }
       }
     }
 
     @Override
     public void onError(Throwable cause) {
-      trouble = cause.toString();
+      error = cause.toString();
     }
 
     @Override

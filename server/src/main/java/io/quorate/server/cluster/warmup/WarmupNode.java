@@ -24,24 +24,25 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * A member with its port for the others and its links to them, which notices when one of them is
- * gone. To them it is itself gone as soon as this is closed.
+ * The gRPC server, peer connections and failure detector of one member of the warm-up group.
+ * Closing it looks like a process exit to the other members.
  */
 final class WarmupNode implements PeerConnectionListener, AutoCloseable {
   private final Ticker ticker = new Ticker();
-  private final Set<String> linked = ConcurrentHashMap.newKeySet();
-  private final GrpcServer edge;
-  private final PeerConnectionManager links;
+  private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
+  private final GrpcServer server;
+  private final PeerConnectionManager connections;
   private final FastFailover failover;
 
   WarmupNode(WarmupMember member) {
-    links = new PeerConnectionManager(member, Dialer.plaintext(), ticker, NOPLogger.NOP_LOGGER);
-    links.listen(this);
-    failover = new FastFailover(member, member, links, true, 0, NOPLogger.NOP_LOGGER);
-    PeerRequestDispatcher handler = new PeerRequestDispatcher(member, answers(failover));
+    connections =
+        new PeerConnectionManager(member, Dialer.plaintext(), ticker, NOPLogger.NOP_LOGGER);
+    connections.addListener(this);
+    failover = new FastFailover(member, member, connections, true, 0, NOPLogger.NOP_LOGGER);
+    PeerRequestDispatcher handler = new PeerRequestDispatcher(member, handlers(failover));
     int port = member.membership().peer(member.self()).map(WarmupNode::port).orElseThrow();
-    edge = new GrpcServer("127.0.0.1", port, Dialer.FRAME_BYTES, new StatusMapper("rehearsal"));
-    edge.add(
+    server = new GrpcServer("127.0.0.1", port, Dialer.MAX_FRAME_BYTES, new StatusMapper("warmup"));
+    server.add(
         new NodeGrpc.NodeImplBase() {
           @Override
           public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
@@ -49,7 +50,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
           }
         });
     try {
-      edge.start();
+      server.start();
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -60,8 +61,11 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
     return Integer.parseInt(peer.grpc().substring(peer.grpc().lastIndexOf(':') + 1));
   }
 
-  /** Nobody asks anything in a rehearsal. */
-  private static PeerRequestHandlers answers(FastFailover failover) {
+  /**
+   * Returns handlers that process only lost-leader reports, because the warm-up sends no other peer
+   * requests.
+   */
+  private static PeerRequestHandlers handlers(FastFailover failover) {
     return new PeerRequestHandlers(
         (writes, call, answering) -> List.of(),
         request -> none(),
@@ -71,37 +75,38 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         replicas -> {},
         () -> {},
         index -> {},
-        failover::heard,
+        failover::onLeaderLostReport,
         intent -> {},
-        (asking, question) -> none(),
+        (sender, query) -> none(),
         former -> none(),
         step -> none());
   }
 
   private static <T> CompletableFuture<T> none() {
-    return CompletableFuture.failedFuture(RequestException.unavailable("this is a rehearsal"));
+    return CompletableFuture.failedFuture(
+        RequestException.unavailable("this request is not supported during warm-up"));
   }
 
-  /** How many others it has a link to. */
-  int linked() {
-    return linked.size();
-  }
-
-  @Override
-  public void up(String peer, boolean renewed) {
-    linked.add(peer);
+  /** Returns the number of peers that this member is connected to. */
+  int connectedCount() {
+    return connectedPeers.size();
   }
 
   @Override
-  public void down(String peer) {
-    linked.remove(peer);
+  public void onPeerUp(String peer, boolean renewed) {
+    connectedPeers.add(peer);
+  }
+
+  @Override
+  public void onPeerDown(String peer) {
+    connectedPeers.remove(peer);
   }
 
   @Override
   public void close() {
-    edge.stop(Duration.ZERO);
+    server.stop(Duration.ZERO);
     failover.close();
-    links.close();
+    connections.close();
     ticker.close();
   }
 }

@@ -6,18 +6,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Lets the node's own work have the processors first, though not for ever: a cluster that is busy
- * from its first second on will meet its first fail-over, too. For one thread.
+ * Delays the warm-up while the CPUs are busy, so that real work has priority. The delay is bounded,
+ * because a cluster that is busy from the start also needs a fast first failover. Not thread-safe.
  */
 final class WarmupThrottle {
-  /** Time over which the load is looked at. */
-  private static final Duration LOOK = Duration.ofMillis(200);
+  /** The interval over which the CPU load is measured. */
+  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
 
   private final BooleanSupplier busy;
   private final CountDownLatch stopping;
 
   /**
-   * @param busy whether the processors had little left since it was asked last
+   * Creates a throttle.
+   *
+   * @param busy whether the CPUs were busy since the previous call
    */
   WarmupThrottle(BooleanSupplier busy, CountDownLatch stopping) {
     this.busy = busy;
@@ -25,18 +27,18 @@ final class WarmupThrottle {
   }
 
   /**
-   * Returns once the processors have something left, at the latest after about so long.
+   * Blocks until the CPUs are no longer busy or approximately {@code maxWait} has elapsed.
    *
-   * @return false = the node is stopping
+   * @return false if the node is stopping
    */
-  boolean await(Duration atMost) throws InterruptedException {
+  boolean await(Duration maxWait) throws InterruptedException {
     long begin = System.nanoTime();
-    boolean _ = busy.getAsBoolean(); // of the time before
+    boolean _ = busy.getAsBoolean(); // discard the sample of the earlier period
     do {
-      if (stopping.await(LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (stopping.await(SAMPLE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
         return false;
       }
-    } while (busy.getAsBoolean() && System.nanoTime() - begin < atMost.toNanos());
+    } while (busy.getAsBoolean() && System.nanoTime() - begin < maxWait.toNanos());
     return true;
   }
 }

@@ -1,12 +1,12 @@
 /**
- * What a node plays through once after its start, so that the first real time is not the first: a
- * follower that never led has a leader's, a candidate's and the clients' code before it, unloaded
- * and not compiled, in the moment in which everybody waits for it. Of the time from the death of a
- * leader to the next write most was that (`bench/failover election.warm_up=false` shows it).
+ * Warms up the failover code path once after startup. On a follower that has never been the leader,
+ * the candidate, leader and client-handling code is neither loaded nor JIT-compiled at the moment
+ * when all clients are waiting for it. Without a warm-up, this accounted for most of the time from
+ * a leader failure to the next write (see {@code bench/failover election.warm_up=false}).
  *
- * <p>It is played with the real parts, from the link that breaks to the reply on a client's stream,
- * by a group of three throw-away voters in this JVM; nothing of it touches the node's own log,
- * state or ports.
+ * <p>The warm-up runs the real components, from the broken peer connection to the reply on a
+ * client's stream, in a temporary group of three voters inside this JVM. It does not touch the
+ * node's own log, state or ports.
  */
 @NullMarked
 package io.quorate.server.cluster.warmup;

@@ -48,178 +48,209 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * node.json is written first: a take-over that finds neither the entries that this node gives up nor
- * those of the new epoch must know that there is one.
+ * node.json is written before the migration starts. A promotion that finds neither the entries
+ * this node discards nor those of the new epoch must still learn that the new epoch exists.
  */
 /**
- * Hands the log and state that a node has of an earlier epoch on to the next one, while its group
- * is closed.
+ * Migrates a node's log and state from an earlier epoch to the next one. Runs while the group is
+ * closed.
  */
 final class EpochMigration {
   private static final Logger LOG = LoggerFactory.getLogger(EpochMigration.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(10);
 
   private EpochMigration() {}
 
   /**
-   * Where the node has writes that the cluster has given up, they are written down, and where its
-   * state holds them, too, that of another member takes its place. Nothing happens when the node
-   * has nothing of an earlier epoch. A crash or failure on the way is carried on from by the next
-   * call.
+   * Prepares the node's log and state for epoch {@code next}. Writes that the cluster has rolled
+   * back are saved to rollback files. If the local state has already applied them, it is replaced
+   * with another member's state.
    *
-   * @param opened ends the fetch of a state when it is closed
+   * <p>No migration takes place if the node has no data from an earlier epoch. After a crash or
+   * failure, the next call resumes the migration.
+   *
+   * @param resources takes ownership of any checkpoint download; closing it cancels the download
    */
-  static void handOn(NodeContext node, GroupSpec next, Resources opened) throws IOException {
+  static void migrate(NodeContext node, GroupSpec next, Resources resources) throws IOException {
     DataDirectory directory = node.directory();
-    GroupDirectory folder = directory.folder(next.groupId());
-    EpochHistory lineage = next.lineage();
-    GroupSpec former = directory.former().orElse(null);
-    if (lineage != null && former != null) {
-      // What was copied before would take the place of this state when the group is opened.
-      CheckpointFetcher.discard(folder.root(), end -> !lineage.has(end));
-      LoggedEntries.mend(folder.log());
-      boolean founds = lineage.founding().primary().equals(directory.nodeId());
+    GroupDirectory groupDirectory = directory.groupDirectory(next.groupId());
+    EpochHistory history = next.lineage();
+    GroupSpec former = directory.formerGroup().orElse(null);
+    if (history != null && former != null) {
+      // A previously staged checkpoint would otherwise replace this state when the group opens.
+      CheckpointFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
+      LoggedEntries.repairTail(groupDirectory.log());
+      boolean isFirstPrimary = history.founding().primary().equals(directory.nodeId());
       TermIndex end =
-          founds && !lineage.restored()
-              ? found(folder, former)
-              : follow(node, folder, former, next, lineage, opened);
-      EpochLogMigration.prepare(folder.log(), next, end, founds);
+          isFirstPrimary && !history.restored()
+              ? startEpoch(groupDirectory, former)
+              : joinEpoch(node, groupDirectory, former, next, history, resources);
+      EpochLogMigration.prepare(groupDirectory.log(), next, end, isFirstPrimary);
     }
-    folder.discardRestored(); // it is in use now, or nobody has needed it
+    groupDirectory.discardRestored(); // already installed, or not needed
   }
 
-  /** On all that the node has, which ends where this says. */
-  private static TermIndex found(GroupDirectory folder, GroupSpec former) throws IOException {
-    TermIndex logged = LoggedEntries.end(folder.log());
-    // Only a copied state can be newer than its log. To open it takes time in which nobody writes.
+  /**
+   * Starts the new epoch as its first primary, keeping all local data. Returns the position at
+   * which that data ends.
+   */
+  private static TermIndex startEpoch(GroupDirectory groupDirectory, GroupSpec former)
+      throws IOException {
+    TermIndex logged = LoggedEntries.end(groupDirectory.log());
+    // Only a state installed from a checkpoint can be ahead of its log. Opening the state takes
+    // time during which writes are unavailable, so skip it otherwise.
     TermIndex applied =
-        Files.exists(folder.installedCheckpoint()) ? applied(folder) : TermIndex.NONE;
+        Files.exists(groupDirectory.installedCheckpoint())
+            ? applied(groupDirectory)
+            : TermIndex.NONE;
     if (TermHistory.epochOf(applied.term()) > TermHistory.epochOf(logged.term())
-        || !isOf(former, applied)) {
-      LogSegmentFile.deleteAll(folder.log());
+        || !isInHistory(former, applied)) {
+      LogSegmentFile.deleteAll(groupDirectory.log());
       return applied;
     }
     return later(logged, applied);
   }
 
   /**
-   * Whether the log of that epoch goes on from the state. Else it is a backup of another history,
-   * and the node was stopped when it had that and had not yet dropped the log.
+   * Returns whether the log of epoch {@code former} continues from the state. If not, the state is
+   * a backup from a different history: the node was stopped after installing the backup but before
+   * deleting the log.
    */
-  private static boolean isOf(GroupSpec former, TermIndex applied) {
-    return former.lineage() == null || former.lineage().has(applied);
-  }
-
-  /** On what the node and the epoch have in common, or on a state of the epoch. */
-  private static TermIndex follow(
-      NodeContext node,
-      GroupDirectory folder,
-      GroupSpec former,
-      GroupSpec next,
-      EpochHistory lineage,
-      Resources opened)
-      throws IOException {
-    TermIndex split = lineage.split(former).orElseThrow();
-    TermIndex applied = applied(folder);
-    // Else the new state is there, and the node was stopped before it had dropped the old log.
-    boolean old = TermHistory.epochOf(applied.term()) <= former.epoch() || !lineage.has(applied);
-    boolean fits = isOf(former, applied);
-    if (old && fits && later(LoggedEntries.end(folder.log()), applied).compareTo(split) > 0) {
-      writeDown(node, folder, former, next, split);
-    }
-    if (lineage.restored()) {
-      // Whoever gives entries up for a backup must have all of that: there may be no other copy.
-      Predicate<TermIndex> whole = of(lineage, lineage.begins());
-      if (!whole.test(applied)) {
-        applied = replaceState(node, folder, next, whole, opened);
-      }
-      LogSegmentFile.deleteAll(folder.log());
-      if (applied.equals(lineage.begins())) {
-        EpochLogMigration.begin(folder.log(), next, applied);
-      }
-    } else if (!fits || applied.compareTo(split) > 0) {
-      if (old) {
-        applied = replaceState(node, folder, next, of(lineage, split), opened);
-      }
-      LogSegmentFile.deleteAll(folder.log());
-    } else {
-      LoggedEntries.cut(folder.log(), split);
-    }
-    return later(LoggedEntries.end(folder.log()), applied);
-  }
-
-  /** States that the epoch goes on from, and none before that entry. */
-  private static Predicate<TermIndex> of(EpochHistory lineage, TermIndex least) {
-    return end -> lineage.has(end) && end.compareTo(least) >= 0;
-  }
-
-  private static TermIndex later(TermIndex one, TermIndex other) {
-    return one.compareTo(other) > 0 ? one : other;
+  private static boolean isInHistory(GroupSpec former, TermIndex applied) {
+    return former.lineage() == null || former.lineage().containsEntry(applied);
   }
 
   /**
-   * What the log has beyond the state is applied for it, to a copy: a node that was killed has a
-   * state on its disk that is older than its last writes. A witness has the operations only: what
-   * they did to which keys it cannot tell.
+   * Joins the new epoch as a replica. The node keeps the log prefix that it shares with the epoch,
+   * or installs a state from that epoch. Returns the position at which the local data then ends.
    */
-  private static void writeDown(
-      NodeContext node, GroupDirectory folder, GroupSpec former, GroupSpec next, TermIndex split)
+  private static TermIndex joinEpoch(
+      NodeContext node,
+      GroupDirectory groupDirectory,
+      GroupSpec former,
+      GroupSpec next,
+      EpochHistory history,
+      Resources resources)
       throws IOException {
-    Path copy = folder.root().resolve("given-up");
+    TermIndex split = history.forkPoint(former).orElseThrow();
+    TermIndex applied = applied(groupDirectory);
+    // False if the new state is already installed, but the node was stopped before it deleted the
+    // old log.
+    boolean isOldState =
+        TermHistory.epochOf(applied.term()) <= former.epoch() || !history.containsEntry(applied);
+    boolean inHistory = isInHistory(former, applied);
+    if (isOldState
+        && inHistory
+        && later(LoggedEntries.end(groupDirectory.log()), applied).compareTo(split) > 0) {
+      saveRolledBackWrites(node, groupDirectory, former, next, split);
+    }
+    if (history.restored()) {
+      // A node must have the complete backup before it discards entries in favor of it, because
+      // there may be no other copy.
+      Predicate<TermIndex> isComplete = inHistoryFrom(history, history.startPosition());
+      if (!isComplete.test(applied)) {
+        applied = replaceState(node, groupDirectory, next, isComplete, resources);
+      }
+      LogSegmentFile.deleteAll(groupDirectory.log());
+      if (applied.equals(history.startPosition())) {
+        EpochLogMigration.startLog(groupDirectory.log(), next, applied);
+      }
+    } else if (!inHistory || applied.compareTo(split) > 0) {
+      if (isOldState) {
+        applied =
+            replaceState(node, groupDirectory, next, inHistoryFrom(history, split), resources);
+      }
+      LogSegmentFile.deleteAll(groupDirectory.log());
+    } else {
+      LoggedEntries.truncateAfter(groupDirectory.log(), split);
+    }
+    return later(LoggedEntries.end(groupDirectory.log()), applied);
+  }
+
+  /**
+   * Returns a predicate that accepts a state's position if it is part of the epoch's history and
+   * not before the given minimum.
+   */
+  private static Predicate<TermIndex> inHistoryFrom(EpochHistory history, TermIndex min) {
+    return end -> history.containsEntry(end) && end.compareTo(min) >= 0;
+  }
+
+  private static TermIndex later(TermIndex a, TermIndex b) {
+    return a.compareTo(b) > 0 ? a : b;
+  }
+
+  /**
+   * Saves the writes after {@code split} to rollback files. Log entries beyond the state are first
+   * applied to a copy of the state, because the on-disk state of a killed node is older than its
+   * last writes. A witness can record only the operations, not their effect on keys.
+   */
+  private static void saveRolledBackWrites(
+      NodeContext node,
+      GroupDirectory groupDirectory,
+      GroupSpec former,
+      GroupSpec next,
+      TermIndex split)
+      throws IOException {
+    Path copy = groupDirectory.root().resolve("given-up");
     DurableFiles.deleteTree(copy);
-    new StateDirectory(folder.state()).copyTo(copy);
-    boolean witness = folder.isWitness(false);
+    new StateDirectory(groupDirectory.state()).copyTo(copy);
+    boolean witness = groupDirectory.isWitness(false);
     try (Engine engine = Engine.open(copy, StoreOptions.SMALL)) {
-      LoggedEntries.after(
-          folder.log(),
+      LoggedEntries.forEachAfter(
+          groupDirectory.log(),
           engine.applied().index(),
           (position, entry) ->
               engine.apply(
                   position.term(), position.index(), witness ? entry.withoutData() : entry));
       try (View state = engine.view()) {
         node.rollbacks()
-            .add(former, next, folder.log(), state, split)
+            .add(former, next, groupDirectory.log(), state, split)
             .ifPresent(
-                lost ->
+                rollback ->
                     LOG.warn(
-                        "the cluster has gone on to epoch {} without {} writes of {} keys that this"
-                            + " node had in epoch {}: quorate rollback list",
+                        "the cluster entered epoch {} and rolled back {} writes of {} keys that"
+                            + " this node had in epoch {}; see `quorate rollback list`",
                         next.epoch(),
-                        lost.getOperations(),
-                        lost.getKeys(),
+                        rollback.getOperations(),
+                        rollback.getKeys(),
                         former.epoch()));
       }
     }
     DurableFiles.deleteTree(copy);
   }
 
-  /** With that of a backup, if this node has copied one that fits, else with another member's. */
+  /**
+   * Replaces the local state with a downloaded backup if a suitable one exists, and otherwise with
+   * another member's checkpoint. Returns the position of the new state.
+   */
   private static TermIndex replaceState(
       NodeContext node,
-      GroupDirectory folder,
+      GroupDirectory groupDirectory,
       GroupSpec next,
-      Predicate<TermIndex> fits,
-      Resources opened)
+      Predicate<TermIndex> acceptable,
+      Resources resources)
       throws IOException {
-    Optional<TermIndex> backup = folder.restoredEnd().filter(fits);
+    Optional<TermIndex> backup = groupDirectory.restoredPosition().filter(acceptable);
     if (backup.isPresent()) {
-      folder.markInstalled(backup.get().index());
+      groupDirectory.markInstalled(backup.get().index());
       try {
-        new StateDirectory(folder.state()).install(Checkpoint.read(folder.restored()));
+        new StateDirectory(groupDirectory.state())
+            .install(Checkpoint.read(groupDirectory.restored()));
         return backup.get();
       } catch (CorruptStateException damaged) {
-        LOG.warn("the backup that was copied is damaged, and is copied from a member", damaged);
+        LOG.warn(
+            "the downloaded backup is damaged; fetching the state from a member instead", damaged);
       }
     }
-    boolean witness = folder.isWitness(false);
+    boolean witness = groupDirectory.isWitness(false);
     CheckpointFetcher fetcher =
-        opened.add(
+        resources.add(
             new CheckpointFetcher(
-                folder.root(),
+                groupDirectory.root(),
                 new CheckpointClient(
                     node.members(),
                     () -> CheckpointServer.readerId(node.directory().nodeId(), witness),
-                    PATIENCE),
+                    CHECKPOINT_TIMEOUT),
                 node.transfer(),
                 node.checkpointBytesReceived()));
     List<String> others =
@@ -233,12 +264,12 @@ final class EpochMigration {
               .fetch(
                   others,
                   next.groupId(),
-                  new CheckpointFetcher.Wanted(fits, "one of epoch " + next.epoch()))
+                  new CheckpointFetcher.Requirement(acceptable, "a state of epoch " + next.epoch()))
               .get();
       TermIndex position = staged.manifest().position();
-      folder.markInstalled(position.index());
-      SearchIndexes.receive(staged.directory(), folder.root());
-      new CheckpointInstaller(new StateDirectory(folder.state())).install(staged);
+      groupDirectory.markInstalled(position.index());
+      SearchIndexes.receive(staged.directory(), groupDirectory.root());
+      new CheckpointInstaller(new StateDirectory(groupDirectory.state())).install(staged);
       return position;
     } catch (ExecutionException e) {
       throw new IOException("the new state could not be fetched: " + e.getCause(), e);
@@ -250,30 +281,33 @@ final class EpochMigration {
     }
   }
 
-  private static TermIndex applied(GroupDirectory folder) {
-    try (Engine state = Engine.open(folder.state(), StoreOptions.SMALL)) {
+  private static TermIndex applied(GroupDirectory groupDirectory) {
+    try (Engine state = Engine.open(groupDirectory.state(), StoreOptions.SMALL)) {
       return state.applied();
     }
   }
 
-  /** Where a node stands whose group is not open. */
-  static PromotionParticipant.Standing standing(DataDirectory directory, GroupSpec group)
+  /**
+   * Reads the node's log position, members and in-sync sets from disk for a promotion, while the
+   * group is closed.
+   */
+  static PromotionParticipant.ParticipantState standing(DataDirectory directory, GroupSpec group)
       throws IOException {
-    GroupDirectory folder = directory.folder(group.groupId());
+    GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
     List<ReplicaSet> logged = new ArrayList<>();
     Map<String, GroupSpec.Member> members = new TreeMap<>();
     TermIndex applied;
     Set<String> witnesses;
     int entryVersion;
-    try (Engine state = Engine.open(folder.state(), StoreOptions.SMALL)) {
+    try (Engine state = Engine.open(groupDirectory.state(), StoreOptions.SMALL)) {
       applied = state.applied();
       entryVersion = state.entryVersion();
       state.replicas().ifPresent(logged::add);
       witnesses = addMembers(group, state, members);
     }
-    LoggedEntries.mend(folder.log());
-    LoggedEntries.after(
-        folder.log(),
+    LoggedEntries.repairTail(groupDirectory.log());
+    LoggedEntries.forEachAfter(
+        groupDirectory.log(),
         applied.index(),
         (position, entry) ->
             entry.commands().stream()
@@ -288,42 +322,47 @@ final class EpochMigration {
                         members.remove(forgotten.id());
                       }
                     }));
-    List<Set<String>> voters = EpochLogMigration.voters(folder.log());
+    List<Set<String>> voters = EpochLogMigration.voters(groupDirectory.log());
     TermIndex end =
-        directory.former().filter(former -> !isOf(former, applied)).isPresent()
+        directory.formerGroup().filter(former -> !isInHistory(former, applied)).isPresent()
             ? applied
-            : counted(later(LoggedEntries.end(folder.log()), applied), directory, group);
-    return new PromotionParticipant.Standing(
+            : effectiveEnd(
+                later(LoggedEntries.end(groupDirectory.log()), applied), directory, group);
+    return new PromotionParticipant.ParticipantState(
         group.with(List.copyOf(members.values())),
         end,
         applied,
         Quorums.inDoubt(
-            group, end, applied, logged, voters.isEmpty() ? firstVoters(group) : voters),
+            group, end, applied, logged, voters.isEmpty() ? initialVoters(group) : voters),
         false,
-        folder.isWitness(false) ? Group.WITNESS : "",
+        groupDirectory.isWitness(false) ? Group.WITNESS_INELIGIBLE_REASON : "",
         witnesses,
         entryVersion);
   }
 
-  /** Without what an epoch had that came to nothing, and that the node has not given up yet. */
-  private static TermIndex counted(TermIndex end, DataDirectory directory, GroupSpec group) {
-    EpochHistory lineage = group.lineage();
+  /**
+   * Returns the end of the log, excluding entries from an abandoned epoch that the node has not
+   * discarded yet.
+   */
+  private static TermIndex effectiveEnd(TermIndex end, DataDirectory directory, GroupSpec group) {
+    EpochHistory history = group.lineage();
     return directory
-        .former()
-        .filter(former -> lineage != null && !lineage.includes(former.epochId()))
-        .flatMap(former -> Objects.requireNonNull(lineage).split(former))
+        .formerGroup()
+        .filter(former -> history != null && !history.includes(former.epochId()))
+        .flatMap(former -> Objects.requireNonNull(history).forkPoint(former))
         .filter(split -> split.compareTo(end) < 0)
         .orElse(end);
   }
 
-  private static List<Set<String>> firstVoters(GroupSpec group) {
+  private static List<Set<String>> initialVoters(GroupSpec group) {
     return List.of(group.voters().stream().map(PeerAddress::id).collect(Collectors.toSet()));
   }
 
   /**
-   * What the group was entered with may be long ago, and what is on the disk some seconds.
+   * Collects the members from both the group specification, which may be long out of date, and the
+   * on-disk state, which may be a few seconds old.
    *
-   * @return who keeps no data
+   * @return the IDs of the witnesses
    */
   private static Set<String> addMembers(
       GroupSpec group, Engine state, Map<String, GroupSpec.Member> members) {

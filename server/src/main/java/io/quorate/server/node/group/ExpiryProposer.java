@@ -14,13 +14,15 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Proposes the end of what is past its time, as the cluster's clock counts it: leases, sessions,
- * documents of dropped collections. The decision itself is made by apply, by entry time: proposing
- * too early does nothing, so this only has to be roughly right.
+ * Proposes, on the leader, the removal of expired leases, expired sessions and the documents of
+ * dropped collections. Runs on its own thread.
+ *
+ * <p>The state machine decides what has expired, using the cluster time of the log entry. A
+ * proposal that comes too early has no effect, so the timing here only needs to be approximate.
  */
 public final class ExpiryProposer implements AutoCloseable {
-  private static final Duration LOOK = Duration.ofMillis(100);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   private final Consensus replicator;
   private final LocalState state;
@@ -29,7 +31,9 @@ public final class ExpiryProposer implements AutoCloseable {
   private final PeriodicTask thread;
 
   /**
-   * @param clusterNowMs the time that the next entry would be stamped with, about
+   * Starts the polling thread.
+   *
+   * @param clusterNowMs supplies the approximate cluster time of the next log entry
    */
   public ExpiryProposer(
       Consensus replicator, LocalState state, Proposer proposer, LongSupplier clusterNowMs) {
@@ -37,38 +41,41 @@ public final class ExpiryProposer implements AutoCloseable {
     this.state = state;
     this.proposer = proposer;
     this.clusterNowMs = clusterNowMs;
-    this.thread = new PeriodicTask("quorate-expirer", LOOK, this::look);
+    this.thread = new PeriodicTask("quorate-expirer", POLL_INTERVAL, this::poll);
   }
 
-  private void look() throws Exception {
-    var someDropped = new Command.DeleteDropped(Limits.KEYS_PER_CHUNK);
+  private void poll() throws Exception {
+    var deleteChunk = new Command.DeleteDropped(Limits.KEYS_PER_CHUNK);
     do {
-      endAll(
+      proposeWhileDue(
           engine -> engine.nextLeaseExpiryMs() <= clusterNowMs.getAsLong(),
           new Command.ExpireLeases(Limits.KEYS_PER_CHUNK));
-      endAll(
+      proposeWhileDue(
           engine -> engine.nextSessionExpiryMs() <= clusterNowMs.getAsLong(),
           new Command.ExpireSessions(Limits.KEYS_PER_CHUNK));
-    } while (isDone(Engine::hasDropped, someDropped)); // others wait for leases to end
+    } while (proposeIfDue(Engine::hasDropped, deleteChunk)); // expiry runs between chunks
   }
 
-  private void endAll(Function<Engine, Boolean> isDue, Command command) throws Exception {
-    boolean isDone;
+  private void proposeWhileDue(Function<Engine, Boolean> isDue, Command command) throws Exception {
+    boolean proposed;
     do {
-      isDone = isDone(isDue, command);
-    } while (isDone);
+      proposed = proposeIfDue(isDue, command);
+    } while (proposed);
   }
 
-  /** One entry if it is due, and then as much time for what clients write. */
-  private boolean isDone(Function<Engine, Boolean> isDue, Command command) throws Exception {
-    if (!replicator.leadership().ready() || !state.ask(isDue).orElse(false)) {
+  /**
+   * Proposes the command if it is due, then sleeps for as long as the proposal took to leave room
+   * for client writes. Returns whether the command was proposed.
+   */
+  private boolean proposeIfDue(Function<Engine, Boolean> isDue, Command command) throws Exception {
+    if (!replicator.leadership().ready() || !state.query(isDue).orElse(false)) {
       return false;
     }
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     proposer
-        .propose(command, Deadline.after(PATIENCE))
-        .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
-    TimeUnit.NANOSECONDS.sleep(System.nanoTime() - began);
+        .propose(command, Deadline.after(PROPOSAL_TIMEOUT))
+        .get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    TimeUnit.NANOSECONDS.sleep(System.nanoTime() - startNanos);
     return true;
   }
 

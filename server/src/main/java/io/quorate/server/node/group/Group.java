@@ -125,37 +125,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replicated group on this node: consensus, proposals, reads and membership, opened by {@link
- * #start} and closed in reverse. It opens no port for clients: what it offers them is {@link #kv}
- * and {@link #calls}, and other nodes {@link #links} and {@link #joins}.
+ * One replication group on this node. This class wires together consensus, proposals, reads and
+ * membership, starts them in {@link #start}, and closes them in reverse order.
+ *
+ * <p>A group opens no client port itself. It serves clients through {@link #kv} and {@link
+ * #clusterApi}, and other nodes through {@link #peerConnections} and {@link #joinService}.
  */
 public final class Group implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Group.class);
 
-  /** Why one cannot be the primary. */
-  static final String WITNESS = "it is a witness and has no data";
+  /** The reason reported for why a witness cannot become the primary. */
+  static final String WITNESS_INELIGIBLE_REASON = "it is a witness and has no data";
 
   private static final Duration REGISTRY_INTERVAL = Duration.ofMillis(200);
   private static final Duration PURGE_INTERVAL = Duration.ofSeconds(2);
   private static final Duration FULL_DISKS_INTERVAL = Duration.ofMillis(200);
   private static final Duration REPORT_INTERVAL = Duration.ofMillis(200);
-  private static final Duration PROPOSAL_PATIENCE = Duration.ofSeconds(5);
-  private static final Duration COMPARE_PATIENCE = Duration.ofSeconds(30);
-  private static final Duration CHECKPOINT_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration COMPARE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(10);
 
   private final Resources resources;
   private final NodeConfig config;
   private final LocalState state;
   private final CheckpointFetcher fetcher;
-  private final StateRecovery opening;
+  private final StateRecovery recovery;
   private final RatisGroup replicator;
-  private final DivisionSupervisor keeper;
+  private final DivisionSupervisor supervisor;
   private final Ticker ticker;
-  private final PeerConnectionManager links;
+  private final PeerConnectionManager peerConnections;
   private final FastFailover failover;
   private final EntryVersions versions;
   private final Proposer proposer;
-  private final InSyncSetManager membersToHold;
+  private final InSyncSetManager inSyncSet;
   private final AutoFailoverMode autoFailover;
   private final SettingWarnings settingWarnings;
   private final WriteService writes;
@@ -163,37 +165,39 @@ public final class Group implements AutoCloseable {
   private final ReadService reader;
   private final DiskStalls stalls = new DiskStalls();
   private final LocalElectionSignals signals;
-  private final PeerFailureReports testimonies;
+  private final PeerFailureReports failureReports;
   private final ClusterManager topology;
   private final ReplicationTracker tracker;
-  private final MinMatchIndex commonLog;
+  private final MinMatchIndex minMatchIndex;
   private final LocalLog log;
   private final LongSupplier spareBytes;
-  private final DiskFullPolicy fullDisks;
+  private final DiskFullPolicy diskFullPolicy;
   private final MemberDetails details;
   private final MemberHealth health;
   private final ReplicaStatusPublisher replicas;
-  private final ReplicaLagMonitor replicaWatch;
+  private final ReplicaLagMonitor lagMonitor;
   private final NodeRegistry registry;
   private final Metrics metrics;
-  private final PeerRequestDispatcher answers;
+  private final PeerRequestDispatcher dispatcher;
   private final ProgressReporter progress;
-  private final ConsistencyChecker digests;
-  private final ScrubSnapshot copy;
+  private final ConsistencyChecker consistencyChecker;
+  private final ScrubSnapshot scrubSnapshot;
   private final ScrubCoordinator scrub;
   private final CheckpointServer.Origin checkpoints;
 
-  private final MemberCache roster;
+  private final MemberCache memberCache;
 
-  /** This node keeps the log and no data. */
+  /** Whether this node is a witness, which stores the log but no data. */
   private final boolean witness;
 
   private final BooleanSupplier diskIsFull;
 
   /**
-   * Opens its state; takes no part in the group before {@link #start}.
+   * Opens the local state. The node does not participate in the group until {@link #start} is
+   * called.
    *
-   * @param resources takes what is opened, also when this fails half-way
+   * @param resources takes ownership of everything opened here, even if the constructor fails
+   *     partway
    */
   Group(NodeContext node, GroupSpec group, Resources resources) throws IOException {
     this.resources = resources;
@@ -202,34 +206,34 @@ public final class Group implements AutoCloseable {
     DataDirectory directory = node.directory();
     DiskGuard disk = node.disk();
     this.metrics = resources.add(new Metrics(config.cluster(), profile.name(), directory.nodeId()));
-    this.state = new LocalState(thread("quorate-applied"));
-    boolean intended = config.node().intended() == IntendedRole.WITNESS;
-    this.witness = directory.folder(group.groupId()).isWitness(intended);
+    this.state = new LocalState(newSingleThreadExecutor("quorate-applied"));
+    boolean configuredAsWitness = config.node().role() == IntendedRole.WITNESS;
+    this.witness = directory.groupDirectory(group.groupId()).isWitness(configuredAsWitness);
     this.fetcher =
         resources.add(
             new CheckpointFetcher(
-                directory.folder(group.groupId()).root(),
+                directory.groupDirectory(group.groupId()).root(),
                 new CheckpointClient(
                     node.members(),
                     () -> CheckpointServer.readerId(directory.nodeId(), witness),
-                    CHECKPOINT_PATIENCE),
+                    CHECKPOINT_TIMEOUT),
                 node.transfer(),
                 node.checkpointBytesReceived()));
-    this.tracker = new ReplicationTracker(thread("quorate-concerns"));
+    this.tracker = new ReplicationTracker(newSingleThreadExecutor("quorate-concerns"));
     this.registry =
         new NodeRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());
-    registry.told(profile.address(directory.nodeId()));
-    this.roster = new MemberCache(state, registry);
-    this.opening = resources.add(StateRecovery.prepare(config, directory, group, fetcher));
-    opening.condemned().ifPresent(state::halt);
-    state.recordHaltsWith(opening::recordHalt);
+    registry.onAnnouncement(profile.address(directory.nodeId()));
+    this.memberCache = new MemberCache(state, registry);
+    this.recovery = resources.add(StateRecovery.prepare(config, directory, group, fetcher));
+    recovery.unusableReason().ifPresent(state::halt);
+    state.recordHaltsWith(recovery::recordHalt);
     this.ticker = resources.add(new Ticker());
     this.replicator =
         new RatisGroup(
             node.ratis(),
             RaftSettingsFactory.config(config, directory.groups()),
             group,
-            new LocalStateHost(state, () -> opened(opening.get()), opening, witness),
+            new LocalStateHost(state, () -> onStateOpened(recovery.get()), recovery, witness),
             tracker,
             registry::peers,
             ticker);
@@ -239,10 +243,10 @@ public final class Group implements AutoCloseable {
     }
     this.diskIsFull = () -> disk.space() == DiskSpace.FULL;
     this.spareBytes = disk::spareBytes;
-    this.fullDisks = new DiskFullPolicy(replicator, disk::space, this::clusterStatus);
-    this.keeper =
+    this.diskFullPolicy = new DiskFullPolicy(replicator, disk::space, this::clusterStatus);
+    this.supervisor =
         resources.add(new DivisionSupervisor(replicator, state, disk::hasReserve, disk::release));
-    this.links =
+    this.peerConnections =
         resources.add(
             new PeerConnectionManager(
                 replicator,
@@ -250,48 +254,51 @@ public final class Group implements AutoCloseable {
                 ticker,
                 config.replication().reconnectDelay(),
                 LoggerFactory.getLogger(PeerConnectionManager.class)));
-    this.autoFailover = new AutoFailoverMode(replicator, links, roster, config.replication());
+    this.autoFailover =
+        new AutoFailoverMode(replicator, peerConnections, memberCache, config.replication());
     replicator.require(autoFailover);
-    this.commonLog =
-        new MinMatchIndex(replicator, replicator.log()::commonMatchIndex, links, System::nanoTime);
+    this.minMatchIndex =
+        new MinMatchIndex(
+            replicator, replicator.log()::commonMatchIndex, peerConnections, System::nanoTime);
     LogRetention retention =
         LogRetention.of(
-            config.raft().logKeepBytes(),
-            config.raft().logKeepTime(),
+            config.raft().logRetentionBytes(),
+            config.raft().logRetentionTime(),
             config.raft().logSegmentSize());
     this.log =
         new LocalLog(
-            directory.folder(group.groupId()).log(),
-            () -> diskIsFull.getAsBoolean() ? retention.least() : retention,
-            commonLog::index);
-    ReplicaClassifier rules = ReplicaClassifier.of(config.replication());
-    this.replicaWatch =
+            directory.groupDirectory(group.groupId()).log(),
+            () -> diskIsFull.getAsBoolean() ? retention.forFullDisk() : retention,
+            minMatchIndex::index);
+    ReplicaClassifier classifier = ReplicaClassifier.of(config.replication());
+    this.lagMonitor =
         new ReplicaLagMonitor(
             replicator,
-            rules,
-            new ReplicaLagMonitor.Front(
+            classifier,
+            new ReplicaLagMonitor.LeaderPosition(
                 () -> state.applied().index(),
                 this::operations,
                 replicator.log()::sinceNextCommitAfter,
                 replicator.log()::bytesAfter,
                 node.ratis()::bytesSent),
-            roster::isWitness,
+            memberCache::isWitness,
             System::nanoTime);
     this.failover =
         resources.add(
             new FastFailover(
                 replicator,
-                replicator.campaign(),
-                links,
+                replicator.electionControl(),
+                peerConnections,
                 config.election().fastFailover(),
-                witness ? ElectionPriority.WITNESS : config.election().succession(),
+                witness ? ElectionPriority.WITNESS : config.election().priority(),
                 LoggerFactory.getLogger(FastFailover.class)));
-    // Whoever takes part in a take-over applies what came with it.
+    // Every node that takes part in a promotion supports the entry version that was introduced
+    // with promotions.
     this.versions =
         new EntryVersions(
             () ->
                 Math.max(
-                    state.ask(Engine::entryVersion).orElse(1),
+                    state.query(Engine::entryVersion).orElse(1),
                     replicator.origin().lineage() == null ? 1 : Entry.REPLICA_SETS));
     this.proposer =
         resources.add(
@@ -313,52 +320,52 @@ public final class Group implements AutoCloseable {
                     autoFailover::answersTentatively,
                     (session, timeMs) ->
                         state
-                            .ask(engine -> engine.sessionRoom(session, timeMs))
+                            .query(engine -> engine.sessionCapacity(session, timeMs))
                             .orElse(SessionCapacity.NONE))));
-    this.digests =
+    this.consistencyChecker =
         resources.add(
             new ConsistencyChecker(
                 replicator,
                 state,
-                this::logMark,
-                this::giveUp,
-                config.replication().compareInterval(),
+                this::proposeDigestMark,
+                this::haltForWrongData,
+                config.replication().corruptCheckInterval(),
                 System::nanoTime));
-    this.copy = resources.add(new ScrubSnapshot(state, this::giveUp));
+    this.scrubSnapshot = resources.add(new ScrubSnapshot(state, this::haltForWrongData));
     this.scrub =
         resources.add(
             new ScrubCoordinator(
                 replicator,
                 state,
                 this::compare,
-                this::logMark,
-                digests,
+                this::proposeDigestMark,
+                consistencyChecker,
                 config.scrub().interval(),
-                copy,
-                roster::isWitness));
+                scrubSnapshot,
+                memberCache::isWitness));
     this.replicas =
         new ReplicaStatusPublisher(
             replicator,
-            rules,
-            replicaWatch,
-            links,
-            digests::word,
-            roster::isWitness,
+            classifier,
+            lagMonitor,
+            peerConnections,
+            consistencyChecker::result,
+            memberCache::isWitness,
             System::nanoTime);
     this.details =
         new MemberDetails(
             replicator,
             state,
-            keeper,
+            supervisor,
             fetcher,
             log,
             replicas,
-            links,
+            peerConnections,
             config,
-            digests::dispute,
+            consistencyChecker::dispute,
             diskIsFull,
             witness);
-    this.membersToHold =
+    this.inSyncSet =
         resources.add(
             new InSyncSetManager(
                 replicator,
@@ -369,8 +376,12 @@ public final class Group implements AutoCloseable {
                 Futures.VIRTUAL_THREADS));
     this.settingWarnings =
         new SettingWarnings(
-            config, replicator, witness, this::replicationRule, () -> state.ask(Engine::settings));
-    LeaderChangeNotifier watch = new LeaderChangeNotifier(replicator);
+            config,
+            replicator,
+            witness,
+            this::writeQuorumStatus,
+            () -> state.query(Engine::settings));
+    LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(replicator);
     this.writes =
         new WriteService(
             replicator,
@@ -378,40 +389,40 @@ public final class Group implements AutoCloseable {
             new WriteConcerns(
                 replicator,
                 tracker,
-                id -> replicator.replicas().isEmpty() && roster.isToVote(id),
-                roster::isWitness,
+                id -> replicator.replicas().isEmpty() && memberCache.isIntendedVoter(id),
+                memberCache::isWitness,
                 autoFailover),
             new WriteForwarder(
                 replicator,
-                links,
-                watch,
+                peerConnections,
+                leaderChanges,
                 () -> replicator.replicas().isPresent() && !config.replication().forwardWrites(),
-                () -> UnreachablePrimary.check(replicator, links::isBroken)),
+                () -> UnreachablePrimary.check(replicator, peerConnections::isBroken)),
             new WriteValidator(config.limits().valueBytes()),
             new WriteReplies(group.groupId(), profile.name()),
-            versions::asked,
-            this::refusal);
-    this.readIndex = resources.add(new ReadIndex(replicator, links));
+            versions::negotiated,
+            this::writeRejection);
+    this.readIndex = resources.add(new ReadIndex(replicator, peerConnections));
     replicator.aroundTransfer(readIndex.lease()::suspend, readIndex.lease()::resume);
     SearchIndexes indexes =
         resources.add(
             new SearchIndexes(
-                directory.folder(group.groupId()).root(),
+                directory.groupDirectory(group.groupId()).root(),
                 state,
                 diskIsFull,
-                damage -> state.halt(corrupt(damage))));
+                corruption -> state.halt(corruptionMessage(corruption))));
     state.indexes(indexes::of);
     this.reader =
         resources.add(
             new ReadService(
                 replicator,
                 state,
-                links,
+                peerConnections,
                 readIndex,
-                watch,
+                leaderChanges,
                 profile.name(),
-                new CursorLimits(config.reads().maxPinnedPages(), config.reads().pinnedRest()),
-                damage -> state.halt(corrupt(damage)),
+                new CursorLimits(config.reads().maxCursors(), config.reads().cursorTimeout()),
+                corruption -> state.halt(corruptionMessage(corruption)),
                 Futures.VIRTUAL_THREADS));
     this.signals =
         new LocalElectionSignals(
@@ -420,9 +431,12 @@ public final class Group implements AutoCloseable {
                 resources.add(new PauseMonitor(config.raft().electionTimeoutMin().dividedBy(2))),
                 stalls),
             config.raft().electionTimeoutMax().multipliedBy(2));
-    this.testimonies =
+    this.failureReports =
         new PeerFailureReports(
-            replicator, failover, links, resources.add(new BlockingTasks("quorate-election-")));
+            replicator,
+            failover,
+            peerConnections,
+            resources.add(new BlockingTasks("quorate-election-")));
     this.topology =
         new ClusterManager(
             profile,
@@ -430,41 +444,41 @@ public final class Group implements AutoCloseable {
             node.hello(),
             new ClusterManager.Ports(
                 replicator,
-                membersToHold::hasPrimary,
+                inSyncSet::hasPrimary,
                 state,
                 new StateClusterRegistry(state::view),
                 proposals(),
                 versions,
                 node.helloClient(),
-                this::askStatus,
+                this::requestStatus,
                 new RemoteClusterClient(node.members()),
                 this::announce,
                 signals,
-                testimonies,
-                registry::told,
-                scrub::answer,
+                failureReports,
+                registry::onAnnouncement,
+                scrub::handle,
                 status -> {
                   status.setReplicationLogSize(config.replication().logSize());
-                  replicationRule().ifPresent(status::setReplication);
+                  writeQuorumStatus().ifPresent(status::setReplication);
                   status.addAllSettingWarnings(settingWarnings.current());
                   details.addTo(status);
                   node.backups().get().ifPresent(status::setBackup);
                   status.setAnswersTentatively(autoFailover.answersTentatively());
                 },
                 config.membership().replaceAfter(),
-                why -> {
-                  retire(why);
-                  node.removed().accept(why);
+                reason -> {
+                  retire(reason);
+                  node.onRemoved().accept(reason);
                 }));
     resources.add(topology);
     this.health =
         new MemberHealth(
             replicator,
             state,
-            keeper,
-            replicator::fencedBecause,
-            this::incomplete,
-            topology.calls());
+            supervisor,
+            replicator::fenceReason,
+            this::incompleteReason,
+            topology.api());
     this.progress =
         new ProgressReporter(
             replicator,
@@ -472,70 +486,72 @@ public final class Group implements AutoCloseable {
             state::durable,
             this::operations,
             fetcher::isFetching,
-            digests::mark,
-            links,
+            consistencyChecker::mark,
+            peerConnections,
             config.replication().heartbeatInterval(),
             System::nanoTime);
-    this.answers =
+    this.dispatcher =
         resources.add(
             new PeerRequestDispatcher(
                 replicator,
                 new PeerRequestHandlers(
                     writes,
-                    readIndex::answer,
-                    () -> state.haltedBecause() == null,
+                    readIndex::handle,
+                    () -> state.haltReason() == null,
                     topology.localStatus(),
-                    this::progress,
-                    this::replicas,
+                    this::onProgress,
+                    this::onReplicaStatuses,
                     () -> {
-                      state.hurry();
-                      progress.wanted();
+                      state.suspendApplyPauses();
+                      progress.onProgressRequested();
                     },
-                    commonLog::told,
-                    failover::heard,
-                    this::resigned,
-                    testimonies::answer,
+                    minMatchIndex::onLeaderUpdate,
+                    failover::onLeaderLostReport,
+                    this::onResigned,
+                    failureReports::handleQuery,
                     topology.elections()::amend,
-                    copy::answer)));
-    SnapshotSource offered = new SnapshotSource(state, indexes, witness);
+                    scrubSnapshot::handle)));
+    SnapshotSource snapshots = new SnapshotSource(state, indexes, witness);
     this.checkpoints =
         new CheckpointServer.Origin(
-            offered.by(Engine::checkpoint),
-            offered.by(Engine::settledCheckpoint),
+            snapshots.factory(Engine::checkpoint),
+            snapshots.factory(Engine::compactedCheckpoint),
             () -> replicator.log().startIndex() - 1);
     metrics.backups(node.backups());
     bindMetrics(node);
   }
 
-  /** Returns the replication mode in force; empty in consensus mode. */
-  private Optional<ReplicationRule> replicationRule() {
-    return membersToHold.status().or(autoFailover::status);
+  /** Returns the replication mode in effect, or empty in consensus mode. */
+  private Optional<ReplicationRule> writeQuorumStatus() {
+    return inSyncSet.status().or(autoFailover::status);
   }
 
-  private ExecutorService thread(String name) {
+  private ExecutorService newSingleThreadExecutor(String name) {
     ExecutorService thread =
         Executors.newSingleThreadExecutor(NodeThreads.platform().name(name).factory());
     resources.add(thread::shutdown);
     return thread;
   }
 
-  /** One that is empty is filled by other nodes, or by the log: until then it answers nothing. */
-  private Engine opened(Engine engine) {
+  /**
+   * Suspends reads if the newly opened state is empty, until a full sync or the log has filled it.
+   */
+  private Engine onStateOpened(Engine engine) {
     if (engine.applied().equals(TermIndex.NONE)) {
-      reader.withhold();
+      reader.blockReads();
     }
     return engine;
   }
 
-  private Optional<String> incomplete() {
-    Optional<String> appendObstacle = replicator.appendObstacle();
+  private Optional<String> incompleteReason() {
+    Optional<String> appendObstacle = replicator.appendBlockedReason();
     if (appendObstacle.isPresent()) {
       return appendObstacle;
     }
-    if (replicator.log().replays()) {
+    if (replicator.log().isReplaying()) {
       return Optional.of(replicator.log().toString());
     }
-    return reader.isWithheld()
+    return reader.areReadsBlocked()
         ? Optional.of("this node has not received its state yet")
         : Optional.empty();
   }
@@ -543,7 +559,7 @@ public final class Group implements AutoCloseable {
   private void bindMetrics(NodeContext node) {
     metrics.raft(replicator, state);
     metrics.witness(witness);
-    metrics.links(replicator, links::roundTrip);
+    metrics.peerConnections(replicator, peerConnections::roundTrip);
     metrics.replication(
         replicas::measured,
         this::operations,
@@ -551,38 +567,43 @@ public final class Group implements AutoCloseable {
         replicator.log()::bytesReceived);
     metrics.heartbeats(progress::heartbeats);
     metrics.atRisk(replicas::atRisk);
-    metrics.differs(() -> digests.dispute().isPresent() || state.haltedBecause() != null);
+    metrics.differs(() -> consistencyChecker.dispute().isPresent() || state.haltReason() != null);
     metrics.proposals(
-        proposer::queued, () -> replicator.leadership().ready() && refusal().isEmpty());
+        proposer::queued, () -> replicator.leadership().ready() && writeRejection().isEmpty());
     metrics.pinnedPages(reader::pinnedScans);
-    metrics.openViews(() -> state.ask(Engine::openViews).orElse(0));
+    metrics.openViews(() -> state.query(Engine::openViews).orElse(0));
     metrics.transfers(
         node.checkpointBytesSent(), fetcher::downloadedBytes, () -> fetcher.stats().fullSyncs());
   }
 
-  /** Of clients' writes. */
-  private Optional<WriteRejection> refusal() {
+  /** Returns why client writes are currently rejected, or empty if they are accepted. */
+  private Optional<WriteRejection> writeRejection() {
     return autoFailover
         .obstacle()
-        .map(why -> new WriteRejection(ErrorCode.UNAVAILABLE, why, false))
-        .or(this::leaderRefusal);
+        .map(reason -> new WriteRejection(ErrorCode.UNAVAILABLE, reason, false))
+        .or(this::leaderWriteRejection);
   }
 
-  /** Ignores the sync quorum: an elected leader that lacks it needs no recovery. */
-  private Optional<WriteRejection> leaderRefusal() {
-    return membersToHold
+  /**
+   * Returns why the leader rejects writes, ignoring the sync quorum of automatic failover. An
+   * elected leader that lacks that quorum needs no recovery.
+   */
+  private Optional<WriteRejection> leaderWriteRejection() {
+    return inSyncSet
         .obstacle()
-        .map(why -> new WriteRejection(ErrorCode.UNAVAILABLE, why, false))
+        .map(reason -> new WriteRejection(ErrorCode.UNAVAILABLE, reason, false))
         .or(
             () ->
-                fullDisks.refusal().map(why -> new WriteRejection(ErrorCode.DISK_FULL, why, true)));
+                diskFullPolicy
+                    .rejectionReason()
+                    .map(reason -> new WriteRejection(ErrorCode.DISK_FULL, reason, true)));
   }
 
-  private static String corrupt(io.quorate.store.CorruptStateException damage) {
-    return damage.getMessage() + ". " + DivisionSupervisor.RESYNC;
+  private static String corruptionMessage(io.quorate.store.CorruptStateException corruption) {
+    return corruption.getMessage() + ". " + DivisionSupervisor.RESYNC_ADVICE;
   }
 
-  /** Starts consensus and what its leader does by itself. Blocks while the state is opened. */
+  /** Starts consensus and the group's background tasks. Blocks while the state is being opened. */
   void start() throws IOException {
     replicator.start();
     topology.start();
@@ -596,36 +617,42 @@ public final class Group implements AutoCloseable {
             replicator,
             signals,
             topology.elections(),
-            () -> replicator.fencedBecause().isEmpty(),
+            () -> replicator.fenceReason().isEmpty(),
             this::report,
             System::nanoTime);
-    resources.add(new PeriodicTask("quorate-report", REPORT_INTERVAL, report::look));
+    resources.add(new PeriodicTask("quorate-report", REPORT_INTERVAL, report::poll));
     resources.add(
         new StateFlusher(
             state, config.state().flushBytes(), config.state().flushInterval(), spareBytes));
-    resources.add(ticker.each(commonLog));
-    resources.add(ticker.each(reader::catchUp));
-    OperationRetention surplus =
+    resources.add(ticker.register(minMatchIndex));
+    resources.add(ticker.register(reader::catchUp));
+    OperationRetention retention =
         new OperationRetention(
             config.replication().logSize(), () -> state.applied().index(), this::operations);
     resources.add(
         new LogPurger(
-            replicator, state, PURGE_INTERVAL, durable -> log.purgeable(durable, surplus.upTo())));
-    resources.add(ticker.each(progress));
-    resources.add(ticker.each(replicas));
+            replicator,
+            state,
+            PURGE_INTERVAL,
+            durable -> log.purgeableIndex(durable, retention.purgeableUpTo())));
+    resources.add(ticker.register(progress));
+    resources.add(ticker.register(replicas));
     resources.add(
-        ticker.each(
-            new ProgressRequester(replicator, tracker::awaitsApplied, links, System::nanoTime)));
-    PeriodicTask registered =
-        resources.add(new PeriodicTask("quorate-registry", REGISTRY_INTERVAL, roster::refresh));
-    replicator.onLeadershipChange(registered::wake);
+        ticker.register(
+            new ProgressRequester(
+                replicator, tracker::hasApplyWaiters, peerConnections, System::nanoTime)));
+    PeriodicTask registryRefresh =
+        resources.add(
+            new PeriodicTask("quorate-registry", REGISTRY_INTERVAL, memberCache::refresh));
+    replicator.onLeadershipChange(registryRefresh::wake);
     if (witness) {
-      resources.add(new WitnessLeadershipTransfer(replicator, roster::isWitness, this::announce));
+      resources.add(
+          new WitnessLeadershipTransfer(replicator, memberCache::isWitness, this::announce));
     }
     resources.add(new ExpiryProposer(replicator, state, proposer, proposer::clusterTimeMs));
     resources.add(new NoOpProposer(replicator, proposer));
-    digests.start();
-    resources.add(ticker.each(copy));
+    consistencyChecker.start();
+    resources.add(ticker.register(scrubSnapshot));
     Command.Configure settings = SettingsPublisher.of(config);
     resources.add(
         new SettingsPublisher(
@@ -633,25 +660,26 @@ public final class Group implements AutoCloseable {
             state,
             proposer,
             () ->
-                fullDisks.refusal().isEmpty()
+                diskFullPolicy.rejectionReason().isEmpty()
                     ? settings
-                    : SettingsPublisher.withoutChanges(settings)));
+                    : SettingsPublisher.withMinimalChangeLog(settings)));
     resources.add(
         new PeriodicTask(
             "quorate-setting-warnings", SettingWarnings.LOG_INTERVAL, settingWarnings::logChanges));
-    resources.add(new PeriodicTask("quorate-full-disks", FULL_DISKS_INTERVAL, fullDisks::look));
+    resources.add(
+        new PeriodicTask("quorate-full-disks", FULL_DISKS_INTERVAL, diskFullPolicy::poll));
   }
 
-  // ---- what it offers ----
+  // ---- services ----
 
-  /** What clients' calls on keys come to. */
+  /** Returns the API that serves client reads and writes. */
   public KvApi kv() {
     return new KvApi(writes, witness ? new WitnessReads(replicator) : reader);
   }
 
-  /** The same, counted and timed. */
-  public KvApi metered(KvApi ports) {
-    return new KvApi(metrics.metered(ports.writes()), metrics.metered(ports.reads()));
+  /** Wraps the given API so that its requests are counted and timed. */
+  public KvApi metered(KvApi api) {
+    return new KvApi(metrics.metered(api.writes()), metrics.metered(api.reads()));
   }
 
   public TopologySource topology() {
@@ -659,25 +687,25 @@ public final class Group implements AutoCloseable {
         replicator, replicas, config.node().region(), config.reads().weight());
   }
 
-  public ClusterApi calls() {
-    return topology.calls();
+  public ClusterApi clusterApi() {
+    return topology.api();
   }
 
-  /** For other nodes of the group. */
-  public PeerRequestDispatcher links() {
-    return answers;
+  /** Returns the dispatcher for requests from the other members of the group. */
+  public PeerRequestDispatcher peerDispatcher() {
+    return dispatcher;
   }
 
-  /** For nodes that want to enter the group. */
-  public JoinService joins() {
-    return topology.joins();
+  /** Returns the service that handles requests from new nodes to join the group. */
+  public JoinService joinService() {
+    return topology.joinService();
   }
 
-  /** As all members that answer see it. */
+  /** Returns the cluster status, collected from all members that respond in time. Blocks. */
   public ClusterStatus clusterStatus() {
     return topology
-        .calls()
-        .status(StatusRequest.getDefaultInstance(), RequestContext.own(Duration.ofMillis(500)))
+        .api()
+        .status(StatusRequest.getDefaultInstance(), RequestContext.internal(Duration.ofMillis(500)))
         .join();
   }
 
@@ -685,111 +713,114 @@ public final class Group implements AutoCloseable {
     return new MembershipProposals(
         command -> {
           if (command instanceof Command.RegisterNode node) {
-            roster.proposed(node);
+            memberCache.onRegistrationProposed(node);
           }
           return proposer
-              .propose(command, Deadline.after(PROPOSAL_PATIENCE))
-              .thenApply(Proposer.Placed::applied);
+              .propose(command, Deadline.after(PROPOSAL_TIMEOUT))
+              .thenApply(Proposer.ProposalResult::applied);
         },
         () ->
-            membersToHold.obstacle().isPresent()
+            inSyncSet.obstacle().isPresent()
                 || (replicator.isBlocked() && autoFailover.obstacle().isPresent()),
         () -> replicator.leadership().term(),
         CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS));
   }
 
-  /** Counter of the state's last operation; 0 while none is open. */
+  /** Returns the sequence number of the last applied operation, or 0 while the state is closed. */
   private long operations() {
-    return state.ask(Engine::operations).orElse(0L);
+    return state.query(Engine::operations).orElse(0L);
   }
 
   private long lastEntryTimeMs() {
-    return state.ask(Engine::timeMs).orElse(0L);
+    return state.query(Engine::timeMs).orElse(0L);
   }
 
-  // ---- links ----
+  // ---- peer messages ----
 
-  private CompletableFuture<NodeStatus> askStatus(String peer, Duration timeout) {
-    LinkFrame question =
+  private CompletableFuture<NodeStatus> requestStatus(String peer, Duration timeout) {
+    LinkFrame request =
         LinkFrame.newBuilder().setStatusRequest(NodeStatusRequest.getDefaultInstance()).build();
-    return links
-        .ask(peer, question, Deadline.after(timeout))
+    return peerConnections
+        .request(peer, request, Deadline.after(timeout))
         .thenApply(LinkFrame::getStatus)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
-                    failure.getCause() instanceof PeerConnectionException link && link.isStranger()
+                    failure.getCause() instanceof PeerConnectionException e && e.isWrongPeer()
                         ? RequestException.of(
                             ErrorCode.WRONG_CLUSTER,
                             Outcome.NOT_APPLIED,
-                            String.valueOf(link.getMessage()))
+                            String.valueOf(e.getMessage()))
                         : failure));
   }
 
   private void announce(LeadershipIntent intent) {
-    topology.intents().received(intent);
+    topology.intents().add(intent);
     LinkFrame frame = LinkFrame.newBuilder().setLeadershipIntent(intent).build();
-    replicator.others().forEach(peer -> links.tell(peer, frame));
+    replicator.otherMemberIds().forEach(peer -> peerConnections.sendNotification(peer, frame));
   }
 
   private CompletableFuture<Void> report(String leader, FormerLeader report) {
-    return links
-        .ask(
+    return peerConnections
+        .request(
             leader,
             LinkFrame.newBuilder().setFormerLeader(report).build(),
             Deadline.after(Deadline.DEFAULT))
-        .thenAccept(taken -> {});
+        .thenAccept(reply -> {});
   }
 
-  private void resigned(LeadershipIntent intent) {
-    topology.intents().received(intent);
-    failover.resigned(intent);
+  private void onResigned(LeadershipIntent intent) {
+    topology.intents().add(intent);
+    failover.onLeadershipIntent(intent);
   }
 
-  private void progress(Progress progress) {
-    tracker.applied(progress.getNodeId(), progress.getAppliedIndex());
-    replicaWatch.progress(progress);
-    digests.told(progress);
+  private void onProgress(Progress progress) {
+    tracker.onApplied(progress.getNodeId(), progress.getAppliedIndex());
+    lagMonitor.onProgress(progress);
+    consistencyChecker.onProgress(progress);
   }
 
-  private void replicas(io.quorate.proto.internal.v1.Replicas word) {
-    replicas.told(word.getReplicasList());
-    digests.heard(word.getCopies());
+  private void onReplicaStatuses(io.quorate.proto.internal.v1.Replicas message) {
+    replicas.onBroadcast(message.getReplicasList());
+    consistencyChecker.onLeaderResult(message.getCopies());
     if (replicas.self().filter(self -> self.getLagMs() != 0).isPresent()) {
-      progress.doubted();
+      progress.requestResend();
     }
   }
 
-  // ---- its data ----
+  // ---- consistency checks and resync ----
 
-  /** Tells the index of the entry. */
-  private CompletableFuture<Long> logMark() {
+  /**
+   * Proposes a digest mark, at which every member records its state digest. The future completes
+   * with the index of the entry.
+   */
+  private CompletableFuture<Long> proposeDigestMark() {
     return proposer
-        .propose(new Command.DigestMark(), Deadline.after(PROPOSAL_PATIENCE))
-        .thenApply(Proposer.Placed::entryIndex);
+        .propose(new Command.DigestMark(), Deadline.after(PROPOSAL_TIMEOUT))
+        .thenApply(Proposer.ProposalResult::entryIndex);
   }
 
   private CompletableFuture<CompareReply> compare(String member, CompareRequest step) {
     return member.equals(replicator.self())
-        ? copy.answer(step)
-        : links
-            .ask(
+        ? scrubSnapshot.handle(step)
+        : peerConnections
+            .request(
                 member,
                 LinkFrame.newBuilder().setCompare(step).build(),
-                Deadline.after(COMPARE_PATIENCE))
+                Deadline.after(COMPARE_TIMEOUT))
             .thenApply(LinkFrame::getCompared);
   }
 
-  /** See {@link ConsistencyChecker#isLeaderWrong}. */
+  /** Returns whether the consistency check has found the leader's data to be wrong. */
   public boolean isLeaderWrong() {
-    return digests.isLeaderWrong();
+    return consistencyChecker.isLeaderWrong();
   }
 
   /**
-   * Copies the data of another member, which takes the place of this node's when the group is
-   * opened next. Blocks; meanwhile this node serves what it has.
+   * Downloads a checkpoint from another member. The checkpoint replaces this node's data the next
+   * time the group is opened. Blocks; the node keeps serving its existing data in the meantime.
    *
-   * @param source host:port
+   * @param source the member's gRPC address, as host:port
    */
   public void copyFrom(String source) throws IOException, InterruptedException {
     StagedCheckpoint fetched;
@@ -798,45 +829,53 @@ public final class Group implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IOException(String.valueOf(e.getCause()), e);
     }
-    if (leads()) { // the copy is older than what it has acknowledged since
+    if (isLeader()) { // the copy lacks writes acknowledged since
       CheckpointInstaller.delete(fetched);
-      throw new IOException("this node leads now, and keeps its data");
+      throw new IOException("this node has become the leader and keeps its data");
     }
     long copied = fetched.manifest().position().index();
     if (copied < replicator.log().startIndex() - 1) {
       CheckpointInstaller.delete(fetched);
       throw new IOException(
-          "so much was written meanwhile that the log does not reach back to the copy; try again"
-              + " when there is less");
+          "the log no longer reaches back to the copy because of heavy writes during the resync;"
+              + " retry when the write load is lower");
     }
-    opening.condemn(
-        "its data is being replaced, which has not come to its end. " + DivisionSupervisor.RESYNC);
+    recovery.markUnusable(
+        "the replacement of this node's data has not finished. "
+            + DivisionSupervisor.RESYNC_ADVICE);
   }
 
-  /** See {@link ConsistencyChecker}. */
-  private boolean giveUp(String why) {
-    if (!topology.handover().run("differs", config.election().handoverTimeout())) {
+  /**
+   * Halts this node because its data is wrong, after transferring leadership if it is the leader.
+   * Returns false without halting if the transfer fails.
+   */
+  private boolean haltForWrongData(String reason) {
+    if (!topology
+        .leadershipTransfer()
+        .tryStepDown("differs", config.election().transferTimeout())) {
       return false;
     }
-    state.halt(why + ". " + DivisionSupervisor.RESYNC);
+    state.halt(reason + ". " + DivisionSupervisor.RESYNC_ADVICE);
     return true;
   }
 
-  // ---- the log ----
+  // ---- checkpoints and retirement ----
 
-  /** What other members that lack entries of the log are given. */
+  /**
+   * Returns the source of checkpoints for members that need entries which the log no longer has.
+   */
   CheckpointServer.Origin checkpoints() {
     return checkpoints;
   }
 
-  /** For good: it answers nothing of the state any more, and says why. */
-  public void retire(String why) {
-    state.retire(why);
+  /** Permanently stops serving the local state. Later requests fail with the given reason. */
+  public void retire(String reason) {
+    state.retire(reason);
   }
 
   // ---- status ----
 
-  /** Whether this node keeps the log and no data. */
+  /** Returns whether this node is a witness, which stores the log but no data. */
   public boolean isWitness() {
     return witness;
   }
@@ -850,7 +889,7 @@ public final class Group implements AutoCloseable {
   }
 
   public Optional<String> notLiveReason() {
-    return keeper.hopelessBecause();
+    return supervisor.unrecoverableReason();
   }
 
   public Optional<String> notReadyReason() {
@@ -861,74 +900,80 @@ public final class Group implements AutoCloseable {
     return health.notWritableReason();
   }
 
-  /** Whether this node and others make up a working group. */
-  public boolean isLedWithOthers() {
+  /** Returns whether the group has a known leader and at least one member besides this node. */
+  public boolean hasLeaderAndPeers() {
     return !replicator.leadership().leader().isEmpty()
         && replicator.membership().peers().size() > 1;
   }
 
   /** Returns this node's current role, as far as it matters to the operator's hooks. */
   public LeadershipHooks.Observation observeRole() {
-    return state.haltedBecause() != null
+    return state.haltReason() != null
         ? LeadershipHooks.Observation.DEMOTED
         : LeadershipHooks.Observation.of(
-            replicator, membersToHold.hasPrimary(), membersToHold.obstacle().isEmpty());
+            replicator, inSyncSet.hasPrimary(), inSyncSet.obstacle().isEmpty());
   }
 
-  public boolean leads() {
-    return replicator.leadership().leads();
+  public boolean isLeader() {
+    return replicator.leadership().isLeader();
   }
 
-  /** With the members that it has now. */
+  /** Returns the group specification with the current members. */
   public GroupSpec spec() {
     return replicator.origin().with(replicator.membership());
   }
 
-  /** As a take-over sees it. */
-  public PromotionParticipant.Standing standing() throws IOException {
-    roster.refresh();
-    // Before the end, which it never passes. A replica may apply later what it was told to.
+  /**
+   * Returns this node's log position, in-sync sets and eligibility, as needed to plan a promotion.
+   */
+  public PromotionParticipant.ParticipantState standing() throws IOException {
+    memberCache.refresh();
+    // Read the applied position before the log end, so that it is never beyond that end. A replica
+    // may not have applied all committed entries yet.
     TermIndex applied = state.applied();
-    TermIndex held = leads() ? applied : replicator.log().committed();
+    TermIndex highWatermark = isLeader() ? applied : replicator.log().committed();
     TermIndex end = replicator.log().end();
     List<ReplicaSet> logged =
-        replicator.log().replicas(replicator.replicas(), applied.index(), held.index());
+        replicator.log().replicas(replicator.replicas(), applied.index(), highWatermark.index());
     Membership membership = replicator.membership();
     List<Set<String>> voters =
         Stream.of(membership.previousVoters(), membership.voters())
-            .filter(each -> !each.isEmpty())
+            .filter(voterSet -> !voterSet.isEmpty())
             .toList();
-    return new PromotionParticipant.Standing(
+    return new PromotionParticipant.ParticipantState(
         spec(),
         end,
-        held,
-        Quorums.inDoubt(replicator.origin(), end, held, logged, voters),
-        replicator.leadership().ready() && leaderRefusal().isEmpty(),
-        Optional.of(WITNESS)
+        highWatermark,
+        Quorums.inDoubt(replicator.origin(), end, highWatermark, logged, voters),
+        replicator.leadership().ready() && leaderWriteRejection().isEmpty(),
+        Optional.of(WITNESS_INELIGIBLE_REASON)
             .filter(_ -> witness)
-            .or(replicator::fencedBecause)
-            .or(() -> Optional.ofNullable(state.haltedBecause()))
+            .or(replicator::fenceReason)
+            .or(() -> Optional.ofNullable(state.haltReason()))
             .or(
                 () ->
                     diskIsFull.getAsBoolean() ? Optional.of("its disk is full") : Optional.empty())
             .orElse(""),
-        roster.witnesses(),
+        memberCache.witnesses(),
         versions.usable());
   }
 
-  /** See {@link PromotionParticipant#entriesAfter}. */
-  public void entriesAfter(long index, Consumer<Entry> taker) throws IOException {
-    replicator.log().entriesAfter(index, (entry, _) -> taker.accept(entry));
+  /** Passes the log entries after the given index to the consumer, in order. */
+  public void entriesAfter(long index, Consumer<Entry> consumer) throws IOException {
+    replicator.log().entriesAfter(index, (entry, _) -> consumer.accept(entry));
   }
 
-  /** See {@link PromotionParticipant#yieldTo}. */
-  public void yieldTo(String replica, Duration limit) {
-    if (!leads()) {
+  /**
+   * Stops accepting writes if this node is the leader, then waits until the given replica has the
+   * entire log or the timeout expires.
+   */
+  public void yieldTo(String replica, Duration timeout) {
+    if (!isLeader()) {
       return;
     }
-    replicator.withhold();
-    Deadline deadline = Deadline.after(limit);
-    while (!deadline.isPast() && !hasAll(replica, replicator.log().end().index())) {
+    replicator.blockLocalAppends();
+    Deadline deadline = Deadline.after(timeout);
+    while (!deadline.isPast() && !isCaughtUp(replica, replicator.log().end().index())) {
       try {
         Thread.sleep(1);
       } catch (InterruptedException e) {
@@ -938,18 +983,27 @@ public final class Group implements AutoCloseable {
     }
   }
 
-  /** Of what this node has logged, which it has applied itself. */
-  private boolean hasAll(String replica, long end) {
+  /**
+   * Returns whether the replica has stored, and this node has applied, all entries up to index
+   * {@code end}.
+   */
+  private boolean isCaughtUp(String replica, long end) {
     return (replica.equals(replicator.self()) || replicator.matchIndex(replica) >= end)
         && state.applied().index() >= end;
   }
 
-  /** See {@link PromotionParticipant#seal}; false = the group must be closed for it. */
+  /**
+   * Seals the running group for a promotion. Returns false if the group must be closed instead; see
+   * {@link PromotionParticipant#seal}.
+   */
   public boolean seal() {
     return replicator.hasPrimary() && replicator.seal();
   }
 
-  /** See {@link PromotionParticipant#hasLeader}. */
+  /**
+   * Returns whether a leader is known or this node can wait for one because it has already applied
+   * an entry of the current epoch. See {@link PromotionParticipant#hasLeader}.
+   */
   public boolean hasLeader() {
     // A voter with a damaged log cannot campaign, so it tries a promotion without loss instead.
     boolean blocked =
@@ -959,29 +1013,35 @@ public final class Group implements AutoCloseable {
         || (!blocked && TermHistory.epochOf(state.applied().term()) == replicator.epoch());
   }
 
-  public boolean isIn(GroupSpec epoch) {
+  public boolean isInEpoch(GroupSpec epoch) {
     return replicator.origin().epochId().equals(epoch.epochId());
   }
 
-  /** See {@link PromotionParticipant#canGoOn}. */
-  public boolean canGoOn(GroupSpec next) {
-    return replicator.canGoOn(next);
+  /** Returns whether the running group can enter the given epoch without being reopened. */
+  public boolean canContinueIn(GroupSpec next) {
+    return replicator.canContinueIn(next);
   }
 
-  /** In a later epoch that {@link #canGoOn} has said yes to. */
-  public void goOn(GroupSpec next) throws IOException {
-    digests.forget();
-    replicator.goOn(next);
+  /**
+   * Enters a later epoch without reopening the group. {@link #canContinueIn} must have returned
+   * true for that epoch.
+   */
+  public void continueIn(GroupSpec next) throws IOException {
+    consistencyChecker.reset();
+    replicator.continueIn(next);
   }
 
-  /** To another voter, if there is one. */
-  public void handOver(Duration limit) {
-    if (leads() && replicator.membership().allVoters().count() > 1) {
-      if (topology.handover().run("stop", limit)) {
-        LOG.info("leadership was handed over");
+  /**
+   * Transfers leadership to another voter before shutdown. Does nothing if this node is not the
+   * leader or is the only voter.
+   */
+  public void transferLeadership(Duration timeout) {
+    if (isLeader() && replicator.membership().allVoters().count() > 1) {
+      if (topology.leadershipTransfer().tryStepDown("stop", timeout)) {
+        LOG.info("transferred leadership");
       } else {
-        SelfFencing.resign(replicator, this::announce, "stop", "it stops");
-        LOG.info("leadership could not be handed over in time: the others elect");
+        SelfFencing.resign(replicator, this::announce, "stop", "shutting down");
+        LOG.info("leadership transfer timed out; the other members will hold an election");
       }
     }
   }

@@ -16,40 +16,45 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * The groups that this node hosts, by id: each is opened and closed while the process lives and the
- * others go on. Who has a call for a group asks here. Any thread.
+ * Holds the replication groups that this node hosts, by group ID, and is used to route requests to
+ * them. Each group can be opened and closed while the process and the other groups keep running.
+ * Thread-safe.
  */
 public final class GroupManager implements AutoCloseable {
-  private final Map<String, Group> open = new ConcurrentHashMap<>();
+  private final Map<String, Group> openGroups = new ConcurrentHashMap<>();
 
-  /** Those that are opened at the moment, too. */
-  private final Resources all = new Resources();
+  /** The resources of all groups, including groups that are still being opened. */
+  private final Resources allResources = new Resources();
 
-  /** Of the fetch of a state, while a group is opened that needs one. */
-  private volatile Resources copying = new Resources();
+  /** The resources of the checkpoint download, if any, for the group that is being opened. */
+  private volatile Resources download = new Resources();
 
-  /** See {@link PromotionParticipant#stopCopying}. */
+  /**
+   * Cancels the checkpoint download, if any, that is blocking a call to {@link #open(NodeContext,
+   * GroupSpec)}.
+   */
   public void stopCopying() {
-    copying.close();
+    download.close();
   }
 
   /**
-   * Blocks until this node takes part in the group. Its folder is made if there is none.
+   * Opens a group, creating its directory if necessary. Blocks until this node participates in the
+   * group.
    *
-   * @throws io.quorate.server.api.StartupException when its log or state cannot be used
+   * @throws io.quorate.server.api.StartupException if the group's log or state is unusable
    */
   public Group open(NodeContext node, GroupSpec spec) throws IOException {
-    Resources parts = all.add(new Resources());
+    Resources resources = allResources.add(new Resources());
     try {
-      copying = parts.add(new Resources());
-      EpochMigration.handOn(node, spec, copying);
-      Group group = new Group(node, spec, parts);
-      node.ratis().start(); // not before: leaders would send what is refused
+      download = resources.add(new Resources());
+      EpochMigration.migrate(node, spec, download);
+      Group group = new Group(node, spec, resources);
+      node.ratis().start(); // if started earlier, it would reject appends
       group.start();
-      open.put(spec.groupId(), group);
+      openGroups.put(spec.groupId(), group);
       return group;
     } catch (IOException | RuntimeException e) {
-      parts.close();
+      resources.close();
       throw e;
     }
   }
@@ -63,43 +68,55 @@ public final class GroupManager implements AutoCloseable {
     StateRecovery.recoverLog(directory, group);
   }
 
-  /** With those who became members after the node had written the group down. */
-  public static GroupSpec remembered(DataDirectory directory, GroupSpec group) throws IOException {
-    return EpochLogMigration.withMembers(directory.folder(group.groupId()).log(), group);
+  /**
+   * Returns the group specification, updated with the members that the log has added since the node
+   * saved it.
+   */
+  public static GroupSpec withLoggedMembers(DataDirectory directory, GroupSpec group)
+      throws IOException {
+    return EpochLogMigration.withMembers(directory.groupDirectory(group.groupId()).log(), group);
   }
 
-  /** Where the node stands in a group that is not open here. */
-  public static PromotionParticipant.Standing standing(DataDirectory directory, GroupSpec group)
-      throws IOException {
+  /**
+   * Reads from disk the information that a promotion needs about a group that is not open on this
+   * node.
+   */
+  public static PromotionParticipant.ParticipantState standing(
+      DataDirectory directory, GroupSpec group) throws IOException {
     return EpochMigration.standing(directory, group);
   }
 
-  /** See {@link PromotionParticipant#entriesAfter}; of a group that is not open here. */
-  public static void entriesAfter(GroupDirectory folder, long index, Consumer<Entry> taker)
-      throws IOException {
-    LoggedEntries.after(folder.log(), index, (_, entry) -> taker.accept(entry));
+  /**
+   * Passes the log entries after the given index to the consumer, for a group that is not open on
+   * this node.
+   */
+  public static void entriesAfter(
+      GroupDirectory groupDirectory, long index, Consumer<Entry> consumer) throws IOException {
+    LoggedEntries.forEachAfter(groupDirectory.log(), index, (_, entry) -> consumer.accept(entry));
   }
 
-  /** What it has on the disk stays. Nothing happens when it is not open. */
+  /** Closes a group and keeps its files on disk. Does nothing if the group is not open. */
   public void close(String groupId) {
-    Group group = open.remove(groupId);
+    Group group = openGroups.remove(groupId);
     if (group != null) {
       group.close();
     }
   }
 
   public Optional<Group> find(String groupId) {
-    return Optional.ofNullable(open.get(groupId));
+    return Optional.ofNullable(openGroups.get(groupId));
   }
 
-  /** Where checkpoints of the group come from; empty = it is not open here. */
+  /**
+   * Returns the source of the group's checkpoints, or empty if the group is not open on this node.
+   */
   public Optional<CheckpointServer.Origin> checkpoints(String groupId) {
     return find(groupId).map(Group::checkpoints);
   }
 
   @Override
   public void close() {
-    open.clear();
-    all.close();
+    openGroups.clear();
+    allResources.close();
   }
 }

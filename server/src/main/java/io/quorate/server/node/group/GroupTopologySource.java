@@ -11,7 +11,9 @@ import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Leader and members, as this node knows them, for the clients on its streams. */
+/**
+ * Supplies this node's view of the leader and the members to the clients that are connected to it.
+ */
 final class GroupTopologySource implements TopologySource {
   private final Consensus replicator;
   private final ReplicaStatusPublisher replicas;
@@ -20,8 +22,11 @@ final class GroupTopologySource implements TopologySource {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * @param region of this node; empty = not said
-   * @param readWeight this node's share of reads; 0 = none
+   * Creates a source that notifies its listeners when the leader or the set of replicas serving
+   * reads changes.
+   *
+   * @param region this node's region, or an empty string if none is configured
+   * @param readWeight this node's relative share of reads; 0 means that it receives none
    */
   GroupTopologySource(
       Consensus replicator, ReplicaStatusPublisher replicas, String region, int readWeight) {
@@ -42,12 +47,13 @@ final class GroupTopologySource implements TopologySource {
             .setEpoch(replicator.epoch())
             .setTerm(leadership.term())
             .setSelf(replicator.self());
-    // A leader that just takes over lets wait what comes; one that is cut off refuses it.
-    // An unconfirmed primary is named, so that clients receive its explanation.
-    if (!leadership.leads()
+    // A newly elected leader queues requests, so it is advertised. A partitioned leader rejects
+    // them, so it is not. An unconfirmed primary is advertised so that clients receive its
+    // explanation.
+    if (!leadership.isLeader()
         || leadership.ready()
-        || replicator.isTakingOver()
-        || replicator.unconfirmedBecause().isPresent()) {
+        || replicator.isBecomingLeader()
+        || replicator.unconfirmedReason().isPresent()) {
       membership.peer(leadership.leader()).map(PeerAddress::grpc).ifPresent(topology::setLeader);
     }
     for (PeerAddress peer : membership.peers()) {
@@ -58,7 +64,7 @@ final class GroupTopologySource implements TopologySource {
               .setName(peer.name())
               .setAddress(peer.grpc())
               .setVoter(membership.voters().contains(peer.id()))
-              .setServing(replicas.serveReads(peer.id()));
+              .setServing(replicas.servesReads(peer.id()));
       if (peer.id().equals(replicator.self())) {
         node.setRegion(region)
             .setReadWeight(readWeight)

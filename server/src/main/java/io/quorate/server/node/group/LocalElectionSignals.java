@@ -4,56 +4,61 @@ import io.quorate.server.cluster.election.ElectionSignals;
 import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.raft.LeaderHistory;
-import io.quorate.server.raft.LeaderHistory.Change;
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
+import io.quorate.server.raft.LeaderHistory.WonElection;
 import io.quorate.server.raft.ratis.RatisGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * What consensus saw of the leaders, and what this node measured of itself, for the record of
- * elections.
+ * Supplies local observations for the election history: the leader changes that Raft saw, and the
+ * stalls that this node measured in itself.
  *
- * @param before how long before it was seen not to lead the cause of that may have ended
+ * @param before how long before the observed loss of leadership a stall may have ended and still
+ *     count as its cause
  */
-record LocalElectionSignals(RatisGroup replicator, StallDiagnosis ailments, Duration before)
+record LocalElectionSignals(RatisGroup replicator, StallDiagnosis diagnosis, Duration before)
     implements ElectionSignals {
   private LeaderHistory history() {
     return replicator.elections().history();
   }
 
   @Override
-  public Change won() {
+  public WonElection lastWonElection() {
     return history().last();
   }
 
   @Override
-  public Led before(long term) {
+  public LeaderTerm leaderBefore(long term) {
     return history().before(term);
   }
 
   @Override
-  public List<Led> between(long after, long before) {
+  public List<LeaderTerm> leadersBetween(long after, long before) {
     return history().between(after, before);
   }
 
   @Override
-  public void told(Led led) {
-    history().told(led);
+  public void addReportedLeader(LeaderTerm led) {
+    history().onLeaderReported(led);
   }
 
-  /** Of a term that it led before it was elected again nothing but that is known: it ended then. */
+  /**
+   * Returns the stall, if any, that explains why this node lost leadership in the given term. If
+   * the node was re-elected directly afterward, the re-election is the only known end time of that
+   * term.
+   */
   @Override
-  public Optional<Stall> ailment(long term) {
-    return ailments.between(
-        history().ailingFromNanos(term, before),
+  public Optional<Stall> stallInTerm(long term) {
+    return diagnosis.between(
+        history().stallWindowStartNanos(term, before),
         System.nanoTime(),
-        replicator.elections().silentSinceNanos(term));
+        replicator.elections().quorumLostSinceNanos(term));
   }
 
   @Override
   public long unknownEntries() {
-    return replicator.unknownEntries();
+    return replicator.unknownOutcomeCount();
   }
 }

@@ -19,32 +19,38 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** What the parts of this node add to its status: the state, the log, transfers, trouble. */
+/**
+ * Adds details from this node's components to its status: the state machine, the log, checkpoint
+ * transfers and any current problem.
+ */
 final class MemberDetails {
   private final RatisGroup replicator;
   private final LocalState state;
-  private final DivisionSupervisor keeper;
+  private final DivisionSupervisor supervisor;
   private final CheckpointFetcher fetcher;
   private final LocalLog log;
   private final ReplicaStatusPublisher replicas;
-  private final PeerConnectionManager links;
+  private final PeerConnectionManager peerConnections;
   private final NodeConfig config;
   private final Supplier<Optional<String>> dispute;
   private final BooleanSupplier diskIsFull;
   private final boolean witness;
 
   /**
-   * @param dispute why this node's data may be wrong, though it serves it
-   * @param witness it has no data
+   * Creates an instance.
+   *
+   * @param dispute supplies the reason why this node's data may be wrong although the node still
+   *     serves it
+   * @param witness whether this node is a witness and therefore has no data
    */
   MemberDetails(
       RatisGroup replicator,
       LocalState state,
-      DivisionSupervisor keeper,
+      DivisionSupervisor supervisor,
       CheckpointFetcher fetcher,
       LocalLog log,
       ReplicaStatusPublisher replicas,
-      PeerConnectionManager links,
+      PeerConnectionManager peerConnections,
       NodeConfig config,
       Supplier<Optional<String>> dispute,
       BooleanSupplier diskIsFull,
@@ -54,25 +60,28 @@ final class MemberDetails {
     this.diskIsFull = diskIsFull;
     this.replicator = replicator;
     this.state = state;
-    this.keeper = keeper;
+    this.supervisor = supervisor;
     this.fetcher = fetcher;
     this.log = log;
     this.replicas = replicas;
-    this.links = links;
+    this.peerConnections = peerConnections;
     this.config = config;
   }
 
-  /** May replace the node's state, with a reason. */
+  /**
+   * Adds the details to {@code status}. If the node has a problem, this overwrites the state and
+   * reason fields.
+   */
   void addTo(NodeStatus.Builder status) {
-    boolean open = witness ? state.isOpen() : state.ask(e -> describe(e, status)).isPresent();
+    boolean open = witness ? state.isOpen() : state.query(e -> describe(e, status)).isPresent();
     var transfers = fetcher.stats();
     replicas.self().ifPresent(self -> ReplicaFields.merge(self, status));
     replicas.atRisk().ifPresent(status::setAtRisk);
     if (transfers.bytesTotal() > 0) {
       status.setCheckpointBytes(transfers.bytesTotal());
     }
-    for (String peer : replicator.others()) {
-      links
+    for (String peer : replicator.otherMemberIds()) {
+      peerConnections
           .roundTrip(peer)
           .ifPresent(
               time ->
@@ -81,55 +90,55 @@ final class MemberDetails {
                       .setPeerId(peer)
                       .setRoundTripUs(Math.max(1, time.toNanos() / 1000)));
     }
-    if (witness && status.getRole().equals(Role.FOLLOWER.word())) {
+    if (witness && status.getRole().equals(Role.FOLLOWER.label())) {
       status.setRole("witness");
-    } else if (witness && status.getRole().equals(Role.LEADER.word())) {
+    } else if (witness && status.getRole().equals(Role.LEADER.label())) {
       status.setReason(
-          "it is a witness, has the newest log, and hands over to the first member with data that"
-              + " has that, too. "
-              + PromotionCoordinator.WITHOUT_WITNESS);
+          "it is a witness with the newest log and will transfer leadership to the first data"
+              + " member that catches up. "
+              + PromotionCoordinator.WITNESS_ADVICE);
     }
     status
         .setRegion(config.node().region())
-        .setSuccession(config.election().succession())
+        .setSuccession(config.election().priority())
         .addAllReplicas(replicas.all())
         .setLogStartIndex(Math.max(0, replicator.log().startIndex()))
         .setLogBytes(log.bytes())
         .setLogBytesReceived(replicator.log().bytesReceived())
         .setBytesReceived(fetcher.downloadedBytes())
         .setFullSyncs(transfers.fullSyncs());
-    Optional<String> appendObstacle = replicator.appendObstacle();
+    Optional<String> appendObstacle = replicator.appendBlockedReason();
     status.setCannotAppend(appendObstacle.isPresent());
-    Optional<String> halted = Optional.ofNullable(state.haltedBecause());
-    Optional<String> unconfirmed = replicator.unconfirmedBecause();
+    Optional<String> halted = Optional.ofNullable(state.haltReason());
+    Optional<String> unconfirmed = replicator.unconfirmedReason();
     if (halted.isPresent()) {
       status.setState("halted").setReason(halted.get());
-    } else if (keeper.waitingFor().isPresent()) {
-      String reason = keeper.waitingFor().get();
+    } else if (supervisor.stopReason().isPresent()) {
+      String reason = supervisor.stopReason().get();
       status.setState(reason.equals(DiskFullPolicy.STATE) ? reason : "stopped").setReason(reason);
-    } else if (replicator.fencedBecause().isPresent()) {
-      status.setState("disk_stalled").setReason(replicator.fencedBecause().orElse(""));
-    } else if (!open && status.getRole().equals(Role.NONE.word())) {
+    } else if (replicator.fenceReason().isPresent()) {
+      status.setState("disk_stalled").setReason(replicator.fenceReason().orElse(""));
+    } else if (!open && status.getRole().equals(Role.NONE.label())) {
       status.setState("starting");
     } else if (fetcher.isFetching()) {
       status.setState("syncing");
     } else if (appendObstacle.isPresent()) {
       status.setState("recovering").setReason(appendObstacle.get());
-    } else if (replicator.log().replays() && !status.getRole().equals(Role.NONE.word())) {
+    } else if (replicator.log().isReplaying() && !status.getRole().equals(Role.NONE.label())) {
       status.setState("replaying").setReason(replicator.log().toString());
     } else if (unconfirmed.isPresent()) {
       status.setState(EpochConfirmation.STATE).setReason(unconfirmed.get());
     } else if (diskIsFull.getAsBoolean()) {
       status
           .setState(DiskFullPolicy.STATE)
-          .setReason("less than disk.min_free_bytes are free; reads and deletes go on");
+          .setReason("free space is below disk.min_free_bytes; reads and deletes still work");
     } else if (dispute.get().isPresent()) {
       status.setReason(dispute.get().orElse(""));
-    } else if (replicator.elections().unrest() > 1 && status.getReason().isEmpty()) {
+    } else if (replicator.elections().timeoutMultiplier() > 1 && status.getReason().isEmpty()) {
       status.setReason(
-          "no leader lasted: election time-outs are "
-              + replicator.elections().unrest()
-              + " times as long for now");
+          "leadership is unstable: election timeouts are temporarily "
+              + replicator.elections().timeoutMultiplier()
+              + " times as long");
     }
   }
 

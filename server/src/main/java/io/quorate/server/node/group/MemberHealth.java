@@ -15,86 +15,92 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/** Whether this member serves reads, and whether the cluster takes writes. */
+/**
+ * Determines whether this member is ready to serve reads and whether the cluster accepts writes.
+ */
 final class MemberHealth {
-  private static final Duration ELECTION = Duration.ofSeconds(3);
+  private static final Duration ELECTION_GRACE_PERIOD = Duration.ofSeconds(3);
 
   private final Replicator replicator;
   private final LocalState state;
-  private final DivisionSupervisor keeper;
+  private final DivisionSupervisor supervisor;
   private final Supplier<Optional<String>> fenced;
   private final Supplier<Optional<String>> replaying;
   private final ClusterApi cluster;
 
-  /** When this node last had its part in a group with a leader; 0 = not yet. */
-  private volatile long countedNanos;
+  /**
+   * The last time this node was seen as an active member of a group with a leader; 0 means never.
+   */
+  private volatile long lastContactNanos;
 
   /**
-   * @param fenced why the disk takes no writes; empty when it does
-   * @param replaying how far the state is, while much of the log is not applied
+   * Creates an instance.
+   *
+   * @param fenced supplies the reason why the disk does not accept writes, or empty if it does
+   * @param replaying supplies the replay progress while a large part of the log is still unapplied
    */
   MemberHealth(
       Replicator replicator,
       LocalState state,
-      DivisionSupervisor keeper,
+      DivisionSupervisor supervisor,
       Supplier<Optional<String>> fenced,
       Supplier<Optional<String>> replaying,
       ClusterApi cluster) {
     this.replicator = replicator;
     this.state = state;
-    this.keeper = keeper;
+    this.supervisor = supervisor;
     this.fenced = fenced;
     this.replaying = replaying;
     this.cluster = cluster;
   }
 
   Optional<String> notReadyReason() {
-    String halted = state.haltedBecause();
+    String halted = state.haltReason();
     if (halted != null) {
       return Optional.of(halted);
     }
     if (!state.isOpen()) {
-      return Optional.of(keeper.waitingFor().orElse("the state is being opened or replaced"));
+      return Optional.of(supervisor.stopReason().orElse("the state is being opened or replaced"));
     }
     return replicator.leadership().role() == Role.NONE
         ? Optional.of("not a running member yet")
         : fenced
             .get()
-            .map(why -> "disk_stalled: " + why)
+            .map(reason -> "disk_stalled: " + reason)
             .or(replaying)
-            .or(replicator::unconfirmedBecause)
-            .or(this::notCounted);
+            .or(replicator::unconfirmedReason)
+            .or(this::noContactReason);
   }
 
   /**
-   * Why nobody may count on this node: another one that stops now would leave no majority. An
-   * election is not worth a word.
+   * Returns why this node should not be counted toward a majority, for example before another node
+   * is stopped. A short loss of contact during an election is not reported.
    */
-  private Optional<String> notCounted() {
-    Leadership now = replicator.leadership();
+  private Optional<String> noContactReason() {
+    Leadership leadership = replicator.leadership();
     Duration limit = replicator.minElectionTimeout().multipliedBy(5);
     long nanos = System.nanoTime();
-    if (now.leads()
-        ? now.ready()
-        : !now.leader().isEmpty()
+    if (leadership.isLeader()
+        ? leadership.ready()
+        : !leadership.leader().isEmpty()
             && replicator
-                .sinceLeaderHeard()
+                .sinceLeaderContact()
                 .filter(since -> since.compareTo(limit) < 0)
                 .isPresent()) {
-      countedNanos = nanos;
+      lastContactNanos = nanos;
       return Optional.empty();
     }
-    long counted = countedNanos;
-    if (counted == 0) {
-      return Optional.of("no leader has called this node since it started" + advice());
+    long lastContact = lastContactNanos;
+    if (lastContact == 0) {
+      return Optional.of("no leader has contacted this node since it started" + advice());
     }
-    return nanos - counted < ELECTION.toNanos() + limit.toNanos()
+    return nanos - lastContact < ELECTION_GRACE_PERIOD.toNanos() + limit.toNanos()
         ? Optional.empty()
         : Optional.of(
-            now.leads()
-                ? "this leader has lost touch with a majority of the voters"
-                : "no leader has called this node for "
-                    + Duration.ofNanos(nanos - counted).toSeconds()
+            leadership.isLeader()
+                ? "this leader has lost contact with a majority of the voters"
+                : "no leader has contacted this node for "
+                    + Duration.ofNanos(nanos - lastContact).toSeconds()
                     + " s"
                     + advice());
   }
@@ -103,16 +109,21 @@ final class MemberHealth {
     return UnreachablePrimary.advice(replicator).map(advice -> "; " + advice).orElse("");
   }
 
-  /** Whether a leader is known, ready and confirmed by a majority just now. */
+  /**
+   * Returns why the cluster cannot accept writes, or empty if a leader is known, ready and
+   * currently confirmed by a majority.
+   */
   Optional<String> notWritableReason() {
-    Optional<String> unready = notReadyReason();
-    if (unready.isPresent()) {
-      return unready;
+    Optional<String> notReady = notReadyReason();
+    if (notReady.isPresent()) {
+      return notReady;
     }
     try {
       var status =
           cluster
-              .status(StatusRequest.getDefaultInstance(), RequestContext.own(Duration.ofSeconds(1)))
+              .status(
+                  StatusRequest.getDefaultInstance(),
+                  RequestContext.internal(Duration.ofSeconds(1)))
               .join();
       return status.getWritable() ? Optional.empty() : Optional.of(status.getReason());
     } catch (RequestException | CompletionException e) {

@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the leader's records of nodes and elections. Thread-safe.
+ * Proposes the leader's node and election records. Thread-safe.
  *
- * <p>A primary that lacks replicas applies nothing until its membership changes, and that change is
- * what the caller is working on. The caller therefore cannot wait, and is told that the command
- * succeeded. This class then owns the command: it retries it if it was certainly not applied, and
- * logs a warning if it fails for good.
+ * <p>A primary that lacks replicas applies nothing until its membership changes, and the caller is
+ * the component that makes that change. The caller therefore cannot wait, so the command is
+ * reported as successful immediately. This class then owns the command: it retries the command if
+ * it was definitely not applied, and logs a warning if it fails permanently.
  */
 final class MembershipProposals implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipProposals.class);

@@ -10,46 +10,49 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
- * Un-sticks a member that is in touch but does not catch up while nothing is written: on an idle
- * leader Ratis 3.3.0 answers a member that lost entries with heartbeats for ever (RATIS-2523); one
- * more entry in the log makes it send the missing ones.
+ * Proposes a no-op entry when a reachable member is not catching up while the leader is idle. Runs
+ * on its own thread.
+ *
+ * <p>This works around RATIS-2523: an idle leader in Ratis 3.3.0 sends only heartbeats to a member
+ * that has lost entries. One new log entry makes the leader send the missing ones.
  */
 public final class NoOpProposer implements AutoCloseable {
-  private static final Duration LOOK = Duration.ofMillis(500);
-  private static final Duration IN_TOUCH = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
 
   private final Replicator replicator;
   private final Proposer proposer;
   private final PeriodicTask thread;
-  private long commitBefore = -1;
+  private long previousCommitIndex = -1;
 
   public NoOpProposer(Replicator replicator, Proposer proposer) {
     this.replicator = replicator;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-nudge", LOOK, this::look);
+    this.thread = new PeriodicTask("quorate-nudge", POLL_INTERVAL, this::poll);
   }
 
-  private void look() {
+  private void poll() {
     if (!replicator.leadership().ready()) {
       return;
     }
     long commit = replicator.commitIndex();
-    boolean idle = commit == commitBefore;
-    commitBefore = commit;
+    boolean idle = commit == previousCommitIndex;
+    previousCommitIndex = commit;
     if (idle
-        && stuck(replicator.membership()).anyMatch(peer -> replicator.matchIndex(peer) < commit)) {
+        && reachablePeers(replicator.membership())
+            .anyMatch(peer -> replicator.matchIndex(peer) < commit)) {
       var _ = proposer.propose(new Command.Noop(), Deadline.after(Deadline.DEFAULT));
     }
   }
 
-  private Stream<String> stuck(Membership membership) {
+  private Stream<String> reachablePeers(Membership membership) {
     return Stream.concat(membership.allVoters(), membership.learners().stream())
         .filter(peer -> !peer.equals(replicator.self()))
         .filter(
             peer ->
                 replicator
                     .sinceLastReply(peer)
-                    .filter(since -> since.compareTo(IN_TOUCH) < 0)
+                    .filter(since -> since.compareTo(CONTACT_TIMEOUT) < 0)
                     .isPresent());
   }
 

@@ -18,13 +18,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the groups of a node share.
+ * The node-wide components that all groups of a node share.
  *
- * @param members channels to the members of the node's cluster, by address
- * @param checkpointBytesSent since the start
- * @param backups the state of the backup schedule; empty if there is none
- * @param checkpointBytesReceived since the node started; a resync reopens the group
- * @param removed told why, once, when the cluster says that it removed this node
+ * @param members the channels to the members of the node's cluster, by address
+ * @param checkpointBytesSent the number of checkpoint bytes sent since the node started
+ * @param backups the state of the backup schedule, or empty if there is no schedule
+ * @param checkpointBytesReceived the number of checkpoint bytes received since the node started;
+ *     kept here because a resync reopens the group
+ * @param onRemoved called once, with the reason, when the cluster reports that it has removed this
+ *     node
  */
 public record NodeContext(
     NodeConfig config,
@@ -40,4 +42,4 @@ public record NodeContext(
     LongSupplier checkpointBytesSent,
     Supplier<Optional<BackupStatus>> backups,
     LongAdder checkpointBytesReceived,
-    Consumer<String> removed) {}
+    Consumer<String> onRemoved) {}

@@ -9,7 +9,7 @@ import io.quorate.server.cluster.election.FailureReport;
 import io.quorate.server.cluster.election.FailureReports;
 import io.quorate.server.cluster.failover.FastFailover;
 import io.quorate.server.cluster.failover.ProbeResult;
-import io.quorate.server.raft.LeaderHistory.Led;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.transport.peer.PeerTransport;
 import java.time.Duration;
@@ -20,84 +20,101 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/** What this node and the other voters see of a former leader, asked over the node links. */
+/**
+ * Collects what this node and the other voters observe of a former leader's process, by querying
+ * the voters over the peer connections.
+ */
 record PeerFailureReports(
-    RatisGroup replicator, FastFailover failover, PeerTransport links, Executor threads)
+    RatisGroup replicator, FastFailover failover, PeerTransport transport, Executor executor)
     implements FailureReports {
-  private static final Duration PATIENCE = Duration.ofMillis(500);
+  private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
   @Override
-  public FailureReport of(Led former, long term) {
+  public FailureReport collect(LeaderTerm former, long term) {
     String self = replicator.self();
-    LinkFrame question =
+    LinkFrame query =
         LinkFrame.newBuilder()
             .setElectionQuestion(
                 ElectionQuestion.newBuilder().setFormer(former.leader()).setTerm(term))
             .build();
-    Map<String, CompletableFuture<LinkFrame>> asked = new HashMap<>();
+    Map<String, CompletableFuture<LinkFrame>> responses = new HashMap<>();
     replicator
         .membership()
         .allVoters()
         .filter(voter -> !voter.equals(self))
-        .forEach(voter -> asked.put(voter, links.ask(voter, question, Deadline.after(PATIENCE))));
-    Map<String, ProbeResult> sights = new HashMap<>();
+        .forEach(
+            voter ->
+                responses.put(
+                    voter, transport.request(voter, query, Deadline.after(QUERY_TIMEOUT))));
+    Map<String, ProbeResult> probes = new HashMap<>();
     if (!former.leader().isEmpty() && !former.leader().equals(self)) {
-      see(sights, self, failover.sight(former.leader()));
+      addProbe(probes, self, failover.processState(former.leader()));
     }
     int votes = 1;
-    for (var answer : asked.entrySet()) {
-      ElectionAnswer said = said(answer.getValue());
-      votes += said.getVoted() ? 1 : 0;
-      said.getLedList()
+    for (var answer : responses.entrySet()) {
+      ElectionAnswer response = responseOrDefault(answer.getValue());
+      votes += response.getVoted() ? 1 : 0;
+      response
+          .getLedList()
           .forEach(
-              led ->
-                  replicator.elections().history().told(new Led(led.getTerm(), led.getNodeId())));
+              termLeader ->
+                  replicator
+                      .elections()
+                      .history()
+                      .onLeaderReported(
+                          new LeaderTerm(termLeader.getTerm(), termLeader.getNodeId())));
       if (!answer.getKey().equals(former.leader())) {
-        see(sights, answer.getKey(), ProbeResult.of(said.getSight()));
+        addProbe(probes, answer.getKey(), ProbeResult.of(response.getSight()));
       }
     }
     failover
-        .sawGone(former.leader(), former.term())
-        .forEach(witness -> sights.put(witness, ProbeResult.GONE));
-    return new FailureReport(sights, votes);
+        .exitObservers(former.leader(), former.term())
+        .forEach(observer -> probes.put(observer, ProbeResult.GONE));
+    return new FailureReport(probes, votes);
   }
 
-  private static void see(Map<String, ProbeResult> sights, String who, ProbeResult sight) {
-    if (sight != ProbeResult.UNKNOWN) {
-      sights.put(who, sight);
+  private static void addProbe(
+      Map<String, ProbeResult> probes, String observer, ProbeResult probe) {
+    if (probe != ProbeResult.UNKNOWN) {
+      probes.put(observer, probe);
     }
   }
 
-  private static ElectionAnswer said(CompletableFuture<LinkFrame> answer) {
+  private static ElectionAnswer responseOrDefault(CompletableFuture<LinkFrame> answer) {
     try {
       return answer.join().getElectionAnswer();
-    } catch (CompletionException | CancellationException silent) {
+    } catch (CompletionException | CancellationException e) {
       return ElectionAnswer.getDefaultInstance();
     }
   }
 
-  /** What this node says when another one asks. */
-  CompletableFuture<ElectionAnswer> answer(String asking, ElectionQuestion question) {
+  /**
+   * Responds to a new leader's query with this node's vote, its probe of the former leader, and the
+   * leaders it knows of in earlier terms.
+   */
+  CompletableFuture<ElectionAnswer> handleQuery(String requester, ElectionQuestion query) {
     return CompletableFuture.supplyAsync(
         () -> {
           boolean voted =
               replicator
                   .elections()
-                  .votedFor(question.getTerm())
-                  .filter(asking::equals)
+                  .votedFor(query.getTerm())
+                  .filter(requester::equals)
                   .isPresent();
-          String former = question.getFormer();
-          ProbeResult sight =
+          String former = query.getFormer();
+          ProbeResult probe =
               former.isEmpty() || former.equals(replicator.self())
                   ? ProbeResult.UNKNOWN
-                  : failover.sight(former);
+                  : failover.processState(former);
           ElectionAnswer.Builder answer =
-              ElectionAnswer.newBuilder().setVoted(voted).setSight(sight.word());
-          for (Led led : replicator.elections().history().between(0, question.getTerm())) {
-            answer.addLed(TermLeader.newBuilder().setTerm(led.term()).setNodeId(led.leader()));
+              ElectionAnswer.newBuilder().setVoted(voted).setSight(probe.wireName());
+          for (LeaderTerm termLeader :
+              replicator.elections().history().between(0, query.getTerm())) {
+            answer.addLed(
+                TermLeader.newBuilder().setTerm(termLeader.term()).setNodeId(termLeader.leader()));
           }
           return answer.build();
         },
-        threads);
+        executor);
   }
 }

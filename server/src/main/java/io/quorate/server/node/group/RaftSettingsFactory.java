@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 
-/** The configuration, as the replication layer takes it. */
+/** Converts the node configuration into the settings of the Raft layer. */
 public final class RaftSettingsFactory {
   private RaftSettingsFactory() {}
 

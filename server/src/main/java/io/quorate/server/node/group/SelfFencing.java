@@ -11,39 +11,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this node does when its disk takes no writes: it leads no more, tells the others so, and is
- * back when the disk is. Logs last, because the log may be on the same disk.
+ * Fences this node while its disk does not accept writes. The node gives up leadership and notifies
+ * its peers, and it rejoins when the disk recovers. Messages are logged last, because the log file
+ * may be on the same disk.
  */
-record SelfFencing(RatisGroup replicator, DiskStalls stalls, IntentPublisher announcer)
+record SelfFencing(RatisGroup replicator, DiskStalls stalls, IntentPublisher publisher)
     implements DiskWatchdog.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(SelfFencing.class);
 
   @Override
-  public void changed(DiskHealth health, String reason, long sinceNanos) {
+  public void onChange(DiskHealth health, String reason, long sinceNanos) {
     switch (health) {
       case HEALTHY -> {
         stalls.ended(sinceNanos);
         replicator.unfence();
-        LOG.warn("the disk takes writes again: {}", reason);
+        LOG.warn("the disk accepts writes again: {}", reason);
       }
       case STALLED, FAILING -> {
         stalls.began(sinceNanos);
         replicator.fence(reason);
-        resign(replicator, announcer, "disk_stalled", reason);
-        LOG.warn("the disk takes no writes, and this node leads no more until it does: {}", reason);
+        resign(replicator, publisher, "disk_stalled", reason);
+        LOG.warn(
+            "the disk does not accept writes; this node cannot be the leader until it recovers: {}",
+            reason);
       }
     }
   }
 
-  /** With no target: the others elect at once. */
+  /**
+   * Announces that this leader resigns without a successor, so that the other members start an
+   * election immediately. Does nothing on a follower.
+   */
   static void resign(
-      RatisGroup replicator, IntentPublisher announcer, String trigger, String reason) {
-    Leadership now = replicator.leadership();
-    if (now.leads()) {
-      announcer.announce(
+      RatisGroup replicator, IntentPublisher publisher, String trigger, String reason) {
+    Leadership leadership = replicator.leadership();
+    if (leadership.isLeader()) {
+      publisher.announce(
           LeadershipIntent.newBuilder()
               .setNodeId(replicator.self())
-              .setTerm(now.term())
+              .setTerm(leadership.term())
               .setTrigger(trigger)
               .setReason(reason)
               .build());

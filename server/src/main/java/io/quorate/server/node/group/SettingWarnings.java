@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the settings that the operator has configured on this node but that are not in force,
+ * Finds the settings that the operator has configured on this node but that are not in effect,
  * because the cluster's own state overrides them. Default values never cause a warning.
  */
 final class SettingWarnings {
@@ -29,7 +29,7 @@ final class SettingWarnings {
   private final NodeConfig config;
   private final Consensus replicator;
   private final boolean witness;
-  private final Supplier<Optional<ReplicationRule>> rule;
+  private final Supplier<Optional<ReplicationRule>> writeQuorum;
   private final Supplier<Optional<Settings>> replicated;
 
   // Only touched by the thread that calls logChanges().
@@ -37,44 +37,51 @@ final class SettingWarnings {
   private List<String> previous = List.of();
 
   /**
+   * Creates an instance.
+   *
    * @param witness whether this node is a witness according to its data directory
-   * @param rule the replication mode in force; empty in consensus mode
-   * @param replicated the replicated settings; empty while the state is closed
+   * @param writeQuorum the replication mode in effect, or empty in consensus mode
+   * @param replicated the replicated settings, or empty while the state is closed
    */
   SettingWarnings(
       NodeConfig config,
       Consensus replicator,
       boolean witness,
-      Supplier<Optional<ReplicationRule>> rule,
+      Supplier<Optional<ReplicationRule>> writeQuorum,
       Supplier<Optional<Settings>> replicated) {
     this.config = config;
     this.replicator = replicator;
     this.witness = witness;
-    this.rule = rule;
+    this.writeQuorum = writeQuorum;
     this.replicated = replicated;
   }
 
-  /** Returns one sentence for each such setting, with the command that changes it. Thread-safe. */
+  /**
+   * Returns a warning for each configured setting that is not in effect, including the command that
+   * changes it. Thread-safe.
+   */
   List<String> current() {
     List<String> warnings = new ArrayList<>();
-    if (witness != (config.node().intended() == IntendedRole.WITNESS)) {
+    if (witness != (config.node().role() == IntendedRole.WITNESS)) {
       warnings.add(
-          "replication.role and node.intended are not in force: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
+          "replication.role and node.intended are not in effect: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
               .formatted(witness ? "stays a witness" : "has data and is not a witness", name()));
     }
-    Optional<ReplicationRule> inForce = rule.get();
+    Optional<ReplicationRule> effective = writeQuorum.get();
     // A new replica of a single voter does not know yet whether that voter is a primary.
-    if (inForce.isPresent()
+    if (effective.isPresent()
         || replicator.membership().voters().size() > 1
-        || replicator.leadership().leads()) {
-      inForce.ifPresentOrElse(it -> checkReplication(it, warnings), () -> checkConsensus(warnings));
+        || replicator.leadership().isLeader()) {
+      effective.ifPresentOrElse(
+          quorum -> checkReplication(quorum, warnings), () -> checkConsensus(warnings));
       replicated.get().ifPresent(settings -> checkReplicated(settings, warnings));
     }
     return warnings;
   }
 
   /**
-   * Logs each warning once, after two consecutive calls have found it: startup causes false ones.
+   * Logs each warning once, but only after two consecutive calls have found it, because startup
+   * causes transient false warnings.
    */
   void logChanges() {
     List<String> now = current();
@@ -84,102 +91,115 @@ final class SettingWarnings {
   }
 
   private void checkConsensus(List<String> warnings) {
-    NodeConfig.Replication wanted = config.replication();
-    if (wanted.mode() != ReplicationMode.CONSENSUS) {
+    NodeConfig.Replication configured = config.replication();
+    if (configured.mode() != ReplicationMode.CONSENSUS) {
       warnings.add(
           warning(
               "replication.mode",
-              wanted.mode().word(),
+              configured.mode().configName(),
               "consensus",
               "quorate replication auto-failover off"));
     }
   }
 
-  private void checkReplication(ReplicationRule inForce, List<String> warnings) {
-    NodeConfig.Replication wanted = config.replication();
-    if (wanted.mode() == ReplicationMode.CONSENSUS) {
+  private void checkReplication(ReplicationRule effective, List<String> warnings) {
+    NodeConfig.Replication configured = config.replication();
+    if (configured.mode() == ReplicationMode.CONSENSUS) {
       // Semi-sync with automatic failover gives the guarantees of consensus mode.
-      String command = inForce.getAutoFailover() ? "mode semi-sync" : "auto-failover on";
-      if (!inForce.getAutoFailover() || !inForce.getMode().equals("semi-sync")) {
-        check("replication.mode", "consensus", inForce.getMode(), command, warnings);
+      String command = effective.getAutoFailover() ? "mode semi-sync" : "auto-failover on";
+      if (!effective.getAutoFailover() || !effective.getMode().equals("semi-sync")) {
+        check("replication.mode", "consensus", effective.getMode(), command, warnings);
       }
     } else {
-      boolean sync = wanted.mode() == ReplicationMode.SYNC;
+      boolean sync = configured.mode() == ReplicationMode.SYNC;
       String command =
-          "mode " + wanted.mode().word() + (sync ? " --sync-quorum " + wanted.syncQuorum() : "");
-      check("replication.mode", wanted.mode().word(), inForce.getMode(), command, warnings);
+          "mode "
+              + configured.mode().configName()
+              + (sync ? " --sync-quorum " + configured.syncQuorum() : "");
+      check(
+          "replication.mode",
+          configured.mode().configName(),
+          effective.getMode(),
+          command,
+          warnings);
     }
-    if (inForce.getMode().equals("sync")) {
-      String command = "mode sync --sync-quorum " + wanted.syncQuorum();
+    if (effective.getMode().equals("sync")) {
+      String command = "mode sync --sync-quorum " + configured.syncQuorum();
       check(
           "replication.sync_quorum",
-          wanted.syncQuorum(),
-          inForce.getSyncQuorum(),
+          configured.syncQuorum(),
+          effective.getSyncQuorum(),
           command,
           warnings);
     }
     check(
         "replication.auto_failover",
-        wanted.autoFailover(),
-        inForce.getAutoFailover(),
-        "auto-failover " + (wanted.autoFailover() ? "on" : "off"),
+        configured.autoFailover(),
+        effective.getAutoFailover(),
+        "auto-failover " + (configured.autoFailover() ? "on" : "off"),
         warnings);
     boolean primary = replicator.membership().voters().contains(replicator.self());
-    if (!inForce.getAutoFailover() && wanted.role() == ReplicationRole.PRIMARY && !primary) {
+    if (!effective.getAutoFailover() && configured.role() == ReplicationRole.PRIMARY && !primary) {
       check("replication.role", "primary", "replica", "promote --node " + name(), warnings);
-    } else if (!inForce.getAutoFailover() && wanted.role() == ReplicationRole.REPLICA && primary) {
+    } else if (!effective.getAutoFailover()
+        && configured.role() == ReplicationRole.REPLICA
+        && primary) {
       check("replication.role", "replica", "primary", "promote --node NODE", warnings);
     }
   }
 
   private void check(
-      String key, Object configured, Object inForce, String verb, List<String> warnings) {
-    if (config.explicitKeys().contains(key) && !configured.equals(inForce)) {
-      warnings.add(warning(key, configured, inForce, "quorate replication " + verb));
+      String key, Object configured, Object effective, String subcommand, List<String> warnings) {
+    if (config.explicitKeys().contains(key) && !configured.equals(effective)) {
+      warnings.add(warning(key, configured, effective, "quorate replication " + subcommand));
     }
   }
 
-  /** The leader's configuration decides these: see {@link SettingsPublisher}. */
-  private void checkReplicated(Settings inForce, List<String> warnings) {
-    if (replicator.leadership().leads()) {
+  /**
+   * Checks the replicated settings, which come from the leader's configuration; see {@link
+   * SettingsPublisher}.
+   */
+  private void checkReplicated(Settings effective, List<String> warnings) {
+    if (replicator.leadership().isLeader()) {
       return;
     }
     NodeConfig.ChangeLog changes = config.changeLog();
-    boolean suspendedForFullDisks = inForce.changeLogBytes() == 1;
+    boolean suspendedForFullDisks = effective.changeLogBytes() == 1;
     if (!suspendedForFullDisks) {
       checkReplicated(
           "change_log.operations",
           changes.operations(),
-          inForce.changeLogOperations(),
+          effective.changeLogOperations(),
           "",
           warnings);
-      checkReplicated("change_log.bytes", changes.bytes(), inForce.changeLogBytes(), "", warnings);
+      checkReplicated(
+          "change_log.bytes", changes.bytes(), effective.changeLogBytes(), "", warnings);
     }
     checkReplicated(
-        "change_log.age", changes.age().toMillis(), inForce.changeLogAgeMs(), "ms", warnings);
+        "change_log.age", changes.age().toMillis(), effective.changeLogAgeMs(), "ms", warnings);
     checkReplicated(
-        "session.ttl", config.session().ttl().toMillis(), inForce.sessionTtlMs(), "ms", warnings);
+        "session.ttl", config.session().ttl().toMillis(), effective.sessionTtlMs(), "ms", warnings);
   }
 
   private void checkReplicated(
-      String key, long configured, long inForce, String unit, List<String> warnings) {
-    if (config.explicitKeys().contains(key) && configured != inForce) {
+      String key, long configured, long effective, String unit, List<String> warnings) {
+    if (config.explicitKeys().contains(key) && configured != effective) {
       warnings.add(
-          "%s is %d%s in the configuration, but the leader's value %d%s is in force; set the same value on all nodes and restart the leader, or run `quorate %s %s`"
+          "%s is %d%s in the configuration, but the leader's value %d%s is in effect; set the same value on all nodes and restart the leader, or run `quorate %s %s`"
               .formatted(
                   key,
                   configured,
                   unit,
-                  inForce,
+                  effective,
                   unit,
                   replicator.hasPrimary() ? "replication promote --node" : "leader transfer",
                   name()));
     }
   }
 
-  private static String warning(String key, Object configured, Object inForce, String command) {
-    return "%s is %s in the configuration, but %s is in force; change the configuration, or run `%s`"
-        .formatted(key, configured, inForce, command);
+  private static String warning(String key, Object configured, Object effective, String command) {
+    return "%s is %s in the configuration, but %s is in effect; change the configuration, or run `%s`"
+        .formatted(key, configured, effective, command);
   }
 
   private String name() {

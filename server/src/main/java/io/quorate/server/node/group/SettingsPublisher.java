@@ -17,43 +17,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the replicated settings (bounds of the change log, life of a session) to what the leader's
- * configuration says. They are logged, because apply depends on them: it must come to the same
- * result on every node, whatever that node's own file says.
+ * Updates the replicated settings (the change log limits and the session TTL) to match the leader's
+ * configuration. Runs on its own thread.
+ *
+ * <p>These settings go through the log because applying an entry depends on them. Every node must
+ * compute the same result, regardless of its own configuration file.
  */
 public final class SettingsPublisher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsPublisher.class);
-  private static final Duration LOOK = Duration.ofSeconds(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * What a client of ours may leave unacknowledged (4,096) and have in flight (10,000), with room.
+   * The maximum number of results stored per session. The Java client can have 4,096 unacknowledged
+   * results and 10,000 requests in flight; the rest is headroom.
    */
-  private static final int SESSION_RESULTS = 16_384;
+  private static final int MAX_SESSION_RESULTS = 16_384;
 
-  private static final long SESSION_BYTES = 64L << 20;
+  private static final long MAX_SESSION_BYTES = 64L << 20;
 
   private final Consensus replicator;
-  private final StateAccess replica;
+  private final StateAccess state;
   private final Proposer proposer;
   private final Supplier<Command.Configure> source;
   private final PeriodicTask thread;
-  private long settledTerm = -1;
-  private Command.@Nullable Configure settled;
+  private long publishedTerm = -1;
+  private Command.@Nullable Configure published;
 
   /**
-   * @param wanted asked every second
+   * Starts the polling thread.
+   *
+   * @param desired supplies the desired settings; polled every second
    */
   public SettingsPublisher(
       Consensus replicator,
-      StateAccess replica,
+      StateAccess state,
       Proposer proposer,
-      Supplier<Command.Configure> wanted) {
+      Supplier<Command.Configure> desired) {
     this.replicator = replicator;
-    this.replica = replica;
+    this.state = state;
     this.proposer = proposer;
-    this.source = wanted;
-    this.thread = new PeriodicTask("quorate-settings", LOOK, this::look);
+    this.source = desired;
+    this.thread = new PeriodicTask("quorate-settings", POLL_INTERVAL, this::poll);
     replicator.onLeadershipChange(thread::wake);
   }
 
@@ -63,48 +68,52 @@ public final class SettingsPublisher implements AutoCloseable {
         config.changeLog().bytes(),
         config.changeLog().age().toMillis(),
         config.session().ttl().toMillis(),
-        SESSION_RESULTS,
-        SESSION_BYTES);
+        MAX_SESSION_RESULTS,
+        MAX_SESSION_BYTES);
   }
 
-  /** The same without the changes that are kept for feeds, which nobody needs to go on. */
-  public static Command.Configure withoutChanges(Command.Configure all) {
+  /**
+   * Returns the given settings with the change log reduced to its minimum size. The change log only
+   * serves change feeds, so the cluster can operate without it.
+   */
+  public static Command.Configure withMinimalChangeLog(Command.Configure settings) {
     return new Command.Configure(
         1,
         1,
-        all.changeLogAgeMs(),
-        all.sessionTtlMs(),
-        all.sessionMaxResults(),
-        all.sessionMaxBytes());
+        settings.changeLogAgeMs(),
+        settings.sessionTtlMs(),
+        settings.sessionMaxResults(),
+        settings.sessionMaxBytes());
   }
 
-  private void look() throws Exception {
+  private void poll() throws Exception {
     var leadership = replicator.leadership();
-    Command.Configure wanted = source.get();
-    if (!leadership.ready() || (leadership.term() == settledTerm && wanted.equals(settled))) {
+    Command.Configure desired = source.get();
+    if (!leadership.ready() || (leadership.term() == publishedTerm && desired.equals(published))) {
       return;
     }
     boolean differs;
-    try (View view = replica.view()) {
-      differs = differs(view.settings(), wanted);
+    try (View view = state.view()) {
+      differs = differs(view.settings(), desired);
     }
     if (differs) {
-      LOG.info("replicated settings become those of this leader's configuration: {}", wanted);
+      LOG.info(
+          "updating the replicated settings to match this leader's configuration: {}", desired);
       proposer
-          .propose(wanted, Deadline.after(PATIENCE))
-          .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+          .propose(desired, Deadline.after(PROPOSAL_TIMEOUT))
+          .get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
-    settledTerm = leadership.term();
-    settled = wanted;
+    publishedTerm = leadership.term();
+    published = desired;
   }
 
-  private static boolean differs(Settings now, Command.Configure wanted) {
-    return now.changeLogOperations() != wanted.changeLogOperations()
-        || now.changeLogBytes() != wanted.changeLogBytes()
-        || now.changeLogAgeMs() != wanted.changeLogAgeMs()
-        || now.sessionTtlMs() != wanted.sessionTtlMs()
-        || now.sessionMaxResults() != wanted.sessionMaxResults()
-        || now.sessionMaxBytes() != wanted.sessionMaxBytes();
+  private static boolean differs(Settings current, Command.Configure desired) {
+    return current.changeLogOperations() != desired.changeLogOperations()
+        || current.changeLogBytes() != desired.changeLogBytes()
+        || current.changeLogAgeMs() != desired.changeLogAgeMs()
+        || current.sessionTtlMs() != desired.sessionTtlMs()
+        || current.sessionMaxResults() != desired.sessionMaxResults()
+        || current.sessionMaxBytes() != desired.sessionMaxBytes();
   }
 
   @Override

@@ -13,14 +13,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** This node's state as others are given it; a witness gets and has one without data. */
+/**
+ * Creates checkpoints of this node's state for other nodes to download. A witness receives a
+ * checkpoint without data, and can only provide such a checkpoint itself.
+ */
 final class SnapshotSource {
   private final LocalState state;
   private final SearchIndexes indexes;
   private final boolean witness;
 
   /**
-   * @param witness whether this node has no data itself
+   * Creates an instance.
+   *
+   * @param witness whether this node is a witness and therefore has no data
    */
   SnapshotSource(LocalState state, SearchIndexes indexes, boolean witness) {
     this.state = state;
@@ -29,25 +34,31 @@ final class SnapshotSource {
   }
 
   /**
-   * @param take how a checkpoint with data is taken
+   * Returns a factory that creates checkpoints with the given function, or without data if the
+   * recipient is a witness.
+   *
+   * @param checkpointer the function that creates a checkpoint with data in the given directory
    */
-  CheckpointFactory by(BiFunction<Engine, Path, Checkpoint> take) {
+  CheckpointFactory factory(BiFunction<Engine, Path, Checkpoint> checkpointer) {
     return new StateCheckpoints(
-        (target, reader) -> take(target, CheckpointServer.isForWitness(reader), take),
-        (into, reader) -> CheckpointServer.isForWitness(reader) ? List.of() : indexes.link(into));
+        (target, reader) ->
+            createCheckpoint(target, CheckpointServer.isForWitness(reader), checkpointer),
+        (directory, reader) ->
+            CheckpointServer.isForWitness(reader) ? List.of() : indexes.link(directory));
   }
 
-  private Checkpoint take(
-      Path target, boolean withoutData, BiFunction<Engine, Path, Checkpoint> take) {
+  private Checkpoint createCheckpoint(
+      Path target, boolean withoutData, BiFunction<Engine, Path, Checkpoint> checkpointer) {
     return Optional.of(state)
-        .filter(mine -> mine.haltedBecause() == null && (!witness || withoutData))
+        .filter(local -> local.haltReason() == null && (!witness || withoutData))
         .flatMap(
-            mine ->
-                mine.ask(
+            local ->
+                local.query(
                     engine ->
                         withoutData
                             ? engine.checkpointWithoutData(target)
-                            : take.apply(engine, target)))
-        .orElseThrow(() -> RequestException.unavailable("this node has no state to give away now"));
+                            : checkpointer.apply(engine, target)))
+        .orElseThrow(
+            () -> RequestException.unavailable("this node cannot provide a checkpoint now"));
   }
 }

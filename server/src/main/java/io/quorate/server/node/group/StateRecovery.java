@@ -38,31 +38,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the state, at the start and after every checkpoint; makes sure before Ratis starts that log
- * and state fit together, because Ratis waits for ever on a gap between them.
+ * Opens the state machine's data at startup and after each checkpoint is installed. Before Ratis
+ * starts, this class also ensures that there is no gap between the state and the log, because Ratis
+ * would wait on such a gap indefinitely.
  */
 final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateRecovery.class);
 
-  private static final Duration SYNC_PAUSE = Duration.ofSeconds(1);
+  private static final Duration SYNC_RETRY_DELAY = Duration.ofSeconds(1);
 
-  private final GroupDirectory folder;
+  private final GroupDirectory groupDirectory;
   private final StoreOptions options;
   private final CheckpointFetcher fetcher;
   private final String groupId;
-  private @Nullable Engine opened; // by the check at the start, for the first get()
+  private @Nullable Engine initialEngine; // opened at startup for the first get()
 
   private StateRecovery(
-      GroupDirectory folder, StoreOptions options, CheckpointFetcher fetcher, String groupId) {
-    this.folder = folder;
+      GroupDirectory groupDirectory,
+      StoreOptions options,
+      CheckpointFetcher fetcher,
+      String groupId) {
+    this.groupDirectory = groupDirectory;
     this.options = options;
     this.fetcher = fetcher;
     this.groupId = groupId;
   }
 
   /**
-   * Verifies the log, opens the state and, if the log does not go on from it, fetches a checkpoint
-   * from the other members first.
+   * Verifies the log and opens the state. If there is a gap between the state and the log, first
+   * fetches a checkpoint from the other members.
    *
    * @throws StartupException if the log's metadata or the state is damaged
    */
@@ -70,44 +74,44 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
       NodeConfig config, DataDirectory directory, GroupSpec group, CheckpointFetcher fetcher)
       throws IOException {
     loadLibrary(directory);
-    GroupDirectory folder = directory.folder(group.groupId());
-    StateRecovery opening =
+    GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
+    StateRecovery recovery =
         new StateRecovery(
-            folder,
-            folder.isWitness(false) ? StoreOptions.SMALL : options(config),
+            groupDirectory,
+            groupDirectory.isWitness(false) ? StoreOptions.SMALL : options(config),
             fetcher,
             group.groupId());
     try {
-      opening.open(directory, group);
+      recovery.open(directory, group);
     } catch (IOException | RuntimeException e) {
-      opening.close();
+      recovery.close();
       throw e;
     }
-    return opening;
+    return recovery;
   }
 
   private static void loadLibrary(DataDirectory directory) {
     RocksLibrary.loadFrom(directory.nativeLibrary())
         .ifPresent(
-            why ->
+            reason ->
                 LOG.warn(
-                    "the store's library is in the temporary directory, and stays there when this"
-                        + " process is killed: {}",
-                    why));
+                    "the RocksDB native library was extracted to the temporary directory and will"
+                        + " be left there if this process is killed: {}",
+                    reason));
   }
 
   private void open(DataDirectory directory, GroupSpec group) throws IOException {
     try {
       installStaged();
-      opened = Engine.open(folder.state(), options);
-      TermIndex applied = opened.applied();
-      LogRecovery recovery = new LogRecovery(folder.log(), group);
-      LogSummary log = repair(folder, group, applied::index);
+      initialEngine = Engine.open(groupDirectory.state(), options);
+      TermIndex applied = initialEngine.applied();
+      LogRecovery recovery = new LogRecovery(groupDirectory.log(), group);
+      LogSummary log = repair(groupDirectory, group, applied::index);
       if (log.isEmpty()) {
-        checkEmptyLog(folder, group, applied.index());
+        checkEmptyLog(groupDirectory, group, applied.index());
       }
-      if (!log.carriesOnFrom(applied.index())) {
-        applied = bridge(log, group, directory.nodeId());
+      if (!log.canReplayFrom(applied.index())) {
+        applied = closeGap(log, group, directory.nodeId());
       }
       recovery.repairMetadata(log, applied.compareTo(log.last()) > 0 ? applied : log.last());
       // Ratis cannot append after a gap between the log and the state.
@@ -116,11 +120,11 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
             "discarding the log, which ends at {}, before the state at {}",
             log.last().index(),
             applied.index());
-        folder.markInstalled(applied.index());
-        LogSegmentFile.deleteAll(folder.log());
+        groupDirectory.markInstalled(applied.index());
+        LogSegmentFile.deleteAll(groupDirectory.log());
       }
     } catch (StorageException e) {
-      throw unreadableState(folder, e);
+      throw unreadableState(groupDirectory, e);
     }
   }
 
@@ -130,43 +134,45 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
    * @throws StartupException if the log's metadata is damaged, or both the log and the state are
    */
   static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
-    GroupDirectory folder = directory.folder(group.groupId());
+    GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
     LogRecovery.AppliedIndex applied =
         () -> {
           loadLibrary(directory);
-          try (Engine state = Engine.open(folder.state(), StoreOptions.SMALL)) {
+          try (Engine state = Engine.open(groupDirectory.state(), StoreOptions.SMALL)) {
             return state.applied().index();
           }
         };
     try {
       // Opening a missing state would create it, and a new node could no longer become a witness.
-      if (repair(folder, group, applied).isEmpty() && Files.exists(folder.state())) {
-        checkEmptyLog(folder, group, applied.get());
+      if (repair(groupDirectory, group, applied).isEmpty()
+          && Files.exists(groupDirectory.state())) {
+        checkEmptyLog(groupDirectory, group, applied.get());
       }
     } catch (StorageException e) {
-      throw unreadableState(folder, e);
+      throw unreadableState(groupDirectory, e);
     }
   }
 
   /** Marks an empty log as lost, unless the state is empty too or is an installed checkpoint. */
-  private static void checkEmptyLog(GroupDirectory folder, GroupSpec group, long applied)
+  private static void checkEmptyLog(GroupDirectory groupDirectory, GroupSpec group, long applied)
       throws IOException {
-    if (applied > 0 && applied != installedIndex(folder)) {
-      new LogRecovery(folder.log(), group)
+    if (applied > 0 && applied != installedIndex(groupDirectory)) {
+      new LogRecovery(groupDirectory.log(), group)
           .markLost("the log is empty, but the state has applied entries up to " + applied);
-      folder.markInstalled(applied);
+      groupDirectory.markInstalled(applied);
     }
   }
 
   private static LogSummary repair(
-      GroupDirectory folder, GroupSpec group, LogRecovery.AppliedIndex applied) throws IOException {
+      GroupDirectory groupDirectory, GroupSpec group, LogRecovery.AppliedIndex applied)
+      throws IOException {
     try {
-      return new LogRecovery(folder.log(), group)
+      return new LogRecovery(groupDirectory.log(), group)
           .repairSegments(
               () -> {
                 long index = applied.get();
                 // The repair may leave a log that ends before the state.
-                folder.markInstalled(index);
+                groupDirectory.markInstalled(index);
                 return index;
               });
     } catch (LogDamagedException e) {
@@ -182,12 +188,14 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
     }
   }
 
-  private static StartupException unreadableState(GroupDirectory folder, StorageException e) {
+  private static StartupException unreadableState(
+      GroupDirectory groupDirectory, StorageException e) {
     return new StartupException(
         "the state of this node cannot be opened: "
             + e.getMessage()
-            + ". It serves nothing. If another member has the data, move the directory "
-            + folder.state()
+            + ". The node cannot serve requests. If another member has the data, move the directory"
+            + " "
+            + groupDirectory.state()
             + " (and nothing else) aside and start this node again to resync it. Keep that"
             + " directory until the resync has finished: it may be the last copy",
         e);
@@ -195,8 +203,8 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
 
   private static StoreOptions options(NodeConfig config) {
     StoreOptions defaults = StoreOptions.DEFAULT;
-    // The key means all column families together, whichever are busy: all of them are flushed at
-    // once, and a small one that is full would flush the others half empty.
+    // The setting is the total for all column families, whichever of them are busy. They are all
+    // flushed together, so a small memtable that filled up would flush the others half empty.
     long memtable = config.state().memtable();
     return new StoreOptions(
         memtable,
@@ -207,23 +215,29 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
         defaults.backgroundJobs());
   }
 
-  /** Half of the JVM's memory outside the heap at most: Raft's messages need it, too. */
-  private static long recordCache(long wanted) {
+  /**
+   * Caps the record cache at half of the JVM's direct memory, because Raft messages also need
+   * direct memory.
+   */
+  private static long recordCache(long configured) {
     var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-    long set = Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
-    long most = (set == 0 ? Runtime.getRuntime().maxMemory() : set) / 2;
-    if (wanted > most) {
+    long maxDirectMemory = Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
+    long max = (maxDirectMemory == 0 ? Runtime.getRuntime().maxMemory() : maxDirectMemory) / 2;
+    if (configured > max) {
       LOG.warn(
-          "state.record_cache is {} and gets {}: half of -XX:MaxDirectMemorySize", wanted, most);
+          "state.record_cache is {} but is capped at {}, half of -XX:MaxDirectMemorySize",
+          configured,
+          max);
     }
-    return Math.min(wanted, most);
+    return Math.min(configured, max);
   }
 
   /**
-   * The log begins after what the state holds (its folder was deleted, say): a checkpoint of
-   * another member closes the gap.
+   * Fetches a checkpoint from another member to close the gap when the log starts after the end of
+   * the state, for example because the state directory was deleted. Returns the new applied
+   * position.
    */
-  private TermIndex bridge(LogSummary log, GroupSpec group, String self) throws IOException {
+  private TermIndex closeGap(LogSummary log, GroupSpec group, String self) throws IOException {
     LOG.warn(
         "the state ends before the log begins at {}: a full sync is needed before this node can"
             + " start",
@@ -236,24 +250,24 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
     if (addresses.isEmpty()) {
       throw new StartupException(
           "the state of this node ends before its log begins, and there is no other member to copy"
-              + " what is missing from. Put back the folder "
-              + folder.state()
-              + " as it was, or empty node.data_dir to begin with nothing");
+              + " the missing data from. Restore the directory "
+              + groupDirectory.state()
+              + ", or empty node.data_dir to start without data");
     }
     try {
-      while (!isFetched(addresses, log.first() - 1)) {
-        Thread.sleep(SYNC_PAUSE);
+      while (!tryFetch(addresses, log.first() - 1)) {
+        Thread.sleep(SYNC_RETRY_DELAY);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while syncing", e);
     }
     installStaged();
-    opened = Engine.open(folder.state(), options);
-    return opened.applied();
+    initialEngine = Engine.open(groupDirectory.state(), options);
+    return initialEngine.applied();
   }
 
-  private boolean isFetched(List<String> addresses, long minimumIndex)
+  private boolean tryFetch(List<String> addresses, long minimumIndex)
       throws IOException, InterruptedException {
     try {
       fetcher.fetch(addresses, groupId, minimumIndex).get();
@@ -262,16 +276,16 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
       if (fetcher.isClosed()) {
         throw new IOException("stopped while syncing", e);
       }
-      LOG.warn("the full sync failed and is tried again: {}", String.valueOf(e.getCause()));
+      LOG.warn("the full sync failed and will be retried: {}", String.valueOf(e.getCause()));
       return false;
     }
   }
 
   @Override
   public synchronized Engine get() {
-    Engine first = opened;
-    opened = null;
-    return first != null ? first : Engine.open(folder.state(), options);
+    Engine engine = initialEngine;
+    initialEngine = null;
+    return engine != null ? engine : Engine.open(groupDirectory.state(), options);
   }
 
   @Override
@@ -289,31 +303,34 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
     }
     close();
     TermIndex position = staged.get().manifest().position();
-    if (condemned().isEmpty() && isObsolete(position)) {
+    if (unusableReason().isEmpty() && isObsolete(position)) {
       return;
     }
-    folder.markInstalled(position.index());
-    SearchIndexes.receive(staged.get().directory(), folder.root());
-    new CheckpointInstaller(new StateDirectory(folder.state())).install(staged.get());
+    groupDirectory.markInstalled(position.index());
+    SearchIndexes.receive(staged.get().directory(), groupDirectory.root());
+    new CheckpointInstaller(new StateDirectory(groupDirectory.state())).install(staged.get());
     LOG.info("full sync done: the state is now at {}", position);
   }
 
   @Override
   public synchronized void discardStaged(long index) {
-    LOG.info("the full sync is given up: the leader's log has what this node lacks");
+    LOG.info("canceling the full sync: the leader's log has the missing entries");
     try {
       Optional<StagedCheckpoint> staged = fetcher.staged();
       if (staged.isPresent() && staged.get().manifest().position().index() == index) {
         CheckpointInstaller.delete(staged.get());
       }
     } catch (IOException e) {
-      LOG.warn("the checkpoint of that full sync stays on the disk until the next start", e);
+      LOG.warn(
+          "cannot delete the checkpoint of the canceled full sync; it stays on disk until the next"
+              + " start",
+          e);
     }
   }
 
   private boolean isObsolete(TermIndex staged) throws IOException {
     TermIndex before;
-    try (Engine current = Engine.open(folder.state(), options)) {
+    try (Engine current = Engine.open(groupDirectory.state(), options)) {
       before = current.applied();
     }
     if (staged.index() > before.index()) {
@@ -323,37 +340,40 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
     return true;
   }
 
-  /** See {@link StateDirectory#condemn}. */
-  void condemn(String why) throws IOException {
-    new StateDirectory(folder.state()).condemn(why);
+  /**
+   * Marks the on-disk state as unusable until it is replaced; see {@link
+   * StateDirectory#markUnusable}.
+   */
+  void markUnusable(String reason) throws IOException {
+    new StateDirectory(groupDirectory.state()).markUnusable(reason);
   }
 
   /** Makes a halt survive restarts, until the state is replaced. */
-  void recordHalt(String why) {
+  void recordHalt(String reason) {
     try {
-      condemn(why);
+      markUnusable(reason);
     } catch (IOException | StorageException e) {
-      LOG.warn("The halt could not be recorded and will not survive a restart", e);
+      LOG.warn("the halt could not be recorded and will not survive a restart", e);
     }
   }
 
-  Optional<String> condemned() throws IOException {
-    return new StateDirectory(folder.state()).condemned();
+  Optional<String> unusableReason() throws IOException {
+    return new StateDirectory(groupDirectory.state()).unusableReason();
   }
 
-  /** Index of the last checkpoint that was installed, -1 = none. */
-  private static long installedIndex(GroupDirectory folder) throws IOException {
-    Path mark = folder.installedCheckpoint();
+  /** Returns the index of the last installed checkpoint, or -1 if none was installed. */
+  private static long installedIndex(GroupDirectory groupDirectory) throws IOException {
+    Path mark = groupDirectory.installedCheckpoint();
     return Files.exists(mark) ? Long.parseLong(Files.readString(mark).strip()) : -1;
   }
 
-  /** Closes what nobody has taken. */
+  /** Closes the engine that was opened at startup, unless {@link #get} has already returned it. */
   @Override
   public synchronized void close() {
-    Engine first = opened;
-    opened = null;
-    if (first != null) {
-      first.close();
+    Engine engine = initialEngine;
+    initialEngine = null;
+    if (engine != null) {
+      engine.close();
     }
   }
 }

@@ -15,74 +15,82 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On a witness that was elected, which happens when it alone has the newest log: gives leadership
- * to the member with data that lacks least of it. Raft sends that one the rest first. Until then
- * the cluster takes no writes.
+ * Transfers leadership from an elected witness to the data member with the most complete log. Runs
+ * on its own thread.
+ *
+ * <p>A witness is elected only when no other member has the newest log. Raft sends the missing
+ * entries to the target before the transfer, and the cluster accepts no writes until then.
  */
 final class WitnessLeadershipTransfer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WitnessLeadershipTransfer.class);
-  private static final Duration LOOK = Duration.ofMillis(50);
-
-  /** For one that has just stopped answering another one may be there. */
-  private static final Duration TRANSFER = Duration.ofSeconds(2);
-
-  private static final Duration IN_REACH = Duration.ofSeconds(1);
-
-  private final Replicator replicator;
-  private final Predicate<String> witness;
-  private final IntentPublisher announcer;
-  private final PeriodicTask thread;
-  private long saidTerm = -1; // only touched by the thread
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * @param witness whether a member has no data either
+   * The timeout for one transfer attempt. It is short so that another member can be tried if the
+   * target has just stopped responding.
+   */
+  private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
+
+  private final Replicator replicator;
+  private final Predicate<String> isWitness;
+  private final IntentPublisher publisher;
+  private final PeriodicTask thread;
+  private long loggedTerm = -1; // accessed only by the polling thread
+
+  /**
+   * Starts the polling thread.
+   *
+   * @param isWitness tests whether a member is also a witness
    */
   WitnessLeadershipTransfer(
-      Replicator replicator, Predicate<String> witness, IntentPublisher announcer) {
+      Replicator replicator, Predicate<String> isWitness, IntentPublisher publisher) {
     this.replicator = replicator;
-    this.witness = witness;
-    this.announcer = announcer;
-    this.thread = new PeriodicTask("quorate-witness", LOOK, this::look);
+    this.isWitness = isWitness;
+    this.publisher = publisher;
+    this.thread = new PeriodicTask("quorate-witness", POLL_INTERVAL, this::poll);
     replicator.onLeadershipChange(thread::wake);
   }
 
-  private void look() {
-    Leadership now = replicator.leadership();
-    if (!now.leads()) {
+  private void poll() {
+    Leadership leadership = replicator.leadership();
+    if (!leadership.isLeader()) {
       return;
     }
     Optional<String> successor = successor();
-    if (now.term() != saidTerm) {
-      saidTerm = now.term();
-      LOG.info("this witness was elected, since it has the newest log, and hands leadership over");
+    if (leadership.term() != loggedTerm) {
+      loggedTerm = leadership.term();
+      LOG.info("this witness was elected because it has the newest log; transferring leadership");
     }
     if (successor.isEmpty()) {
       return;
     }
-    announcer.announce(
+    publisher.announce(
         LeadershipIntent.newBuilder()
             .setNodeId(replicator.self())
-            .setTerm(now.term())
+            .setTerm(leadership.term())
             .setTrigger("witness")
             .setTarget(successor.get())
             .build());
     try {
-      replicator.transferLeadership(successor.get(), TRANSFER).join();
-      LOG.info("{} leads now", replicator.membership().nameOf(successor.get()));
+      replicator.transferLeadership(successor.get(), TRANSFER_TIMEOUT).join();
+      LOG.info("transferred leadership to {}", replicator.membership().nameOf(successor.get()));
     } catch (CompletionException e) {
-      LOG.info("leadership is not handed over yet: {}", String.valueOf(e.getCause()));
+      LOG.info("leadership transfer failed and will be retried: {}", String.valueOf(e.getCause()));
     }
   }
 
   private Optional<String> successor() {
     Membership membership = replicator.membership();
     return membership.voters().stream()
-        .filter(id -> !id.equals(replicator.self()) && !witness.test(id))
+        .filter(id -> !id.equals(replicator.self()) && !isWitness.test(id))
         .filter(
             id ->
                 replicator
                     .sinceLastReply(id)
-                    .filter(since -> since.compareTo(replicator.silence(IN_REACH)) < 0)
+                    .filter(
+                        since -> since.compareTo(replicator.unresponsiveAfter(CONTACT_TIMEOUT)) < 0)
                     .isPresent())
         .max(Comparator.comparingLong(replicator::matchIndex));
   }

@@ -1,9 +1,11 @@
 /**
- * The replicated groups on this node, opened and found by {@link
- * io.quorate.server.node.group.GroupManager}. Each is a {@link io.quorate.server.node.group.Group},
- * which wires its consensus, state, writes, reads and membership; and what its leader does by
- * itself: it ends leases and sessions whose time is up, and un-sticks idle members, by logged
- * commands, so that every node agrees.
+ * The replication groups on this node. {@link io.quorate.server.node.group.GroupManager} opens
+ * groups and looks them up by ID. Each {@link io.quorate.server.node.group.Group} wires together
+ * its consensus, state, writes, reads and membership.
+ *
+ * <p>This package also contains the leader's background tasks, which expire leases and sessions and
+ * unblock lagging members while the cluster is idle. These tasks act by proposing commands, so
+ * every node applies the same changes.
  */
 @NullMarked
 package io.quorate.server.node.group;

@@ -21,22 +21,26 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Lets a leader take acknowledgements on the thread of the socket that they come by, as {@link
- * AppendThreads} does on the other side.
+ * Lets the leader process successful AppendEntries replies directly on the connection's event loop,
+ * as {@link AppendThreads} does for requests on the follower.
  *
- * <p>Whatever is not a success goes aside, and what follows it, in order: Ratis then takes a lock
- * that the appender holds while it reads the log. The end of a call, too: it may come before the
- * appender knows of the call, on its own thread, and Ratis would wait for answers for ever.
+ * <p>Any other reply is offloaded to a thread pool, because Ratis then takes a lock that the log
+ * appender holds while it reads the log. Later callbacks are offloaded behind it to preserve their
+ * order. The close callback is always offloaded: it can otherwise run on the appender's own thread
+ * before the appender has registered the call, and Ratis would wait for replies indefinitely.
  */
 final class AcknowledgementThreads implements ClientInterceptor {
-  private static final Executor POOL = AppendThreads.pool("quorate-acknowledgement-");
+  private static final Executor POOL = AppendThreads.newPool("quorate-acknowledgement-");
 
   @GuardedBy("AcknowledgementThreads.class")
   private static boolean installed;
 
   private AcknowledgementThreads() {}
 
-  /** On all channels that Ratis opens in this process from now on; it has no setting for one. */
+  /**
+   * Installs this interceptor on every gRPC channel that Ratis opens in this process from now on.
+   * Ratis has no setting for client interceptors.
+   */
   static synchronized void install() {
     if (!installed) {
       InternalConfiguratorRegistry.setConfigurators(
@@ -54,7 +58,7 @@ final class AcknowledgementThreads implements ClientInterceptor {
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-    if (!AppendThreads.appends(method)) {
+    if (!AppendThreads.isAppendEntries(method)) {
       return next.newCall(method, options);
     }
     return new SimpleForwardingClientCall<>(
@@ -62,37 +66,43 @@ final class AcknowledgementThreads implements ClientInterceptor {
       @Override
       public void start(Listener<R> listener, Metadata headers) {
         super.start(
-            new Replies<>(listener, POOL, e -> cancel("a reply could not be handled", e)), headers);
+            new ReplyDispatcher<>(
+                listener, POOL, e -> cancel("failed to handle an AppendEntries reply", e)),
+            headers);
       }
     };
   }
 
-  /** Those of one call, which gRPC brings one by one. */
-  static final class Replies<R> extends ClientCall.Listener<R> {
+  /** Dispatches the callbacks of one AppendEntries stream, which gRPC delivers one at a time. */
+  static final class ReplyDispatcher<R> extends ClientCall.Listener<R> {
     private final ClientCall.Listener<R> listener;
-    private final Executor aside;
-    private final Consumer<Throwable> failed;
+    private final Executor offloadExecutor;
+    private final Consumer<Throwable> onFailure;
 
-    /** What has gone aside and is not done. */
-    private final AtomicInteger waiting = new AtomicInteger();
+    /** The number of callbacks that have been offloaded and have not finished yet. */
+    private final AtomicInteger offloaded = new AtomicInteger();
 
     /**
-     * @param failed told what the listener threw aside; at once gRPC itself looks after that
+     * Wraps Ratis' listener.
+     *
+     * @param onFailure the handler for exceptions that the listener throws in an offloaded
+     *     callback; gRPC itself handles those thrown in an inline callback
      */
-    Replies(ClientCall.Listener<R> listener, Executor aside, Consumer<Throwable> failed) {
+    ReplyDispatcher(
+        ClientCall.Listener<R> listener, Executor offloadExecutor, Consumer<Throwable> onFailure) {
       this.listener = listener;
-      this.failed = failed;
-      this.aside = MoreExecutors.newSequentialExecutor(aside);
+      this.onFailure = onFailure;
+      this.offloadExecutor = MoreExecutors.newSequentialExecutor(offloadExecutor);
     }
 
     @Override
     public void onHeaders(Metadata headers) {
-      take(true, () -> listener.onHeaders(headers));
+      dispatch(true, () -> listener.onHeaders(headers));
     }
 
     @Override
     public void onReady() {
-      take(true, listener::onReady);
+      dispatch(true, listener::onReady);
     }
 
     @Override
@@ -100,28 +110,28 @@ final class AcknowledgementThreads implements ClientInterceptor {
       boolean success =
           message instanceof AppendEntriesReplyProto reply
               && reply.getResult() == AppendResult.SUCCESS;
-      take(success, () -> listener.onMessage(message));
+      dispatch(success, () -> listener.onMessage(message));
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      take(false, () -> listener.onClose(status, trailers));
+      dispatch(false, () -> listener.onClose(status, trailers));
     }
 
-    private void take(boolean atOnce, Runnable callback) {
-      if (atOnce && waiting.get() == 0) {
+    private void dispatch(boolean mayRunInline, Runnable callback) {
+      if (mayRunInline && offloaded.get() == 0) {
         callback.run();
         return;
       }
-      waiting.incrementAndGet();
-      aside.execute(
+      offloaded.incrementAndGet();
+      offloadExecutor.execute(
           () -> {
             try {
               callback.run();
             } catch (Throwable e) {
-              failed.accept(e);
+              onFailure.accept(e);
             } finally {
-              waiting.decrementAndGet();
+              offloaded.decrementAndGet();
             }
           });
     }

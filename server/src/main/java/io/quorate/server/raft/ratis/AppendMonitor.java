@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * they also arrive while the logs do not match or every append fails. Thread-safe.
  */
 final class AppendMonitor implements ServerInterceptor {
-  /** How long a mismatch may last once the log has matched. Brief ones follow most elections. */
+  /**
+   * How long a log mismatch is tolerated once this follower's log has matched the leader's. Brief
+   * mismatches follow most elections.
+   */
   static final Duration MISMATCH_GRACE = Duration.ofSeconds(1);
 
   private final LongSupplier nanoTime;
@@ -37,7 +40,7 @@ final class AppendMonitor implements ServerInterceptor {
   @GuardedBy("this")
   private @Nullable String failure;
 
-  /** The last index of the append that failed. */
+  /** The index of the last entry in the AppendEntries request that failed. */
   @GuardedBy("this")
   private long failedIndex;
 
@@ -46,7 +49,7 @@ final class AppendMonitor implements ServerInterceptor {
   }
 
   /**
-   * Starts over.
+   * Clears the recorded mismatch and append failure.
    *
    * @param leader whether this node has become the leader, whose log matches by definition
    */
@@ -57,22 +60,25 @@ final class AppendMonitor implements ServerInterceptor {
   }
 
   /** Returns why this node cannot append the leader's entries, or empty if it can. */
-  synchronized Optional<String> obstacle() {
+  synchronized Optional<String> blockedReason() {
     if (failure != null) {
       return Optional.of("this node cannot append to its log: " + failure);
     }
-    boolean lasting =
+    boolean mismatchPersists =
         mismatchSinceNanos != null
             && nanoTime.getAsLong() - mismatchSinceNanos > MISMATCH_GRACE.toNanos();
-    return everMatched && !lasting
+    return everMatched && !mismatchPersists
         ? Optional.empty()
         : Optional.of("the log of this node does not match the leader's yet");
   }
 
-  /** The index up to which a request's success shows that the logs match. */
+  /**
+   * A pending AppendEntries request. A successful reply proves that the logs match up to {@code
+   * index}.
+   */
   private record Request(long index, boolean hasEntries) {}
 
-  private synchronized void replied(Request request, AppendResult result) {
+  private synchronized void onReply(Request request, AppendResult result) {
     if (result == AppendResult.SUCCESS) {
       everMatched = true;
       mismatchSinceNanos = null;
@@ -84,7 +90,7 @@ final class AppendMonitor implements ServerInterceptor {
     }
   }
 
-  private synchronized void failed(Request request, Status status) {
+  private synchronized void onFailure(Request request, Status status) {
     failure = String.valueOf(status.getDescription()).lines().findFirst().orElse("");
     failedIndex = request.index();
   }
@@ -100,7 +106,7 @@ final class AppendMonitor implements ServerInterceptor {
             if (message instanceof AppendEntriesReplyProto reply) {
               Request request = pending.remove(reply.getServerReply().getCallId());
               if (request != null) {
-                replied(request, reply.getResult());
+                onReply(request, reply.getResult());
               }
             }
             super.sendMessage(message);
@@ -112,7 +118,7 @@ final class AppendMonitor implements ServerInterceptor {
               pending.values().stream()
                   .filter(Request::hasEntries)
                   .findAny()
-                  .ifPresent(request -> failed(request, status));
+                  .ifPresent(request -> onFailure(request, status));
             }
             super.close(status, trailers);
           }
@@ -120,7 +126,7 @@ final class AppendMonitor implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(next.startCall(replies, headers)) {
       @Override
       public void onMessage(Q message) {
-        // A heartbeat that names no previous entry says nothing about the log.
+        // A heartbeat without a previous entry does not show whether the logs match.
         if (message instanceof AppendEntriesRequestProto append
             && (append.getEntriesCount() > 0 || append.hasPreviousLog())) {
           int count = append.getEntriesCount();

@@ -13,24 +13,28 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallExecutorSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a follower take appends on the thread of the socket that they come by: gRPC's pool is two
- * more threads to wake for each, one to take it and one to ask for the next (design 016).
+ * Lets a follower process AppendEntries requests directly on the connection's event loop. gRPC's
+ * default pool would wake two more threads per request: one to process it and one to request the
+ * next message (design 016).
  *
- * <p>Where that could wait they go to a pool all the same.
+ * <p>Requests that might block are still handed to a thread pool.
  */
 final class AppendThreads implements ServerCallExecutorSupplier {
-  private static final Executor POOL = pool("quorate-append-");
+  private static final Executor POOL = newPool("quorate-append-");
 
   private final Executor executor;
 
   /**
-   * @param quick whether appends are taken without waiting for anything but short locks; asked
-   *     before each, or before some that came together
+   * Creates the executor supplier.
+   *
+   * @param canRunInline whether appends can currently be processed without waiting for anything but
+   *     short-held locks; evaluated before each request, or each batch of requests that arrived
+   *     together
    */
-  AppendThreads(BooleanSupplier quick) {
+  AppendThreads(BooleanSupplier canRunInline) {
     this.executor =
         task -> {
-          if (quick.getAsBoolean()) {
+          if (canRunInline.getAsBoolean()) {
             task.run();
           } else {
             POOL.execute(task);
@@ -38,14 +42,17 @@ final class AppendThreads implements ServerCallExecutorSupplier {
         };
   }
 
-  /** Null = gRPC's pool. Whichever runs them, gRPC runs the tasks of a call one by one. */
+  /**
+   * Returns the executor for AppendEntries calls, or null to use gRPC's default pool for other
+   * calls. With either executor, gRPC runs the tasks of one call sequentially.
+   */
   @Override
   public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
-    return appends(call.getMethodDescriptor()) ? executor : null;
+    return isAppendEntries(call.getMethodDescriptor()) ? executor : null;
   }
 
-  /** As many threads as it takes, which end soon after their work. */
-  static Executor pool(String name) {
+  /** Creates an unbounded pool of daemon threads that exit after one idle second. */
+  static Executor newPool(String name) {
     return new ThreadPoolExecutor(
         0,
         Integer.MAX_VALUE,
@@ -55,7 +62,7 @@ final class AppendThreads implements ServerCallExecutorSupplier {
         Thread.ofPlatform().daemon().name(name, 0).factory());
   }
 
-  static boolean appends(MethodDescriptor<?, ?> method) {
+  static boolean isAppendEntries(MethodDescriptor<?, ?> method) {
     return method
         .getFullMethodName()
         .equals(RaftServerProtocolServiceGrpc.getAppendEntriesMethod().getFullMethodName());

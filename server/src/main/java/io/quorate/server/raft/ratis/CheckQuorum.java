@@ -13,93 +13,108 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether this leader has lost touch with the majority. After an election time-out without it
- * another may lead, so this one refuses what it cannot do any more, at once and as NOT_APPLIED,
- * instead of letting callers wait: Ratis itself gives up leadership only some time later.
+ * Detects that the local leader has lost contact with a majority of the voters. After one election
+ * timeout without a majority, another node may have been elected, so the leader immediately rejects
+ * requests that it can no longer serve as NOT_APPLIED instead of letting callers wait. Ratis itself
+ * steps down only some time later. Polled by the ticker thread; any thread may read the result.
  */
 final class CheckQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(CheckQuorum.class);
 
   private final Replicator replicator;
-  private final Supplier<Duration> limits;
-  private final Runnable changed;
-  private long ledTerm = -1;
-  private long ledSinceNanos;
-  private long inTouchSinceNanos;
+  private final Supplier<Duration> timeoutSupplier;
+  private final Runnable onChange;
+  private long leaderTerm = -1;
+  private long leaderSinceNanos;
+  private long inContactSinceNanos;
   private volatile long isolatedTerm = -1;
-  private volatile Silence lastSilence = new Silence(-1, 0);
+  private volatile QuorumLoss lastQuorumLoss = new QuorumLoss(-1, 0);
 
-  private record Silence(long term, long sinceNanos) {}
+  private record QuorumLoss(long term, long sinceNanos) {}
 
   /**
-   * @param limits between the shortest and the longest election time-out: the others may elect from
-   *     the one on, and Ratis gives up leadership some time after the other; asked at each look
-   * @param changed called when the answer of {@link #in} has changed
+   * Creates the check.
+   *
+   * @param timeoutSupplier the current timeout, read on every poll. It lies between the minimum
+   *     election timeout, after which followers may elect a new leader, and the maximum, some time
+   *     after which Ratis steps down.
+   * @param onChange the callback to run when the result of {@link #isIsolatedIn} changes
    */
-  CheckQuorum(Replicator replicator, Supplier<Duration> limits, Runnable changed) {
+  CheckQuorum(Replicator replicator, Supplier<Duration> timeoutSupplier, Runnable onChange) {
     this.replicator = replicator;
-    this.limits = limits;
-    this.changed = changed;
+    this.timeoutSupplier = timeoutSupplier;
+    this.onChange = onChange;
   }
 
-  /** Whether it leads this term without a majority. */
-  boolean in(long term) {
+  /**
+   * Returns whether this node is the leader of the given term and has lost contact with the
+   * majority.
+   */
+  boolean isIsolatedIn(long term) {
     return isolatedTerm == term;
   }
 
   /**
-   * Since when it had heard of no majority in the end of this term, which it led; 0 = it had, or
-   * did not lead.
+   * Returns the {@code System.nanoTime()} at which this node, as leader of the given term, lost
+   * contact with the majority. Returns 0 if it was in contact at the end of that term, or was not
+   * the leader.
    */
-  long silentSinceNanos(long term) {
-    Silence silence = lastSilence;
-    return silence.term() == term ? silence.sinceNanos() : 0;
+  long quorumLostSinceNanos(long term) {
+    QuorumLoss loss = lastQuorumLoss;
+    return loss.term() == term ? loss.sinceNanos() : 0;
   }
 
-  /** Called every few milliseconds, always by the same thread. */
-  void look(long nowNanos) {
-    Leadership now = replicator.leadership();
-    Duration limit = limits.get();
+  /**
+   * Re-evaluates contact with the majority. Called every few milliseconds, always from the same
+   * thread.
+   */
+  void poll(long nowNanos) {
+    Leadership leadership = replicator.leadership();
+    Duration timeout = timeoutSupplier.get();
     long before = isolatedTerm;
-    isolatedTerm = now.leads() && isIsolated(now.term(), limit, nowNanos) ? now.term() : -1;
+    isolatedTerm =
+        leadership.isLeader() && isIsolated(leadership.term(), timeout, nowNanos)
+            ? leadership.term()
+            : -1;
     if (isolatedTerm != before) {
       if (isolatedTerm >= 0) {
-        lastSilence = new Silence(isolatedTerm, nowNanos - limit.toNanos());
+        lastQuorumLoss = new QuorumLoss(isolatedTerm, nowNanos - timeout.toNanos());
         LOG.warn(
-            "no majority of the voters has answered for {} ms: refusing writes and linearizable"
+            "no response from a majority of the voters for {} ms; rejecting writes and linearizable"
                 + " reads",
-            limit.toMillis());
+            timeout.toMillis());
       }
-      changed.run();
+      onChange.run();
     }
-    if (isolatedTerm >= 0 || !now.leads() || now.term() != lastSilence.term()) {
-      inTouchSinceNanos = nowNanos;
-    } else if (nowNanos - inTouchSinceNanos >= limit.toNanos()) {
-      // Not at the first reply: the one that tells of a new leader is a reply, too.
-      lastSilence = new Silence(-1, 0);
+    if (isolatedTerm >= 0 || !leadership.isLeader() || leadership.term() != lastQuorumLoss.term()) {
+      inContactSinceNanos = nowNanos;
+    } else if (nowNanos - inContactSinceNanos >= timeout.toNanos()) {
+      // Clear the record only after a full timeout in contact. A single reply is not enough,
+      // because it may be the reply that reports a new leader.
+      lastQuorumLoss = new QuorumLoss(-1, 0);
     }
   }
 
-  private boolean isIsolated(long term, Duration limit, long nowNanos) {
-    if (term != ledTerm) {
-      ledTerm = term;
-      ledSinceNanos = nowNanos;
+  private boolean isIsolated(long term, Duration timeout, long nowNanos) {
+    if (term != leaderTerm) {
+      leaderTerm = term;
+      leaderSinceNanos = nowNanos;
     }
-    if (nowNanos - ledSinceNanos < limit.toNanos()) {
+    if (nowNanos - leaderSinceNanos < timeout.toNanos()) {
       return false;
     }
     Membership membership = replicator.membership();
-    Set<String> heard =
+    Set<String> responsive =
         Stream.concat(
                 Stream.of(replicator.self()),
                 membership
                     .allVoters()
-                    .filter(voter -> isHeard(replicator.sinceLastReply(voter), limit)))
+                    .filter(voter -> isResponsive(replicator.sinceLastReply(voter), timeout)))
             .collect(Collectors.toSet());
-    return !membership.isMajority(heard);
+    return !membership.isMajority(responsive);
   }
 
-  private static boolean isHeard(Optional<Duration> sinceReply, Duration limit) {
-    return sinceReply.filter(since -> since.compareTo(limit) < 0).isPresent();
+  private static boolean isResponsive(Optional<Duration> sinceReply, Duration timeout) {
+    return sinceReply.filter(since -> since.compareTo(timeout) < 0).isPresent();
   }
 }

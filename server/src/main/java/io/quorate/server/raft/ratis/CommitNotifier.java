@@ -1,113 +1,131 @@
 package io.quorate.server.raft.ratis;
 
 /**
- * When a follower must be told of a commit that no new entry tells it of. Under load the next
- * append does; when nothing follows, an empty one does.
+ * Decides when the leader must send an empty AppendEntries request to notify a follower of a new
+ * commit index. Under load the next regular append carries the commit index, so an empty one is
+ * needed only when no entry follows.
  *
- * <p>How long an append may still bring the news along is learned. Waiting longer spares an empty
- * append, with its answer, for each entry of callers who take more than {@value #LEAST_MS} ms to
- * come back; but callers who read on a follower what they wrote wait for the news before they write
- * again. So after a long wait in vain the next ones are short, and a long one is tried now and
- * then.
+ * <p>The delay before the empty append is adaptive. A long delay saves one empty append and its
+ * reply per entry when clients take more than {@value #MIN_DELAY_MS} ms to send their next write.
+ * However, clients that read their own writes on a follower wait for the notification before they
+ * write again. So after a long delay in which no entry arrived, the next delays are short, and a
+ * long one is retried periodically.
  *
- * <p>One per appender, used by its thread only but for {@link #notice}.
+ * <p>There is one instance per log appender. Only the appender's thread uses it, except for {@link
+ * #onCommit}.
  */
 final class CommitNotifier {
-  static final long LEAST_MS = 2;
-  static final long MOST_MS = 10;
+  static final long MIN_DELAY_MS = 2;
+  static final long MAX_DELAY_MS = 10;
 
-  /** Short waits after a long one in vain: at first, and at most. */
-  static final int FEWEST_BETWEEN = 16;
+  /**
+   * The initial number of short delays that follow a long delay in which no entry arrived. The
+   * number doubles each time, up to {@link #MAX_SHORT_DELAYS}.
+   */
+  static final int MIN_SHORT_DELAYS = 16;
 
-  static final int MOST_BETWEEN = 1024;
+  static final int MAX_SHORT_DELAYS = 1024;
 
-  private long told = -1;
-  private long waiting = -1;
-  private long waitingSinceNanos;
+  private long notifiedIndex = -1;
+  private long pendingIndex = -1;
+  private long pendingSinceNanos;
 
-  /** When another thread noticed a commit first; 0 = none has since something was told. */
-  private volatile long noticedNanos;
+  /**
+   * The time at which another thread first observed a commit that the follower has not been sent,
+   * or 0 if none has been observed since the last notification.
+   */
+  private volatile long observedNanos;
 
-  private int between = FEWEST_BETWEEN;
+  private int nextShortDelays = MIN_SHORT_DELAYS;
 
-  /** Short waits until the next long one; 0 = waits are long. */
-  private int shortOnes = FEWEST_BETWEEN;
+  /**
+   * The number of short delays left before the next long one. 0 means that long delays are in use.
+   */
+  private int shortDelaysLeft = MIN_SHORT_DELAYS;
 
-  /** How long nothing need be looked at after entries were sent. */
-  long patienceMs() {
-    return shortOnes > 0 ? LEAST_MS : MOST_MS;
+  /**
+   * Returns how long to wait for another entry before a commit is sent in an empty append. The
+   * appender can sleep this long after sending entries.
+   */
+  long delayMs() {
+    return shortDelaysLeft > 0 ? MIN_DELAY_MS : MAX_DELAY_MS;
   }
 
-  /** Any thread: there is a commit that nothing under way tells of. */
-  void notice(long nowNanos) {
-    if (noticedNanos == 0) {
-      noticedNanos = nowNanos;
+  /**
+   * Records that there is a commit which no in-flight request reports to the follower. Thread-safe.
+   */
+  void onCommit(long nowNanos) {
+    if (observedNanos == 0) {
+      observedNanos = nowNanos;
     }
   }
 
   /**
-   * An append with this commit index goes out for another reason.
+   * Records that a regular append or heartbeat is carrying the given commit index to the follower.
    *
-   * @param entries whether it has any, and is not a heartbeat
+   * @param hasEntries whether the request contains entries, as opposed to being a heartbeat
    */
-  void sent(long commitIndex, boolean entries, long nowNanos) {
-    boolean awaited =
-        waiting > told
-            && commitIndex >= waiting
-            && nowNanos - waitingSinceNanos >= 1_000_000 * LEAST_MS;
-    if (entries && awaited) { // which a short wait would have missed
-      between = FEWEST_BETWEEN;
-      shortOnes = 0;
+  void onAppendSent(long commitIndex, boolean hasEntries, long nowNanos) {
+    boolean outlastedShortDelay =
+        pendingIndex > notifiedIndex
+            && commitIndex >= pendingIndex
+            && nowNanos - pendingSinceNanos >= 1_000_000 * MIN_DELAY_MS;
+    if (hasEntries && outlastedShortDelay) { // a short delay would have missed this append
+      nextShortDelays = MIN_SHORT_DELAYS;
+      shortDelaysLeft = 0;
     }
-    told(commitIndex);
+    markNotified(commitIndex);
   }
 
-  /** An empty append goes out because the news {@linkplain #isDue was due}. */
-  void sentAlone(long commitIndex) {
-    if (shortOnes > 0) {
-      shortOnes--;
+  /**
+   * Records that an empty append is being sent only because a commit notification {@linkplain
+   * #isDue was due}.
+   */
+  void onEmptyAppendSent(long commitIndex) {
+    if (shortDelaysLeft > 0) {
+      shortDelaysLeft--;
     } else {
-      shortOnes = between;
-      between = Math.min(MOST_BETWEEN, 2 * between);
+      shortDelaysLeft = nextShortDelays;
+      nextShortDelays = Math.min(MAX_SHORT_DELAYS, 2 * nextShortDelays);
     }
-    told(commitIndex);
+    markNotified(commitIndex);
   }
 
-  private void told(long commitIndex) {
-    told = Math.max(told, commitIndex);
-    noticedNanos = 0;
+  private void markNotified(long commitIndex) {
+    notifiedIndex = Math.max(notifiedIndex, commitIndex);
+    observedNanos = 0;
   }
 
-  /** Whether an empty append must carry it now. */
+  /** Returns whether the commit index must be sent to the follower in an empty append now. */
   boolean isDue(long commitIndex, long nowNanos) {
-    return isNews(commitIndex, nowNanos) && nowNanos - waitingSinceNanos >= patienceNanos();
+    return isPending(commitIndex, nowNanos) && nowNanos - pendingSinceNanos >= delayNanos();
   }
 
   /**
-   * Milliseconds after which to ask again.
+   * Returns the number of milliseconds to wait before calling {@link #isDue} again.
    *
-   * @param most what the answer is at most; not positive when something else is overdue
+   * @param maxMs the upper bound for the result; zero or negative if other work is already overdue
    */
-  long waitMs(long commitIndex, long nowNanos, long most) {
-    if (most <= 0 || !isNews(commitIndex, nowNanos)) {
-      return most;
+  long waitMs(long commitIndex, long nowNanos, long maxMs) {
+    if (maxMs <= 0 || !isPending(commitIndex, nowNanos)) {
+      return maxMs;
     }
-    long leftNanos = patienceNanos() - (nowNanos - waitingSinceNanos);
-    return Math.clamp((leftNanos + 999_999) / 1_000_000, 0, most);
+    long leftNanos = delayNanos() - (nowNanos - pendingSinceNanos);
+    return Math.clamp((leftNanos + 999_999) / 1_000_000, 0, maxMs);
   }
 
-  private long patienceNanos() {
-    return 1_000_000 * patienceMs();
+  private long delayNanos() {
+    return 1_000_000 * delayMs();
   }
 
-  private boolean isNews(long commitIndex, long nowNanos) {
-    if (commitIndex <= told) {
+  private boolean isPending(long commitIndex, long nowNanos) {
+    if (commitIndex <= notifiedIndex) {
       return false;
     }
-    if (waiting <= told) {
-      waiting = commitIndex;
-      long noticed = noticedNanos;
-      waitingSinceNanos = noticed == 0 ? nowNanos : noticed;
+    if (pendingIndex <= notifiedIndex) {
+      pendingIndex = commitIndex;
+      long observed = observedNanos;
+      pendingSinceNanos = observed == 0 ? nowNanos : observed;
     }
     return true;
   }

@@ -9,14 +9,14 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * When indexes were committed, as far as this node saw: to a tenth of a second or 5 % of the time
- * since.
+ * Records when this node observed log indexes being committed. The times are accurate to 100 ms or
+ * to 5% of their age. Thread-safe.
  */
 final class CommitTimes {
   private static final long STEP_NANOS = Duration.ofMillis(100).toNanos();
-  private static final int MOST = 1200;
+  private static final int MAX_SAMPLES = 1200;
 
-  /** From {@code nanos} on {@code index} was committed. */
+  /** An observation that {@code index} was committed as of time {@code nanos}. */
   private record Sample(long index, long nanos) {}
 
   private final LongSupplier commitIndex;
@@ -30,8 +30,8 @@ final class CommitTimes {
     this.nanoTime = nanoTime;
   }
 
-  /** Called every {@link Ticker#TICK}. */
-  synchronized void look() {
+  /** Samples the commit index. Called every {@link Ticker#TICK}. */
+  synchronized void poll() {
     long index = commitIndex.getAsLong();
     long now = nanoTime.getAsLong();
     Sample last = samples.isEmpty() ? new Sample(-1, now - STEP_NANOS) : samples.getLast();
@@ -39,14 +39,17 @@ final class CommitTimes {
       return;
     }
     samples.add(new Sample(index, now));
-    if (samples.size() > MOST) {
-      thinOut(now);
+    if (samples.size() > MAX_SAMPLES) {
+      downsample(now);
     }
   }
 
-  /** Leaves gaps of a fiftieth of their age: some 700 samples for months. */
+  /**
+   * Drops samples so that the gap between neighbors is at least 1/50 of their age. About 700
+   * samples then cover months.
+   */
   @GuardedBy("this")
-  private void thinOut(long now) {
+  private void downsample(long now) {
     List<Sample> all = List.copyOf(samples);
     samples.clear();
     for (Sample sample : all) {
@@ -58,8 +61,8 @@ final class CommitTimes {
   }
 
   /**
-   * For how long an entry after this one has been committed; zero when there is none, empty when it
-   * was committed before this node looked.
+   * Returns how long ago the entry following the given index was committed. Returns zero if no
+   * later entry is committed, and empty if it was committed before the first sample.
    */
   synchronized Optional<Duration> sinceNextAfter(long index) {
     if (index >= commitIndex.getAsLong()) {
@@ -79,7 +82,7 @@ final class CommitTimes {
     if (low == 0) {
       return Optional.empty();
     }
-    // Committed since the last look, or at that sample.
+    // The entry was committed either after the latest sample or at the time of the sample found.
     return Optional.of(
         Duration.ofNanos(low == samples.size() ? 0 : now - samples.get(low).nanos()));
   }

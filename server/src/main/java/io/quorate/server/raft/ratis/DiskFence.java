@@ -4,26 +4,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up while this node's disk takes no writes. Then it must not lead, whatever Ratis says: it sends
- * nothing as a leader, so that the others elect, and does not campaign. It does not depend on
- * Ratis' locks, which a thread may hold that waits for the disk. Any thread.
+ * A flag that is raised while this node's disk does not accept writes. A fenced node must not act
+ * as leader, regardless of its role in Ratis: it sends no appends or heartbeats, so that the
+ * followers elect a new leader, and it starts no election. The fence does not use Ratis' locks,
+ * because a thread that is blocked on the disk may hold them. Thread-safe.
  */
 final class DiskFence {
   private volatile @Nullable String reason;
 
-  void raise(String why) {
-    reason = why;
+  void raise(String cause) {
+    reason = cause;
   }
 
   void lower() {
     reason = null;
   }
 
-  boolean isUp() {
+  boolean isRaised() {
     return reason != null;
   }
 
-  /** Why it is up; empty when it is not. */
+  /** Returns the reason the node is fenced, or empty if it is not. */
   Optional<String> reason() {
     return Optional.ofNullable(reason);
   }

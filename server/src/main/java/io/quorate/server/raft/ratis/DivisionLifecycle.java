@@ -5,40 +5,53 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The life of this node's part in its group: what is wrong with it, stop it, start it. For {@link
- * DivisionSupervisor}, on its thread.
+ * The operations with which {@link DivisionSupervisor} inspects, stops and starts a Ratis division
+ * (this node's member of a Raft group). Called on the supervisor's thread.
  */
 interface DivisionLifecycle {
-  /** What is wrong, in words; empty when nothing is, or it is stopped. */
-  Optional<String> trouble();
+  /**
+   * Returns a description of the division's failure, or empty if the division is healthy or
+   * stopped.
+   */
+  Optional<String> failureReason();
 
   /**
-   * Mends what a failed write of its term and vote has left behind, if one has.
+   * Recovers from a failed write of the current term and vote. Does nothing if no such write has
+   * failed.
    *
-   * @throws IOException they still cannot be written
+   * @throws IOException if the term and vote still cannot be written
    */
-  void mendVote() throws IOException;
+  void repairVoteFile() throws IOException;
 
-  /** It waits to be counted in before it takes a role. */
+  /**
+   * Returns whether the division is still waiting to be included in the Raft configuration before
+   * it takes a role.
+   */
   boolean isStarting();
 
-  /** The log failed for want of space. */
+  /** Returns whether the Raft log failed because the disk is full. */
   boolean logIsFull();
 
-  /** What applying an entry failed with, since the last start. */
+  /**
+   * Returns the exception thrown while applying an entry since the last start, or null if there was
+   * none.
+   */
   @Nullable Throwable applyFailure();
 
   boolean isStopped();
 
-  /** Leaves the group's directory as it is. What is pending fails as UNKNOWN. */
+  /**
+   * Stops the division and keeps the group's directory. Pending proposals fail with outcome
+   * UNKNOWN.
+   */
   void stop() throws IOException;
 
   /**
-   * Deletes files of the log that hold nothing above the index, while it is stopped. The state must
-   * have durably what they say.
+   * Deletes the log segments that contain no entry above the given index. The division must be
+   * stopped, and the state machine must have persisted the effects of those entries.
    */
-  void dropLog(long upTo) throws IOException;
+  void deleteLogSegments(long upTo) throws IOException;
 
-  /** Goes on from the group's directory. A start that fails leaves nothing behind. */
+  /** Starts the division from the group's directory. A failed start leaks no resources. */
   void start() throws IOException;
 }

@@ -19,60 +19,71 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices a division that Ratis has closed, or left in a wrong role, and acts: Ratis itself tells
- * nobody and repairs nothing.
+ * Detects and recovers a division that Ratis has closed or left in the wrong role. Ratis itself
+ * neither reports nor repairs these conditions. The supervisor runs on its own thread and handles
+ * these cases:
  *
  * <ul>
- *   <li>disk full: the division is taken out at once, so that another node leads; it comes back
- *       when there is space, in this process
- *   <li>corrupted state: the node halts, names the file, and serves nothing
- *   <li>a role that does not fit the configuration, or a division closed for any other reason:
- *       restart it
- *   <li>removed from the configuration: stop, and say so
- *   <li>a start that failed: another one, after a pause that grows
- *   <li>an election that ended because the vote could not be written: the vote is written, and the
- *       node stands again
- *   <li>a disk that takes no writes: nothing, until it does, because everything would wait for it
+ *   <li>The disk is full: the division is stopped immediately so that another node can become the
+ *       leader. It is restarted in the same process once space is available.
+ *   <li>The local state is corrupt: the node halts, reports the file, and serves no requests.
+ *   <li>The role does not match the configuration, or the division closed for any other reason: the
+ *       division is restarted.
+ *   <li>The node was removed from the configuration: the division is stopped and the removal is
+ *       reported.
+ *   <li>A start failed: it is retried with exponential backoff.
+ *   <li>An election was aborted because the vote could not be persisted: the vote is rewritten, and
+ *       the node starts another election.
+ *   <li>The disk does not accept writes: nothing is done until it recovers, because every action
+ *       would block on it.
  * </ul>
  */
 public final class DivisionSupervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DivisionSupervisor.class);
 
-  /** What to do about a state that is damaged, or wrong. */
-  public static final String RESYNC =
-      "This node serves nothing. To replace its data by the leader's: quorate replication resync"
-          + " NODE";
+  /** The advice that is appended to error messages about corrupt or inconsistent local state. */
+  public static final String RESYNC_ADVICE =
+      "This node has stopped serving requests. To replace its data with the leader's, run: quorate"
+          + " replication resync NODE";
 
-  private static final Duration LOOK = Duration.ofMillis(100);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final long STALE_ROLE_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final long HOPELESS_NANOS = Duration.ofSeconds(60).toNanos();
+  private static final long RECOVERY_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
 
   private final Consensus replicator;
   private final DivisionLifecycle division;
   private final LocalState state;
   private final BooleanSupplier hasSpace;
   private final Runnable declareFull;
-  private final BooleanSupplier takesWrites;
+  private final BooleanSupplier diskAcceptsWrites;
   private final LongSupplier nanoTime;
   private @Nullable PeriodicTask thread;
 
-  // Only touched by the keeper's thread.
+  // Accessed only by the supervisor thread.
   private OptionalLong staleSince = OptionalLong.empty();
-  private final RetryBackoff restarts = new RetryBackoff();
-  private final RetryBackoff votes = new RetryBackoff();
-
-  /** Up to here the log can go when the ballast was not enough; -1 = it stays. */
-  private long spareLog = -1;
-
-  private volatile @Nullable String waitingFor;
-
-  /** Since when it has been trying to run the division on a disk that is well; null = it runs. */
-  private volatile @Nullable Long tryingSince;
+  private final RetryBackoff restartBackoff = new RetryBackoff();
+  private final RetryBackoff voteBackoff = new RetryBackoff();
 
   /**
-   * @param hasSpace whether the disk has room again
-   * @param declareFull frees what is held back for the node's own metadata; {@code hasSpace} is
-   *     false from then on, until there is room
+   * The index up to which log segments may be deleted if releasing the ballast did not free enough
+   * space. -1 means that the log is kept.
+   */
+  private long deletableLogIndex = -1;
+
+  private volatile @Nullable String stopReason;
+
+  /**
+   * The time since which the supervisor has been trying to start the division on a healthy disk, or
+   * null if the division is running.
+   */
+  private volatile @Nullable Long recoveringSince;
+
+  /**
+   * Creates the supervisor and starts its thread.
+   *
+   * @param hasSpace whether the disk has free space again
+   * @param declareFull the action that releases the space reserved for the node's own metadata;
+   *     afterward {@code hasSpace} returns false until space is available
    */
   public DivisionSupervisor(
       RatisGroup replicator, LocalState state, BooleanSupplier hasSpace, Runnable declareFull) {
@@ -82,136 +93,142 @@ public final class DivisionSupervisor implements AutoCloseable {
         state,
         hasSpace,
         declareFull,
-        () -> replicator.fencedBecause().isEmpty(),
+        () -> replicator.fenceReason().isEmpty(),
         System::nanoTime);
-    PeriodicTask looks = new PeriodicTask("quorate-division-keeper", LOOK, this::look);
-    thread = looks;
-    replicator.onLeadershipChange(looks::wake);
+    PeriodicTask task = new PeriodicTask("quorate-division-supervisor", POLL_INTERVAL, this::poll);
+    thread = task;
+    replicator.onLeadershipChange(task::wake);
   }
 
-  /** Without a thread. */
+  /** Creates a supervisor without a background thread. The caller must invoke {@link #poll}. */
   DivisionSupervisor(
       Consensus replicator,
       DivisionLifecycle division,
       LocalState state,
       BooleanSupplier hasSpace,
       Runnable declareFull,
-      BooleanSupplier takesWrites,
+      BooleanSupplier diskAcceptsWrites,
       LongSupplier nanoTime) {
     this.replicator = replicator;
     this.division = division;
     this.state = state;
     this.hasSpace = hasSpace;
     this.declareFull = declareFull;
-    this.takesWrites = takesWrites;
+    this.diskAcceptsWrites = diskAcceptsWrites;
     this.nanoTime = nanoTime;
   }
 
-  /** Why the division is stopped, in words; empty when it is not. */
-  public Optional<String> waitingFor() {
-    return Optional.ofNullable(waitingFor);
+  /** Returns the reason the division is stopped, or empty if it is running. */
+  public Optional<String> stopReason() {
+    return Optional.ofNullable(stopReason);
   }
 
   /**
-   * Why only a new process may help: the disk takes writes and has room, and yet the division has
-   * not come back for a minute. Any thread, also while a restart hangs.
+   * Returns the reason the process should be restarted, or empty if there is none. A restart is
+   * needed when the division has been down for a minute although the disk accepts writes and has
+   * free space. Thread-safe, and does not block while a division restart hangs.
    */
-  public Optional<String> hopelessBecause() {
-    Long since = tryingSince;
+  public Optional<String> unrecoverableReason() {
+    Long since = recoveringSince;
     return since != null
-            && nanoTime.getAsLong() - since > HOPELESS_NANOS
-            && takesWrites.getAsBoolean()
+            && nanoTime.getAsLong() - since > RECOVERY_TIMEOUT_NANOS
+            && diskAcceptsWrites.getAsBoolean()
             && hasSpace.getAsBoolean()
-        ? Optional.of("its part of the group does not start again: " + waitingFor)
+        ? Optional.of("the local Raft member cannot be restarted: " + stopReason)
         : Optional.empty();
   }
 
-  /** One round. */
-  void look() throws IOException {
-    if (!takesWrites.getAsBoolean()) {
-      if (tryingSince != null) {
-        tryingSince = nanoTime.getAsLong();
+  /** Checks the division once and takes any recovery action that is needed. */
+  void poll() throws IOException {
+    if (!diskAcceptsWrites.getAsBoolean()) {
+      if (recoveringSince != null) {
+        recoveringSince = nanoTime.getAsLong();
       }
       return;
     }
-    if (!hasSpace.getAsBoolean() && tryingSince != null) {
-      tryingSince = nanoTime.getAsLong();
+    if (!hasSpace.getAsBoolean() && recoveringSince != null) {
+      recoveringSince = nanoTime.getAsLong();
     }
-    if (state.haltedBecause() != null) {
-      tryingSince = null; // a new process would find the same, and explain nothing
+    if (state.haltReason() != null) {
+      recoveringSince = null; // restarting the process would not help
       if (!division.isStopped()) {
         stop("the node has halted");
       }
       return;
     }
     if (division.isStopped()) {
-      if (spareLog >= 0) {
-        // Deletes elsewhere make no room here before it is back, so it makes some itself.
-        division.dropLog(spareLog);
-        spareLog = -1;
+      if (deletableLogIndex >= 0) {
+        // A stopped division cannot apply deletes, so it has to free space by dropping log
+        // segments.
+        division.deleteLogSegments(deletableLogIndex);
+        deletableLogIndex = -1;
       }
-      if (waitingFor != null && mayRestart()) {
+      if (stopReason != null && mayRestart()) {
         start();
       }
       return;
     }
-    Optional<String> trouble = division.trouble().or(state::fullBecause);
-    if (trouble.isPresent()) {
-      react(trouble.get());
+    Optional<String> problem = division.failureReason().or(state::diskFullReason);
+    if (problem.isPresent()) {
+      handleFailure(problem.get());
     } else {
-      mendVote();
-      watchRole();
+      repairVoteFile();
+      checkRole();
     }
   }
 
-  private void mendVote() {
+  private void repairVoteFile() {
     long now = nanoTime.getAsLong();
-    if (votes.isOver(now)) {
+    if (voteBackoff.hasElapsed(now)) {
       try {
-        division.mendVote();
-        votes.forget();
+        division.repairVoteFile();
+        voteBackoff.reset();
       } catch (IOException e) {
         LOG.warn(
-            "the term and vote cannot be written, so this node cannot be elected: {}",
-            RaftFailures.firstLine(root(e)));
-        votes.begin(now);
+            "cannot persist the term and vote, so this node cannot be elected: {}",
+            RaftFailures.firstLine(rootCause(e)));
+        voteBackoff.onFailure(now);
       }
     }
   }
 
-  private void react(String trouble) throws IOException {
+  private void handleFailure(String problem) throws IOException {
     Throwable failure = division.applyFailure();
-    Throwable cause = failure == null ? null : root(failure);
+    Throwable cause = failure == null ? null : rootCause(failure);
     if (cause instanceof CorruptStateException corrupt) {
-      state.halt(corrupt.getMessage() + ". " + RESYNC);
+      state.halt(corrupt.getMessage() + ". " + RESYNC_ADVICE);
       stop("corrupted state");
     } else if (cause instanceof StorageFullException
         || division.logIsFull()
-        || state.fullBecause().isPresent()
+        || state.diskFullReason().isPresent()
         || !hasSpace.getAsBoolean()) {
       declareFull.run();
-      LOG.error("no space left ({}): this node leaves its group until there is", trouble);
-      boolean again = restarts.isLonger();
-      restarts.begin(nanoTime.getAsLong());
-      long durable = state.durable().index(); // stopping closes it
+      LOG.error(
+          "no space left ({}); stopping the local Raft member until space is available", problem);
+      boolean repeated = restartBackoff.hasFailedBefore();
+      restartBackoff.onFailure(nanoTime.getAsLong());
+      long durable = state.durable().index(); // read first: stop() closes the state
       stop("disk_full");
-      if (again || !hasSpace.getAsBoolean()) {
-        spareLog =
-            durable - 1; // what the state ends with must stay: an empty log looks like damage
+      if (repeated || !hasSpace.getAsBoolean()) {
+        // Keep the last durable entry, because an empty log would be mistaken for corruption.
+        deletableLogIndex = durable - 1;
       }
     } else if (isRemoved()) {
-      LOG.warn("this node is not a member of the group any more");
+      LOG.warn("this node is no longer a member of the group");
       stop("removed");
     } else {
-      LOG.warn("restarting the division: {}{}", trouble, cause == null ? "" : " after " + cause);
-      restarts.begin(nanoTime.getAsLong());
-      tryingSince = nanoTime.getAsLong();
-      stop(trouble);
+      LOG.warn("restarting the division: {}{}", problem, cause == null ? "" : " after " + cause);
+      restartBackoff.onFailure(nanoTime.getAsLong());
+      recoveringSince = nanoTime.getAsLong();
+      stop(problem);
     }
   }
 
-  /** The engine wraps what stopped it first; what Ratis adds is of no interest either. */
-  private static Throwable root(Throwable failure) {
+  /**
+   * Returns the first {@link StorageException} in the cause chain, or else the root cause. This
+   * skips the wrappers that the engine and Ratis add.
+   */
+  private static Throwable rootCause(Throwable failure) {
     Throwable cause = failure;
     while (!(cause instanceof StorageException) && cause.getCause() != null) {
       cause = cause.getCause();
@@ -220,26 +237,26 @@ public final class DivisionSupervisor implements AutoCloseable {
   }
 
   private boolean isRemoved() {
-    Membership now = replicator.membership();
-    return !now.voters().isEmpty()
-        && !now.voters().contains(replicator.self())
-        && !now.learners().contains(replicator.self())
-        && !now.previousVoters().contains(replicator.self());
+    Membership membership = replicator.membership();
+    return !membership.voters().isEmpty()
+        && !membership.voters().contains(replicator.self())
+        && !membership.learners().contains(replicator.self())
+        && !membership.previousVoters().contains(replicator.self());
   }
 
   private boolean mayRestart() {
-    String reason = waitingFor;
+    String reason = stopReason;
     if ("removed".equals(reason)) {
       return false;
     }
-    return restarts.isOver(nanoTime.getAsLong()) && hasSpace.getAsBoolean();
+    return restartBackoff.hasElapsed(nanoTime.getAsLong()) && hasSpace.getAsBoolean();
   }
 
-  private void watchRole() throws IOException {
+  private void checkRole() throws IOException {
     if (!roleIsStale()) {
       staleSince = OptionalLong.empty();
       if (replicator.leadership().role() != Role.NONE) {
-        restarts.forget();
+        restartBackoff.reset();
       }
       return;
     }
@@ -248,7 +265,7 @@ public final class DivisionSupervisor implements AutoCloseable {
       staleSince = OptionalLong.of(now);
     } else if (now - staleSince.getAsLong() > STALE_ROLE_NANOS) {
       LOG.info(
-          "restarting the division: its role {} does not fit the configuration",
+          "restarting the division: its role {} does not match the configuration",
           replicator.leadership().role());
       staleSince = OptionalLong.empty();
       stop("role change");
@@ -257,18 +274,19 @@ public final class DivisionSupervisor implements AutoCloseable {
   }
 
   /**
-   * Ratis does not change the role in memory when a voter becomes a learner, or the other way
-   * round.
+   * Returns whether the division's role disagrees with the configuration. Ratis does not update the
+   * in-memory role when a voter becomes a learner or vice versa.
    */
   private boolean roleIsStale() {
-    Membership now = replicator.membership();
-    if (!now.previousVoters().isEmpty()) {
+    Membership membership = replicator.membership();
+    if (!membership.previousVoters().isEmpty()) {
       return false;
     }
-    boolean voter = now.voters().contains(replicator.self());
-    boolean learner = now.learners().contains(replicator.self());
+    boolean voter = membership.voters().contains(replicator.self());
+    boolean learner = membership.learners().contains(replicator.self());
     return switch (replicator.leadership().role()) {
-      // It started from a configuration without us, and the one with us came by a full sync.
+      // The division started from a configuration without this node, and the configuration that
+      // includes it arrived through a full sync.
       case NONE -> (voter || learner) && division.isStarting();
       case LEARNER -> voter;
       case LEADER, FOLLOWER, CANDIDATE -> learner;
@@ -276,27 +294,27 @@ public final class DivisionSupervisor implements AutoCloseable {
   }
 
   private void stop(String reason) throws IOException {
-    waitingFor = reason;
+    stopReason = reason;
     division.stop();
   }
 
   private void start() {
-    if (tryingSince == null) {
-      tryingSince = nanoTime.getAsLong();
+    if (recoveringSince == null) {
+      recoveringSince = nanoTime.getAsLong();
     }
     try {
       division.start();
-      LOG.info("the division runs again (it had been stopped: {})", waitingFor);
-      waitingFor = null;
-      tryingSince = null;
+      LOG.info("restarted the division (stop reason: {})", stopReason);
+      stopReason = null;
+      recoveringSince = null;
     } catch (IOException e) {
-      if (root(e) instanceof CorruptStateException corrupt) {
-        state.halt(corrupt.getMessage() + ". " + RESYNC);
+      if (rootCause(e) instanceof CorruptStateException corrupt) {
+        state.halt(corrupt.getMessage() + ". " + RESYNC_ADVICE);
       }
-      String why = RaftFailures.firstLine(root(e));
-      waitingFor = "the division cannot be started: " + why;
-      LOG.warn("the division cannot be started and is tried again: {}", why);
-      restarts.begin(nanoTime.getAsLong());
+      String reason = RaftFailures.firstLine(rootCause(e));
+      stopReason = "the division cannot be started: " + reason;
+      LOG.warn("the division cannot be started, will retry: {}", reason);
+      restartBackoff.onFailure(nanoTime.getAsLong());
     }
   }
 

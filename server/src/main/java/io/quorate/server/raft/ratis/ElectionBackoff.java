@@ -5,59 +5,81 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many times longer than configured this node's election time-outs are. They double while terms
- * pass in which nothing is committed: on machines that are too busy, each election begins before
- * the last leader has had its turn. Every node counts the same terms, so all wait alike. Calm
- * brings the configured ones back, step by step. Apart from that a node that still replays, or is a
- * witness, lets others stand first.
+ * Computes the multiplier for this node's election timeouts. The multiplier doubles while terms
+ * pass without a commit, which happens on overloaded machines when each election starts before the
+ * previous leader could make progress. All nodes observe the same terms, so they back off equally.
+ * Under a stable leader the multiplier returns to 1 in steps. In addition, a node that is replaying
+ * its log or is a witness waits twice as long, so that other nodes start an election first.
  */
 final class ElectionBackoff {
-  static final int MOST = 16;
+  static final int MAX_MULTIPLIER = 16;
 
-  /** Under one leader, after which half of the patience is given up. */
-  static final Duration CALM = Duration.ofSeconds(15);
+  /** How long one leader must stay in place before the multiplier is halved. */
+  static final Duration STABLE_PERIOD = Duration.ofSeconds(15);
 
-  /** A new leader's own first entry commits nothing that anybody has asked for. */
+  /**
+   * The number of entries that a new leader commits on its own behalf. They do not count as
+   * progress.
+   */
   private static final long OWN_ENTRIES = 1;
 
   private static final Logger LOG = LoggerFactory.getLogger(ElectionBackoff.class);
 
-  // Only touched by the thread that looks.
+  // Accessed only by the polling thread.
   private long term = -1;
-  private long committedBefore;
-  private int fruitless;
-  private long calmSinceNanos;
+  private long commitIndexAtTermStart;
+  private int termsWithoutProgress;
+  private long stableSinceNanos;
 
-  private volatile int unrest = 1;
+  private volatile int multiplier = 1;
 
-  /** Called every few milliseconds, always by the same thread; answers the factor. */
-  int look(long now, long commitIndex, boolean led, boolean waits, long nowNanos) {
-    if (term != now) {
-      fruitless = term >= 0 && commitIndex - committedBefore <= OWN_ENTRIES ? fruitless + 1 : 0;
-      term = now;
-      committedBefore = commitIndex;
-      calmSinceNanos = nowNanos;
-      int wanted = 1 << Math.clamp((fruitless - 1) / 2, 0, 4);
-      if (wanted > unrest) {
-        unrest = wanted;
+  /**
+   * Updates the backoff and returns the multiplier for the election timeouts. Called every few
+   * milliseconds, always from the same thread.
+   *
+   * @param currentTerm the current term
+   * @param hasLeader whether a leader is known
+   * @param defersToOthers whether this node should let other nodes start an election first
+   */
+  int poll(
+      long currentTerm,
+      long commitIndex,
+      boolean hasLeader,
+      boolean defersToOthers,
+      long nowNanos) {
+    if (term != currentTerm) {
+      termsWithoutProgress =
+          term >= 0 && commitIndex - commitIndexAtTermStart <= OWN_ENTRIES
+              ? termsWithoutProgress + 1
+              : 0;
+      term = currentTerm;
+      commitIndexAtTermStart = commitIndex;
+      stableSinceNanos = nowNanos;
+      int target = 1 << Math.clamp((termsWithoutProgress - 1) / 2, 0, 4);
+      if (target > multiplier) {
+        multiplier = target;
         LOG.warn(
-            "{} terms in a row have passed without a write: election time-outs are {} times as long"
-                + " for now",
-            fruitless,
-            unrest);
+            "{} consecutive terms without a committed write; temporarily multiplying election"
+                + " timeouts by {}",
+            termsWithoutProgress,
+            multiplier);
       }
-    } else if (!led) {
-      calmSinceNanos = nowNanos;
-    } else if (unrest > 1 && nowNanos - calmSinceNanos >= CALM.toNanos()) {
-      unrest /= 2;
-      calmSinceNanos = nowNanos;
-      LOG.info("leaders last again: election time-outs are {} times as long", unrest);
+    } else if (!hasLeader) {
+      stableSinceNanos = nowNanos;
+    } else if (multiplier > 1 && nowNanos - stableSinceNanos >= STABLE_PERIOD.toNanos()) {
+      multiplier /= 2;
+      stableSinceNanos = nowNanos;
+      LOG.info(
+          "leadership is stable again; reducing the election timeout multiplier to {}", multiplier);
     }
-    return waits ? 2 * unrest : unrest;
+    return defersToOthers ? 2 * multiplier : multiplier;
   }
 
-  /** 1 = as configured. Any thread. */
-  int unrest() {
-    return unrest;
+  /**
+   * Returns the current backoff multiplier. 1 means that the configured timeouts apply.
+   * Thread-safe.
+   */
+  int multiplier() {
+    return multiplier;
   }
 }

@@ -7,94 +7,119 @@ import java.util.Optional;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
-/** What this node sees of leaders and elections, and how long it waits for them. */
+/**
+ * Tracks the leaders and elections that this node observes, and adjusts its election timeouts.
+ * Polled by the ticker thread.
+ */
 public final class ElectionMonitor {
   private final RatisGroup group;
   private final RaftServer server;
   private final RaftSettings settings;
   private final LeaderHistory history;
-  private final CheckQuorum isolation;
+  private final CheckQuorum checkQuorum;
   private final VoteRecorder votes = new VoteRecorder();
-  private final ElectionBackoff patience = new ElectionBackoff();
+  private final ElectionBackoff backoff = new ElectionBackoff();
 
-  // Only touched by the ticker.
-  private int stretched = 1;
-  private RaftServer.@Nullable Division stretchedOne;
+  // Accessed only by the ticker thread.
+  private int appliedMultiplier = 1;
+  private RaftServer.@Nullable Division scaledDivision;
 
   /**
-   * @param changed called when this leader has lost touch with the majority, or is in touch again
+   * Creates the monitor.
+   *
+   * @param onQuorumChange the callback to run when the local leader loses or regains contact with
+   *     the majority
    */
-  ElectionMonitor(RatisGroup group, RaftServer server, RaftSettings settings, Runnable changed) {
+  ElectionMonitor(
+      RatisGroup group, RaftServer server, RaftSettings settings, Runnable onQuorumChange) {
     this.group = group;
     this.server = server;
     this.settings = settings;
     this.history =
         new LeaderHistory(
             group,
-            group::sinceLeaderHeard,
+            group::sinceLeaderContact,
             () -> Math.max(0, group.log().lastIndex() - group.commitIndex()),
             System::nanoTime);
-    this.isolation =
+    this.checkQuorum =
         new CheckQuorum(
-            group, () -> settings.electionTimeoutMean().multipliedBy(patience.unrest()), changed);
+            group,
+            () -> settings.electionTimeoutMean().multipliedBy(backoff.multiplier()),
+            onQuorumChange);
   }
 
-  /** Called every few milliseconds, always by the same thread. */
-  void look() {
+  /**
+   * Updates the election timeouts, the leader history and the quorum check. Called every few
+   * milliseconds, always from the same thread.
+   */
+  void poll() {
     RaftServer.Division current = group.currentDivision();
     long nowNanos = System.nanoTime();
     if (current != null) {
-      Leadership now = group.leadership();
-      stretch(
+      Leadership leadership = group.leadership();
+      scaleTimeouts(
           current,
-          patience.look(
-              now.term(),
+          backoff.poll(
+              leadership.term(),
               group.commitIndex(),
-              !now.leader().isEmpty(),
-              !now.leads() && (group.log().replays() || !group.keepsData()),
+              !leadership.leader().isEmpty(),
+              !leadership.isLeader() && (group.log().isReplaying() || !group.keepsData()),
               nowNanos));
     }
-    history.look();
-    isolation.look(nowNanos);
+    history.poll();
+    checkQuorum.poll(nowNanos);
   }
 
-  private void stretch(RaftServer.Division current, int times) {
-    ElectionTimeouts.stretch(current, times);
-    // Until the first leader is known Ratis takes other ones, which each start sets anew.
-    if (times != stretched || !current.equals(stretchedOne)) {
-      stretched = times;
-      stretchedOne = current;
-      RatisProperties.firstElection(server.getProperties(), settings, times);
+  private void scaleTimeouts(RaftServer.Division current, int multiplier) {
+    ElectionTimeouts.setMultiplier(current, multiplier);
+    // Until a leader is known, Ratis uses separate first-election timeouts, which every start of
+    // the division resets.
+    if (multiplier != appliedMultiplier || !current.equals(scaledDivision)) {
+      appliedMultiplier = multiplier;
+      scaledDivision = current;
+      RatisProperties.setFirstElectionTimeouts(server.getProperties(), settings, multiplier);
     }
   }
 
-  /** Sees the votes that are asked for. */
+  /** Returns the interceptor that records the votes this node grants. */
   VoteRecorder votes() {
     return votes;
   }
 
-  /** Whether this node leads this term without a majority. */
+  /**
+   * Returns whether this node is the leader of the given term and has lost contact with the
+   * majority.
+   */
   boolean isIsolated(long term) {
-    return isolation.in(term);
+    return checkQuorum.isIsolatedIn(term);
   }
 
-  /** Who led when, and what this node saw of the last election that it won. */
+  /** Returns the history of leaders, including details of the last election that this node won. */
   public LeaderHistory history() {
     return history;
   }
 
-  /** Whom this node gave its vote in that term, peer id; empty = nobody that it remembers. */
+  /**
+   * Returns the peer ID of the candidate that this node voted for in the given term, or empty if no
+   * such vote is recorded.
+   */
   public Optional<String> votedFor(long term) {
     return votes.votedFor(term);
   }
 
-  /** Since when the leader of this term, this node, has heard of no majority; 0 = it has. */
-  public long silentSinceNanos(long term) {
-    return isolation.silentSinceNanos(term);
+  /**
+   * Returns the {@code System.nanoTime()} at which this node, as leader of the given term, lost
+   * contact with the majority, or 0 if it has not.
+   */
+  public long quorumLostSinceNanos(long term) {
+    return checkQuorum.quorumLostSinceNanos(term);
   }
 
-  /** How many times longer than configured election time-outs are, for want of a lasting leader. */
-  public int unrest() {
-    return patience.unrest();
+  /**
+   * Returns the factor by which election timeouts are currently extended because leadership has
+   * been unstable.
+   */
+  public int timeoutMultiplier() {
+    return backoff.multiplier();
   }
 }

@@ -16,38 +16,42 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Lets only the leader of this node's epoch reach its log, and while it is closed nobody, not even
- * this node: then it can be said where the log ends. Ratis goes by terms alone. It would follow a
- * former primary that has heard of a later term and elected itself in the one after. Any thread.
+ * Admits Raft requests only from the leader of this node's current epoch. While the gate is closed,
+ * no node can append to the local log, not even this one, so the end of the log is fixed. The gate
+ * is needed because Ratis compares only terms: it would follow a former primary that learned of a
+ * later term and then elected itself in the next one. Thread-safe.
  */
 final class EpochGate implements ServerInterceptor {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-  // Both: changed under the write lock.
+  // These fields are modified only under the write lock.
   private volatile GroupSpec epoch;
   private volatile boolean closed;
-  private volatile boolean silent;
+  private volatile boolean localAppendsBlocked;
 
   EpochGate(GroupSpec epoch) {
     this.epoch = epoch;
   }
 
-  /** From now on this node appends nothing of its own. */
-  void withhold() {
+  /** Stops this node from appending its own entries until the gate is opened again. */
+  void blockLocalAppends() {
     lock.writeLock().lock();
     try {
-      silent = true;
+      localAppendsBlocked = true;
     } finally {
       lock.writeLock().unlock();
     }
   }
 
-  /** What was let in before is in the log on return, if not yet on the disk. */
+  /**
+   * Closes the gate. On return, all previously admitted entries are in the log, though possibly not
+   * yet on disk.
+   */
   void close() {
     change(epoch, true);
   }
 
-  /** For the leader of that epoch. */
+  /** Opens the gate to the leader of the given epoch. */
   void open(GroupSpec next) {
     change(next, false);
   }
@@ -57,7 +61,7 @@ final class EpochGate implements ServerInterceptor {
     try {
       epoch = next;
       closed = isClosed;
-      silent = isClosed;
+      localAppendsBlocked = isClosed;
     } finally {
       lock.writeLock().unlock();
     }
@@ -67,19 +71,22 @@ final class EpochGate implements ServerInterceptor {
     return closed;
   }
 
-  /** Whether this node appends nothing of its own. */
-  boolean isSilent() {
-    return silent;
+  /** Returns whether this node is barred from appending its own entries. */
+  boolean blocksLocalAppends() {
+    return localAppendsBlocked;
   }
 
-  /** Runs what appends an entry of this node's own; returns whether it has. */
-  boolean pass(Runnable append) {
+  /**
+   * Runs an action that appends an entry proposed by this node, unless local appends are blocked.
+   * Returns whether the action ran.
+   */
+  boolean tryAppend(Runnable append) {
     lock.readLock().lock();
     try {
-      if (!silent) {
+      if (!localAppendsBlocked) {
         append.run();
       }
-      return !silent;
+      return !localAppendsBlocked;
     } finally {
       lock.readLock().unlock();
     }
@@ -89,33 +96,36 @@ final class EpochGate implements ServerInterceptor {
     return !closed
         && switch (message) {
           case AppendEntriesRequestProto append ->
-              isFrom(append.getServerRequest(), append.getLeaderTerm());
+              isFromCurrentEpoch(append.getServerRequest(), append.getLeaderTerm());
           case InstallSnapshotRequestProto snapshot ->
-              isFrom(snapshot.getServerRequest(), snapshot.getLeaderTerm());
+              isFromCurrentEpoch(snapshot.getServerRequest(), snapshot.getLeaderTerm());
           case RequestVoteRequestProto vote ->
-              vote.getCandidateTerm() == 0 // a greeting
-                  || (isFrom(vote.getServerRequest(), vote.getCandidateTerm()) && mayLead(vote));
+              vote.getCandidateTerm() == 0 // a connection probe
+                  || (isFromCurrentEpoch(vote.getServerRequest(), vote.getCandidateTerm())
+                      && mayLead(vote));
           default -> true;
         };
   }
 
-  private boolean isFrom(RaftRpcRequestProto sender, long term) {
-    GroupSpec now = epoch;
-    return now.hasTerm(term) && (now.lineage() == null || now.isElected() || isFounder(sender));
+  private boolean isFromCurrentEpoch(RaftRpcRequestProto sender, long term) {
+    GroupSpec current = epoch;
+    return current.hasTerm(term)
+        && (current.lineage() == null || current.isElected() || isFirstPrimary(sender));
   }
 
   /**
-   * The first leader of an epoch is its founder, on whose log it begins. Whoever has an entry of
-   * the epoch has that log.
+   * Returns whether the candidate may become the leader of this epoch. The epoch starts from the
+   * log of its first primary, so the candidate must be that primary or have an entry of the epoch,
+   * which implies that it has that log.
    */
   private boolean mayLead(RequestVoteRequestProto candidate) {
-    GroupSpec now = epoch;
-    return now.lineage() == null
-        || isFounder(candidate.getServerRequest())
-        || now.hasTerm(candidate.getCandidateLastEntry().getTerm());
+    GroupSpec current = epoch;
+    return current.lineage() == null
+        || isFirstPrimary(candidate.getServerRequest())
+        || current.hasTerm(candidate.getCandidateLastEntry().getTerm());
   }
 
-  private boolean isFounder(RaftRpcRequestProto sender) {
+  private boolean isFirstPrimary(RaftRpcRequestProto sender) {
     return Objects.requireNonNull(epoch.lineage())
         .founding()
         .primary()
@@ -125,8 +135,8 @@ final class EpochGate implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Answers<Q, R> answers = new Answers<>(call);
-    return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
+    RejectableCall<Q, R> rejectable = new RejectableCall<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(rejectable, headers)) {
       @Override
       public void onMessage(Q message) {
         lock.readLock().lock();
@@ -138,34 +148,35 @@ final class EpochGate implements ServerInterceptor {
         } finally {
           lock.readLock().unlock();
         }
-        if (answers.end()) {
+        if (rejectable.reject()) {
           super.onCancel();
         }
       }
 
       @Override
       public void onHalfClose() {
-        if (!answers.ended) {
+        if (!rejectable.finished) {
           super.onHalfClose();
         }
       }
     };
   }
 
-  /** Says nothing more once the call was refused. */
-  private static final class Answers<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private volatile boolean ended;
+  /** A server call that drops all further responses once the gate has rejected it. */
+  private static final class RejectableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private volatile boolean finished;
 
-    Answers(ServerCall<Q, R> call) {
+    RejectableCall(ServerCall<Q, R> call) {
       super(call);
     }
 
-    synchronized boolean end() {
-      boolean first = !ended;
+    synchronized boolean reject() {
+      boolean first = !finished;
       if (first) {
-        ended = true;
+        finished = true;
         super.close(
-            Status.UNAVAILABLE.withDescription("this member follows no leader of that epoch"),
+            Status.UNAVAILABLE.withDescription(
+                "this member does not accept a leader from the sender's epoch"),
             new Metadata());
       }
       return first;
@@ -173,22 +184,22 @@ final class EpochGate implements ServerInterceptor {
 
     @Override
     public synchronized void sendHeaders(Metadata headers) {
-      if (!ended) {
+      if (!finished) {
         super.sendHeaders(headers);
       }
     }
 
     @Override
     public synchronized void sendMessage(R message) {
-      if (!ended) {
+      if (!finished) {
         super.sendMessage(message);
       }
     }
 
     @Override
     public synchronized void close(Status status, Metadata trailers) {
-      if (!ended) {
-        ended = true;
+      if (!finished) {
+        finished = true;
         super.close(status, trailers);
       }
     }

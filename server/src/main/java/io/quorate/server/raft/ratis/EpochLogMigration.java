@@ -18,58 +18,61 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 
-/** Makes the log of an epoch that has ended that of the next one. */
+/** Rewrites Ratis' files so that the Raft log of a finished epoch can be used in the next epoch. */
 public final class EpochLogMigration {
   private static final int SEGMENT_BYTES = 1 << 20;
 
   private EpochLogMigration() {}
 
   /**
-   * Writes Ratis' own two files beside the log, which is not open: the founder has the only vote,
-   * and terms go on where no earlier epoch can have been.
+   * Writes Ratis' two metadata files for the next epoch, making its first primary the only voter
+   * and advancing the term beyond those of all earlier epochs. The log must be closed.
    *
-   * @param current the folder of the log, whose entries stay as they are
-   * @param end where log or state end
-   * @param founds whether this node is the founder
+   * @param logDirectory the log directory; its entries are not modified
+   * @param end the last position of the log or of the state machine
+   * @param isFirstPrimary whether this node is the first primary of the next epoch
    */
-  public static void prepare(Path current, GroupSpec next, TermIndex end, boolean founds)
-      throws IOException {
-    configure(current, next, end, founds || endsInConfiguration(current));
-    DurableFiles.replace(current.resolve("raft-meta"), notVoted(next));
+  public static void prepare(
+      Path logDirectory, GroupSpec next, TermIndex end, boolean isFirstPrimary) throws IOException {
+    writeConfiguration(
+        logDirectory, next, end, isFirstPrimary || endsInConfiguration(logDirectory));
+    DurableFiles.replace(logDirectory.resolve("raft-meta"), metadataWithoutVote(next));
   }
 
   /**
-   * Begins the log of an epoch that goes on from an earlier state, with an entry that no log of
-   * before has: who has it counts as further than who has only what the epoch gave up. The same on
-   * all members.
+   * Starts the log of an epoch that continues from an earlier state. The first entry is the same on
+   * all members and appears in no earlier log, so a member that has it is more up to date than a
+   * member that has only entries which the epoch rolled back.
    *
-   * @param current the folder of the log, which has no entries
-   * @param end the last entry of that state
+   * @param logDirectory the log directory, which must contain no entries
+   * @param end the position of the last entry applied to that state
    */
-  public static void begin(Path current, GroupSpec next, TermIndex end) throws IOException {
-    Path segment = current.resolve("log_inprogress_" + (end.index() + 1));
+  public static void startLog(Path logDirectory, GroupSpec next, TermIndex end) throws IOException {
+    Path segment = logDirectory.resolve("log_inprogress_" + (end.index() + 1));
     try (var out =
         new SegmentedRaftLogOutputStream(
             segment.toFile(), false, SEGMENT_BYTES, 0, ByteBuffer.allocateDirect(SEGMENT_BYTES))) {
       out.write(configuration(next, new TermIndex(next.termBefore(), end.index() + 1)));
     }
     DurableFiles.sync(segment);
-    DurableFiles.sync(current);
+    DurableFiles.sync(logDirectory);
   }
 
   /**
-   * The first of the two: who is a member, and has a vote.
+   * Writes {@code raft-meta.conf}, which lists the voters and learners of the next epoch.
    *
-   * @param isNext whether it counts from the entry after the end, else from the end: Ratis takes no
-   *     second configuration for one that the log has
+   * @param startsAfterEnd true if the configuration takes effect at the entry after {@code end},
+   *     false if at {@code end} itself; Ratis does not accept a second configuration at an index
+   *     for which the log already has one
    */
-  static void configure(Path current, GroupSpec next, TermIndex end, boolean isNext)
-      throws IOException {
-    // Ratis takes the configuration with the highest index, and forgets those at or above the first
-    // entry that it is sent. The founder's next entry says the same as this.
-    long index = Math.max(0, isNext ? end.index() + 1 : end.index());
+  static void writeConfiguration(
+      Path logDirectory, GroupSpec next, TermIndex end, boolean startsAfterEnd) throws IOException {
+    // Ratis uses the configuration with the highest index, and discards those at or above the
+    // first entry it receives. The next entry from the first primary contains this same
+    // configuration.
+    long index = Math.max(0, startsAfterEnd ? end.index() + 1 : end.index());
     DurableFiles.replace(
-        current.resolve("raft-meta.conf"),
+        logDirectory.resolve("raft-meta.conf"),
         configuration(next, new TermIndex(end.term(), index)).toByteArray());
   }
 
@@ -88,20 +91,25 @@ public final class EpochLogMigration {
         .build();
   }
 
-  private static boolean endsInConfiguration(Path current) throws IOException {
-    return LoggedEntries.last(current).filter(LogEntryProto::hasConfigurationEntry).isPresent();
+  private static boolean endsInConfiguration(Path logDirectory) throws IOException {
+    return LoggedEntries.last(logDirectory)
+        .filter(LogEntryProto::hasConfigurationEntry)
+        .isPresent();
   }
 
-  /** With the members that Ratis' file has beside those of the group, named by their addresses. */
-  public static GroupSpec withMembers(Path current, GroupSpec group) throws IOException {
-    RaftConfigurationProto known =
-        LoggedEntries.committedConfiguration(current)
+  /**
+   * Returns the group extended by the members that appear only in Ratis' stored configuration.
+   * Their addresses serve as their names.
+   */
+  public static GroupSpec withMembers(Path logDirectory, GroupSpec group) throws IOException {
+    RaftConfigurationProto stored =
+        LoggedEntries.committedConfiguration(logDirectory)
             .map(LogEntryProto::getConfigurationEntry)
             .orElse(RaftConfigurationProto.getDefaultInstance());
     return group.with(
         Stream.concat(
                 group.peers().stream(),
-                Stream.concat(known.getPeersList().stream(), known.getListenersList().stream())
+                Stream.concat(stored.getPeersList().stream(), stored.getListenersList().stream())
                     .filter(peer -> group.peer(peer.getId().toStringUtf8()).isEmpty())
                     .map(EpochLogMigration::member))
             .toList());
@@ -114,11 +122,11 @@ public final class EpochLogMigration {
   }
 
   /**
-   * Who has a vote, as Ratis' file and the log say: one set, or two while they change; none when
-   * the group was never open.
+   * Returns the voters according to Ratis' configuration file and log: one set normally, two during
+   * a joint consensus change, and none if the group has never been opened.
    */
-  public static List<Set<String>> voters(Path current) throws IOException {
-    return LoggedEntries.configuration(current)
+  public static List<Set<String>> voters(Path logDirectory) throws IOException {
+    return LoggedEntries.configuration(logDirectory)
         .map(
             found ->
                 Stream.of(found.getOldPeersList(), found.getPeersList())
@@ -132,7 +140,7 @@ public final class EpochLogMigration {
         .orElse(List.of());
   }
 
-  private static byte[] notVoted(GroupSpec next) {
+  private static byte[] metadataWithoutVote(GroupSpec next) {
     return ("term=" + next.termBefore() + "\nvotedFor=\n").getBytes(StandardCharsets.ISO_8859_1);
   }
 }

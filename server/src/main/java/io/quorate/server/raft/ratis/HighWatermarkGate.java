@@ -21,20 +21,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a primary apply only what as many members hold as its rule demands: what fewer hold may
- * vanish with it, and nobody shall have seen that. To Ratis, an entry of a lone voter is committed
- * as soon as that voter has it, and applied when it was given to us; it waits here.
+ * Delays applying an entry on the primary until it is replicated to the write quorum. An entry on
+ * fewer members may be lost together with the primary, so clients must not observe it. Ratis
+ * commits an entry of a single voter as soon as that voter has stored it, and considers it applied
+ * once it is handed to the state machine, so the entry waits here.
  *
- * <p>Who founds a later epoch has entries in its log that may or may not have been held before. It
- * applies none of them until the epoch's first entry, which says who belongs to it, is held itself
- * and known to so many that nobody can take over without it.
+ * <p>The first primary of a later epoch has entries in its log that may or may not have reached the
+ * earlier write quorum. It applies none of them until the epoch's first entry, which defines the
+ * in-sync set, has reached its own write quorum and so many members that every later promotion must
+ * see it.
  *
- * <p>An elected leader in mode sync also keeps its own writes here, until the {@link SyncQuorum}
+ * <p>An elected leader in sync mode also keeps its own writes here, until the {@link SyncQuorum}
  * has stored them or an entry of a later term is committed (design 038).
  *
- * <p>Threads: Ratis' updater gives entries, in their order, and applies what is held already; what
- * had to wait is applied by {@code quorate-held}, never both at once. Who hears that a member has
- * got further calls {@link #advanced}.
+ * <p>Ratis' state machine updater thread offers entries in log order and applies those that are
+ * already sufficiently replicated. The {@code quorate-watermark} thread applies those that had to
+ * wait. The two never apply concurrently. Any thread that sees a member's match index advance calls
+ * {@link #onReplicationProgress}.
  */
 final class HighWatermarkGate implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HighWatermarkGate.class);
@@ -42,40 +45,42 @@ final class HighWatermarkGate implements AutoCloseable {
   private static final long NO_TERM = -1;
 
   /**
+   * An entry that is queued to be applied.
+   *
    * @param syncTerm the term during which the entry needs the sync quorum, or {@link #NO_TERM}
    */
-  private record Waiting(
+  private record QueuedEntry(
       long index, long syncTerm, @Nullable ReplicaSet replicas, Runnable apply) {}
 
   private final String self;
   private volatile long epoch = 1;
-  private volatile boolean founder;
+  private volatile boolean firstPrimary;
 
   /**
-   * Of a later epoch that another member has founded, or whose leader is elected: it is told of
-   * nothing that is not held.
+   * Whether this node is in a later epoch that another member started or that has an elected
+   * leader. Such a node only receives commit indexes that have already reached the write quorum.
    */
   private volatile boolean follower;
 
   private volatile boolean elected;
 
-  private final LongFunction<Set<String>> others;
-  private final Runnable released;
-  private final Runnable changed;
+  private final LongFunction<Set<String>> replicasWithEntry;
+  private final Runnable onRelease;
+  private final Runnable onInSyncSetChange;
 
   @GuardedBy("this")
-  private final Deque<Waiting> waiting = new ArrayDeque<>();
+  private final Deque<QueuedEntry> queue = new ArrayDeque<>();
 
-  /** Of those that wait: what says who must hold entries, and is not in force yet. */
+  /** The queued entries that change the in-sync set or write quorum and are not in effect yet. */
   @GuardedBy("this")
-  private final Deque<Waiting> changes = new ArrayDeque<>();
+  private final Deque<QueuedEntry> changes = new ArrayDeque<>();
 
   @GuardedBy("this")
   private @Nullable Thread thread;
 
-  /** The thread applies one now. */
+  /** Whether the background thread is currently applying an entry. */
   @GuardedBy("this")
-  private boolean busy;
+  private boolean applying;
 
   @GuardedBy("this")
   private boolean open;
@@ -85,45 +90,49 @@ final class HighWatermarkGate implements AutoCloseable {
   private long lastTerm;
 
   private volatile SyncQuorum syncQuorum = SyncQuorum.NONE;
-  private volatile boolean anyWaits;
+  private volatile boolean hasQueuedEntries;
   private volatile @Nullable ReplicaSet replicas;
 
-  /** The first of {@link #changes}. */
+  /** The in-sync set in the first element of {@link #changes}, or null if no change is queued. */
   private volatile @Nullable ReplicaSet nextReplicas;
 
-  /** What may have counted when this node founded the epoch. */
-  private volatile List<ReplicaSet> before = List.of();
+  /** The in-sync sets that may have been in effect when this node started the epoch. */
+  private volatile List<ReplicaSet> previousInSyncSets = List.of();
 
-  private volatile long last = -1;
+  private volatile long lastAppliedIndex = -1;
 
   /**
-   * @param lineage of the epoch; null in the first one
-   * @param others index of an entry → the other members that have it on disk
-   * @param released called whenever {@link #last} has moved on; must not block
-   * @param changed called when {@link #replicas} have; must not block
+   * Creates a gate that stays closed until {@link #opened} is called.
+   *
+   * @param history the history of the current epoch, or null in the first epoch
+   * @param replicasWithEntry a function that returns the other members that have persisted the
+   *     entry at an index
+   * @param onRelease the callback to run whenever {@link #lastAppliedIndex} advances; must not
+   *     block
+   * @param onInSyncSetChange the callback to run when {@link #replicas} changes; must not block
    */
   HighWatermarkGate(
       String self,
-      @Nullable EpochHistory lineage,
-      LongFunction<Set<String>> others,
-      Runnable released,
-      Runnable changed) {
+      @Nullable EpochHistory history,
+      LongFunction<Set<String>> replicasWithEntry,
+      Runnable onRelease,
+      Runnable onInSyncSetChange) {
     this.self = self;
-    this.others = others;
-    this.released = released;
-    this.changed = changed;
-    if (lineage != null) {
-      begin(lineage);
+    this.replicasWithEntry = replicasWithEntry;
+    this.onRelease = onRelease;
+    this.onInSyncSetChange = onInSyncSetChange;
+    if (history != null) {
+      enterEpoch(history);
     }
   }
 
-  /** The node is in a later epoch from now on, with all that it has. */
-  synchronized void begin(EpochHistory lineage) {
-    epoch = lineage.founding().epoch();
-    elected = lineage.founding().elected();
-    founder = !elected && lineage.founding().primary().equals(self);
-    follower = !founder;
-    before = lineage.before();
+  /** Switches to a later epoch, keeping all queued entries. */
+  synchronized void enterEpoch(EpochHistory history) {
+    epoch = history.founding().epoch();
+    elected = history.founding().elected();
+    firstPrimary = !elected && history.founding().primary().equals(self);
+    follower = !firstPrimary;
+    previousInSyncSets = history.before();
   }
 
   void require(SyncQuorum quorum) {
@@ -137,77 +146,88 @@ final class HighWatermarkGate implements AutoCloseable {
 
   /** Returns whether a committed entry is waiting for more members. Takes no lock. */
   boolean isBlocked() {
-    return anyWaits;
+    return hasQueuedEntries;
   }
 
-  /** Nothing waits. */
+  /** Returns whether no entry is queued or being applied. */
   synchronized boolean isIdle() {
-    return waiting.isEmpty() && !busy;
+    return queue.isEmpty() && !applying;
   }
 
-  /** Whatever may be applied has been. */
+  /** Returns whether every entry that is eligible to be applied has been applied. */
   synchronized boolean isSettled() {
-    return !busy && (!open || waiting.isEmpty() || !mayApply(waiting.getFirst()));
-  }
-
-  /** The state is open: it has applied all up to the index. */
-  synchronized void opened(long applied, Optional<ReplicaSet> asOfThen) {
-    open = true;
-    last = applied;
-    replicas = asOfThen.orElse(null);
-  }
-
-  /** This node has founded an epoch whose first entry does not count yet. */
-  boolean isFounding() {
-    ReplicaSet now = replicas;
-    return founder && (now == null || now.epoch() < epoch);
+    return !applying && (!open || queue.isEmpty() || !mayApply(queue.getFirst()));
   }
 
   /**
-   * Whether the epoch's first entry has yet to be logged, as far as entries were offered. Logged
-   * again after a restart it would undo the changes that followed it.
+   * Opens the gate after the state machine has been opened with all entries up to the given index
+   * applied.
    */
-  synchronized boolean lacksFounding() {
-    return isFounding()
-        && changes.stream()
-            .noneMatch(each -> Objects.requireNonNull(each.replicas).epoch() == epoch);
+  synchronized void opened(long applied, Optional<ReplicaSet> inSyncSet) {
+    open = true;
+    lastAppliedIndex = applied;
+    replicas = inSyncSet.orElse(null);
   }
 
-  /** Who belongs to the group, as far as it is in force; empty = it decides by majority. */
+  /** Returns whether this node has started an epoch whose first entry is not in effect yet. */
+  boolean isStartingEpoch() {
+    ReplicaSet current = replicas;
+    return firstPrimary && (current == null || current.epoch() < epoch);
+  }
+
+  /**
+   * Returns whether the epoch's first entry still has to be appended, judging by the entries
+   * offered so far. Appending it again after a restart would undo the changes that followed it.
+   */
+  synchronized boolean needsEpochStartEntry() {
+    return isStartingEpoch()
+        && changes.stream()
+            .noneMatch(change -> Objects.requireNonNull(change.replicas).epoch() == epoch);
+  }
+
+  /** Returns the in-sync set that is in effect, or empty if the group commits by Raft majority. */
   Optional<ReplicaSet> replicas() {
     return elected ? Optional.empty() : Optional.ofNullable(replicas);
   }
 
-  /** The first change that is not in force yet. */
+  /**
+   * Returns the oldest change to the in-sync set that is not in effect yet, or empty if there is
+   * none.
+   */
   Optional<ReplicaSet> nextReplicas() {
     return elected ? Optional.empty() : Optional.ofNullable(nextReplicas);
   }
 
-  /** Returns the replica sets of the current epoch: the one in force, and those that wait. */
-  synchronized List<ReplicaSet> inDoubt() {
-    return Stream.concat(replicas().stream(), changes.stream().map(Waiting::replicas))
+  /**
+   * Returns the in-sync sets of the current epoch: the set in effect, followed by any pending ones.
+   */
+  synchronized List<ReplicaSet> possibleInSyncSets() {
+    return Stream.concat(replicas().stream(), changes.stream().map(QueuedEntry::replicas))
         .filter(set -> !elected && set != null && set.epoch() == epoch)
         .toList();
   }
 
-  /** Of the last entry that was applied, or is being applied. */
-  long last() {
-    return last;
+  /** Returns the index of the last entry that has been applied or is being applied. */
+  long lastAppliedIndex() {
+    return lastAppliedIndex;
   }
 
-  /** For Ratis' updater: applies the entry now or later. */
+  /**
+   * Applies the entry immediately if it is sufficiently replicated, and queues it otherwise. Called
+   * by Ratis' state machine updater thread.
+   */
   void offer(long index, @Nullable ReplicaSet next, Runnable apply) {
     offer(new TermIndex(0, index), false, next, apply);
   }
 
   /**
-   * Applies the entry now or later.
+   * Applies the entry immediately if it is sufficiently replicated, and queues it otherwise.
    *
    * @param ownWrite whether this node proposed the entry and clients can observe its effect
    */
   void offer(TermIndex position, boolean ownWrite, @Nullable ReplicaSet next, Runnable apply) {
     long syncTerm = ownWrite && hasSyncQuorum() ? position.term() : NO_TERM;
-    Waiting entry = new Waiting(position.index(), syncTerm, next, apply);
+    QueuedEntry entry = new QueuedEntry(position.index(), syncTerm, next, apply);
     synchronized (this) {
       if (!open) {
         return;
@@ -216,11 +236,11 @@ final class HighWatermarkGate implements AutoCloseable {
       if (next != null) {
         changes.add(entry);
       }
-      if (busy || !waiting.isEmpty() || !mayApply(entry)) {
-        waiting.add(entry);
-        anyWaits = true;
+      if (applying || !queue.isEmpty() || !mayApply(entry)) {
+        queue.add(entry);
+        hasQueuedEntries = true;
         if (thread == null) {
-          thread = NodeThreads.platform().name("quorate-held").start(this::run);
+          thread = NodeThreads.platform().name("quorate-watermark").start(this::run);
         }
         notifyAll();
         return;
@@ -229,19 +249,20 @@ final class HighWatermarkGate implements AutoCloseable {
     apply(entry);
   }
 
-  private void apply(Waiting entry) {
-    last = entry.index;
+  private void apply(QueuedEntry entry) {
+    lastAppliedIndex = entry.index;
     try {
-      released.run();
+      onRelease.run();
     } catch (RuntimeException e) { // Ratis is closing the log
-      LOG.debug("nobody is told of entry {}: {}", entry.index, e.toString());
+      LOG.debug(
+          "cannot notify followers that entry {} is committed: {}", entry.index, e.toString());
     }
     entry.apply.run();
   }
 
-  /** A member has got further. Any thread. */
-  void advanced() {
-    if (anyWaits) {
+  /** Re-evaluates the queued entries after a member's match index has advanced. Thread-safe. */
+  void onReplicationProgress() {
+    if (hasQueuedEntries) {
       synchronized (this) {
         notifyAll();
       }
@@ -249,22 +270,25 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   private void run() {
-    for (Waiting next = await(); next != null; next = await()) {
+    for (QueuedEntry next = awaitNext(); next != null; next = awaitNext()) {
       apply(next);
     }
   }
 
-  /** Null = closed. */
-  private synchronized @Nullable Waiting await() {
-    busy = false;
-    notifyAll(); // close() waits for that
+  /**
+   * Blocks until the oldest queued entry may be applied, and returns it. Returns null if the gate
+   * is closed.
+   */
+  private synchronized @Nullable QueuedEntry awaitNext() {
+    applying = false;
+    notifyAll(); // close() waits until busy is false
     try {
       while (open) {
-        Waiting first = waiting.peek();
+        QueuedEntry first = queue.peek();
         if (first != null && mayApply(first)) {
-          busy = true;
-          waiting.remove();
-          anyWaits = !waiting.isEmpty();
+          applying = true;
+          queue.remove();
+          hasQueuedEntries = !queue.isEmpty();
           return first;
         }
         wait();
@@ -277,90 +301,103 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  private boolean mayApply(Waiting first) {
-    learnChanges();
-    // Who applies a change takes it for in force, and takes over by its rule.
-    if (isFounding() || (!changes.isEmpty() && changes.getFirst().index <= first.index)) {
+  private boolean mayApply(QueuedEntry first) {
+    activateChanges();
+    // A change to the in-sync set must be in effect before it is applied, because a member that
+    // has applied it bases promotions on its write quorum.
+    if (isStartingEpoch() || (!changes.isEmpty() && changes.getFirst().index <= first.index)) {
       return false;
     }
-    if (first.syncTerm == lastTerm && !syncQuorum.isMetBy(holders(first.index))) {
+    if (first.syncTerm == lastTerm && !syncQuorum.isMetBy(storedOn(first.index))) {
       return false;
     }
-    ReplicaSet now = replicas;
+    ReplicaSet current = replicas;
     return follower
-        || now == null
-        || !now.primary().equals(self) // who follows is told of nothing that is not held
-        || now.rule() == 1
-        || Quorums.isHeld(now, holders(first.index));
+        || current == null
+        || !current.primary().equals(self) // a replica only sees commits at quorum
+        || current.rule() == 1
+        || Quorums.meetsWriteQuorum(current, storedOn(first.index));
   }
 
-  /** A change counts for what waits before it as well: its holders have all of that. */
+  /**
+   * Activates the queued in-sync set changes that are sufficiently replicated. A change also
+   * governs the entries queued before it, because the members that have stored the change have
+   * those entries too.
+   */
   @GuardedBy("this")
-  private void learnChanges() {
-    // One by which members are given up does not wait for another one that needs them.
-    List<Waiting> all = List.copyOf(changes);
+  private void activateChanges() {
+    // A forced change that removes members must not wait behind an earlier change that needs those
+    // members.
+    List<QueuedEntry> all = List.copyOf(changes);
     for (int i = all.size() - 1; i > 0; i--) {
       if (Objects.requireNonNull(all.get(i).replicas).forced()
-          && isInForce(all.get(i))
-          && replaces(all.get(i), all.subList(0, i))) {
+          && isInEffect(all.get(i))
+          && supersedes(all.get(i), all.subList(0, i))) {
         changes.removeAll(all.subList(0, i));
         break;
       }
     }
-    for (Waiting next; (next = changes.peek()) != null && isInForce(next); ) {
+    for (QueuedEntry next; (next = changes.peek()) != null && isInEffect(next); ) {
       changes.remove();
       replicas = next.replicas;
-      changed.run();
+      onInSyncSetChange.run();
     }
     nextReplicas = changes.isEmpty() ? null : changes.getFirst().replicas;
   }
 
-  /** Whether nobody can take over by one of the earlier changes, which some may have applied. */
+  /**
+   * Returns whether the change rules out any promotion based on the earlier changes, which some
+   * members may have applied.
+   */
   @GuardedBy("this")
-  private boolean replaces(Waiting change, List<Waiting> earlier) {
+  private boolean supersedes(QueuedEntry change, List<QueuedEntry> earlier) {
     ReplicaSet next = Objects.requireNonNull(change.replicas);
     return !next.primary().equals(self)
         || earlier.stream()
-            .map(each -> Objects.requireNonNull(each.replicas))
-            .filter(each -> each.epoch() == next.epoch())
-            .allMatch(each -> Quorums.isInForce(next, each, holders(change.index)));
+            .map(previous -> Objects.requireNonNull(previous.replicas))
+            .filter(previous -> previous.epoch() == next.epoch())
+            .allMatch(previous -> Quorums.isInEffect(next, previous, storedOn(change.index)));
   }
 
   @GuardedBy("this")
-  private boolean isInForce(Waiting change) {
+  private boolean isInEffect(QueuedEntry change) {
     ReplicaSet next = Objects.requireNonNull(change.replicas);
-    if (isFounding()) {
-      return next.epoch() < epoch || isFounded(next, holders(change.index));
+    if (isStartingEpoch()) {
+      return next.epoch() < epoch || isEpochEstablished(next, storedOn(change.index));
     }
     return follower
         || !next.primary().equals(self)
-        || Quorums.isInForce(next, replicas, holders(change.index));
+        || Quorums.isInEffect(next, replicas, storedOn(change.index));
   }
 
   @GuardedBy("this")
-  private boolean isFounded(ReplicaSet founding, Set<String> holders) {
-    return Quorums.isHeld(founding, holders)
-        && (founding.forced()
-            || before.stream().allMatch(each -> Quorums.isInForce(founding, each, holders)));
+  private boolean isEpochEstablished(ReplicaSet initialSet, Set<String> storedOn) {
+    return Quorums.meetsWriteQuorum(initialSet, storedOn)
+        && (initialSet.forced()
+            || previousInSyncSets.stream()
+                .allMatch(previous -> Quorums.isInEffect(initialSet, previous, storedOn)));
   }
 
-  private Set<String> holders(long index) {
-    Set<String> holders = new HashSet<>(others.apply(index));
-    holders.add(self);
-    return holders;
+  private Set<String> storedOn(long index) {
+    Set<String> storedOn = new HashSet<>(replicasWithEntry.apply(index));
+    storedOn.add(self);
+    return storedOn;
   }
 
-  /** Nothing is applied any more until {@link #opened}; what waits is given up. */
+  /**
+   * Discards the queued entries and waits for an entry that is being applied. No further entry is
+   * applied until {@link #opened} is called.
+   */
   @Override
   public synchronized void close() {
     open = false;
-    waiting.clear();
+    queue.clear();
     changes.clear();
     nextReplicas = null;
-    anyWaits = false;
+    hasQueuedEntries = false;
     notifyAll();
     boolean interrupted = false;
-    while (busy) {
+    while (applying) {
       try {
         wait();
       } catch (InterruptedException e) {

@@ -23,53 +23,63 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogBytes;
 
-/** How far this node's log reaches, is committed and applied, and is held by others. Any thread. */
+/**
+ * Reports the progress of this node's Raft log: where it starts and ends, and how much of it is
+ * committed, applied and replicated. Thread-safe.
+ */
 public final class LogProgress {
-  /** Entries. */
-  private static final long REPLAYED_IN_A_MOMENT = 1000;
+  /** The number of entries that can be replayed without a noticeable delay. */
+  private static final long REPLAY_BACKLOG_THRESHOLD = 1000;
 
-  private static final long FLUSH_LOOK_NANOS = 200_000;
+  private static final long FLUSH_POLL_NANOS = 200_000;
 
   private final RaftDivision division;
   private final DurableAppends appends;
   private final LocalState state;
-  private final LongUnaryOperator held;
+  private final LongUnaryOperator highWatermark;
   private final CommitTimes commits = new CommitTimes(this::commitIndex, System::nanoTime);
-  private volatile long loggedAtStart = -1;
+  private volatile long lastIndexAtStart = -1;
 
   /**
-   * @param held of what Ratis calls committed, up to where it counts
+   * Creates a view of the division's log.
+   *
+   * @param highWatermark a function that caps Ratis' commit index at the high watermark
    */
   LogProgress(
-      RaftDivision division, DurableAppends appends, LocalState state, LongUnaryOperator held) {
-    this.held = held;
+      RaftDivision division,
+      DurableAppends appends,
+      LocalState state,
+      LongUnaryOperator highWatermark) {
+    this.highWatermark = highWatermark;
     this.division = division;
     this.appends = appends;
     this.state = state;
   }
 
-  /** The group has been opened. */
+  /** Records the end of the log at the time the group was opened. */
   void opened() {
-    loggedAtStart = lastIndex();
+    lastIndexAtStart = lastIndex();
   }
 
-  /** Called every {@link Ticker#TICK}. */
-  void look() {
-    commits.look();
+  /** Samples the commit index. Called every {@link Ticker#TICK}. */
+  void poll() {
+    commits.poll();
   }
 
   long commitIndex() {
     RaftServer.Division current = division.current();
-    return current == null ? -1 : held.applyAsLong(current.getRaftLog().getLastCommittedIndex());
+    return current == null
+        ? -1
+        : highWatermark.applyAsLong(current.getRaftLog().getLastCommittedIndex());
   }
 
-  /** First index of the local log. */
+  /** Returns the first index of the local log, or -1 if the division is stopped. */
   public long startIndex() {
     RaftServer.Division current = division.current();
     return current == null ? -1 : current.getRaftLog().getStartIndex();
   }
 
-  /** Position of the last entry of the local log, committed or not. */
+  /** Returns the position of the last entry in the local log, whether or not it is committed. */
   public TermIndex end() {
     RaftServer.Division current = division.current();
     var last =
@@ -79,27 +89,30 @@ public final class LogProgress {
     return last == null ? state.applied() : new TermIndex(last.getTerm(), last.getIndex());
   }
 
-  /** Whether the last entry of the local log says who the members are. */
+  /** Returns whether the last entry in the local log is a membership configuration. */
   boolean endsInConfiguration() throws IOException {
     RaftServer.Division current = division.current();
     LogEntryProto last = current == null ? null : current.getRaftLog().get(lastIndex());
     return last != null && last.hasConfigurationEntry();
   }
 
-  /** Blocks until the last entry of the local log is on the disk; false = it is not, in time. */
-  boolean flush(Duration limit) {
-    Deadline deadline = Deadline.after(limit);
+  /**
+   * Blocks until the last entry in the local log is on disk. Returns false if the timeout expires
+   * first.
+   */
+  boolean flush(Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
     RaftServer.Division current = division.current();
     while (current != null && current.getRaftLog().getFlushIndex() < lastIndex()) {
       if (deadline.isPast()) {
         return false;
       }
-      LockSupport.parkNanos(FLUSH_LOOK_NANOS);
+      LockSupport.parkNanos(FLUSH_POLL_NANOS);
     }
     return true;
   }
 
-  /** The last entry that is committed, as far as this node was told, or that it has applied. */
+  /** Returns the position of the last entry that this node knows to be committed or has applied. */
   public TermIndex committed() {
     TermIndex applied = state.applied();
     RaftServer.Division current = division.current();
@@ -113,19 +126,19 @@ public final class LogProgress {
   }
 
   /**
-   * Who may belong to the group, as the local log has it, oldest first.
+   * Returns the in-sync sets that may be in effect according to the local log, oldest first.
    *
-   * @param known as of the entry at {@code index}; empty = nobody has said yet
-   * @param committed up to this entry only the last one counts
+   * @param known the in-sync set as of the entry at {@code index}, or empty if none had been set
+   * @param committed the commit index; of the sets up to this index, only the latest is returned
    */
   public List<ReplicaSet> replicas(Optional<ReplicaSet> known, long index, long committed)
       throws IOException {
     List<ReplicaSet> found = new ArrayList<>(known.stream().toList());
     entriesAfter(
         index,
-        (entry, at) -> {
+        (entry, entryIndex) -> {
           Optional<ReplicaSet> set = QuorateStateMachine.replicas(entry);
-          if (set.isPresent() && at <= committed) {
+          if (set.isPresent() && entryIndex <= committed) {
             found.clear();
           }
           set.ifPresent(found::add);
@@ -133,8 +146,10 @@ public final class LogProgress {
     return found;
   }
 
-  /** Gives the entries above the index that hold commands, each with its index, oldest first. */
-  public void entriesAfter(long index, ObjLongConsumer<Entry> taker) throws IOException {
+  /**
+   * Passes each command entry above the given index to the consumer, with its index, in log order.
+   */
+  public void entriesAfter(long index, ObjLongConsumer<Entry> consumer) throws IOException {
     RaftServer.Division current = division.current();
     if (current != null && current.getRaftLog().isOpened()) {
       RaftLog log = current.getRaftLog();
@@ -143,60 +158,67 @@ public final class LogProgress {
           next++) {
         LogEntryProto entry = log.get(next);
         if (entry != null && entry.hasStateMachineLogEntry()) {
-          taker.accept(QuorateStateMachine.decode(entry), next);
+          consumer.accept(QuorateStateMachine.decode(entry), next);
         }
       }
     }
   }
 
-  /** Last index of the local log, committed or not. */
+  /** Returns the last index of the local log, whether or not that entry is committed. */
   long lastIndex() {
     RaftServer.Division current = division.current();
     return current == null ? -1 : current.getRaftLog().getNextIndex() - 1;
   }
 
-  /** Size of the local log after this entry; empty when it does not reach back so far. */
+  /**
+   * Returns the size in bytes of the local log after the given index, or empty if the log does not
+   * go back that far.
+   */
   public OptionalLong bytesAfter(long index) {
     RaftServer.Division current = division.current();
     return current == null ? OptionalLong.empty() : LogBytes.after(current.getRaftLog(), index);
   }
 
-  /** Bytes of log entries that leaders have sent to this node since it started. */
+  /**
+   * Returns the number of bytes of log entries that this node has received from leaders since it
+   * started.
+   */
   public long bytesReceived() {
     return appends.receivedBytes();
   }
 
   /**
-   * For how long an entry after this one has been committed; zero when there is none, empty when
-   * that was before this node looked.
+   * Returns how long ago the entry following the given index was committed. Returns zero if no
+   * later entry is committed, and empty if it was committed before this node began sampling.
    */
   public Optional<Duration> sinceNextCommitAfter(long index) {
     return commits.sinceNextAfter(index);
   }
 
   /**
-   * For the leader: up to where the log of every other peer is known to match ours, fsynced, of one
-   * that is just being added too; -1 = not known of all, or there is no other.
+   * On the leader, returns the highest index up to which every other peer, including one that is
+   * being added, has a matching and fsynced log. Returns -1 if there is no other peer or a peer's
+   * match index is unknown.
    */
   public long commonMatchIndex() {
     RaftServer.Division current = division.current();
-    long[] known = current == null ? null : current.getInfo().getFollowerMatchIndices();
-    // One less while Ratis replaces the appender of a peer.
-    return known == null || known.length < division.membership().peers().size() - 1
+    long[] matchIndexes = current == null ? null : current.getInfo().getFollowerMatchIndices();
+    // A peer is missing from the array while Ratis replaces its log appender.
+    return matchIndexes == null || matchIndexes.length < division.membership().peers().size() - 1
         ? -1
-        : Arrays.stream(known).min().orElse(-1);
+        : Arrays.stream(matchIndexes).min().orElse(-1);
   }
 
   /**
-   * Whether the state still lacks much of what the log had at the start and is committed: as a
-   * leader this node would not be ready soon.
+   * Returns whether the state machine still has to replay many committed entries that were in the
+   * log at startup. If elected now, this node would not become ready quickly.
    */
-  public boolean replays() {
+  public boolean isReplaying() {
     long applied = state.applied().index();
-    return applied < loggedAtStart && commitIndex() - applied > REPLAYED_IN_A_MOMENT;
+    return applied < lastIndexAtStart && commitIndex() - applied > REPLAY_BACKLOG_THRESHOLD;
   }
 
-  /** In words. */
+  /** Returns the apply progress as a phrase for status messages. */
   @Override
   public String toString() {
     return "has applied " + state.applied().index() + " of " + commitIndex() + " entries";

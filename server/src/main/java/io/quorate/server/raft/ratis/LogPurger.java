@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the Raft log bounded by bytes and time, past what is durable in RocksDB anyway. Ratis would
- * purge only after a snapshot, by a number of entries.
+ * Purges the Raft log on a background thread to keep it within its size and age limits. Only
+ * entries that are already durable in RocksDB are purged. Ratis itself would purge only after a
+ * snapshot, and only by entry count.
  */
 public final class LogPurger implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
@@ -23,28 +24,32 @@ public final class LogPurger implements AutoCloseable {
   private long purged = -1;
 
   /**
-   * @param purgeableUpTo durable index → the last index that the log need not keep, -1 = keep all
+   * Creates the purger and starts its thread.
+   *
+   * @param purgeableUpTo a function from the durable index to the last index that may be purged; a
+   *     result of -1 keeps the whole log
    */
   public LogPurger(
       RatisGroup replicator, LocalState state, Duration interval, LongUnaryOperator purgeableUpTo) {
     this.replicator = replicator;
     this.state = state;
     this.purgeableUpTo = purgeableUpTo;
-    this.thread = new PeriodicTask("quorate-log-purger", interval, this::look);
+    this.thread = new PeriodicTask("quorate-log-purger", interval, this::poll);
   }
 
-  private void look() {
+  private void poll() {
     RaftServer.Division division = replicator.currentDivision();
     long durable = state.durable().index();
     if (division == null || durable < 0) {
       return;
     }
-    // Else a leader that asks from the start again, and whose log is purged, would not be told.
+    // Without this update, a leader that has purged its log and probes this follower from the
+    // start would not learn how much the follower already has.
     division.getRaftLog().updateSnapshotIndex(durable);
     long upTo = Math.min(purgeableUpTo.applyAsLong(durable), durable);
     if (upTo > purged && upTo >= division.getRaftLog().getStartIndex()) {
-      LOG.info("log: purging up to {} (durable in the state up to {})", upTo, durable);
-      // Never answered when the division closes meanwhile.
+      LOG.info("purging the Raft log up to index {} (durable index is {})", upTo, durable);
+      // The future never completes if the division closes during the purge.
       division.getRaftLog().purge(upTo).orTimeout(60, TimeUnit.SECONDS).join();
       purged = upTo;
     }

@@ -14,7 +14,10 @@ import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.util.TimeDuration;
 
-/** What Ratis loads as its metrics implementation (META-INF/services); one per JVM. */
+/**
+ * The Micrometer-based metrics implementation that Ratis loads through {@code META-INF/services}.
+ * There is one instance per JVM.
+ */
 public final class MicrometerMetricRegistries extends MetricRegistries {
   private record Reporter(
       Consumer<RatisMetricRegistry> onCreate, Consumer<RatisMetricRegistry> onRemove) {}
@@ -34,19 +37,20 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
   }
 
   /**
-   * Ratis 3.3.0 removes a division's server registry when it loses leadership, and goes on using
-   * it; when the division closes, the one of its elections has gone before.
+   * Removes a registry, unless it is the server registry of a division that is still running. Ratis
+   * 3.3.0 removes that registry when the division loses leadership, but keeps using it. A division
+   * that is really closing has already removed its election registry.
    */
   @Override
   public boolean remove(MetricRegistryInfo info) {
-    boolean lives =
+    boolean divisionRunning =
         info.getMetricsComponentName().equals("server")
             && registries.keySet().stream()
                 .anyMatch(
                     other ->
                         other.getMetricsComponentName().equals("leader_election")
                             && other.getPrefix().equals(info.getPrefix()));
-    if (lives) {
+    if (divisionRunning) {
       return false;
     }
     MicrometerRegistry removed = registries.remove(info);

@@ -23,13 +23,13 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one component of one Ratis member. Only those that help an operator leave this
- * class: Ratis has hundreds, many of them per follower and per request type, and each would cost
- * memory in every scrape. The rest count without being shown.
+ * The meters of one component of one Ratis member. Only the meters that are useful to operators are
+ * exported: Ratis has hundreds, many of them per follower and per request type, and each would cost
+ * memory on every scrape. The other counters still count but are not exported.
  */
 final class MicrometerRegistry implements RatisMetricRegistry {
-  /** Component → its meters worth having. */
-  private static final Map<String, Set<String>> SHOWN =
+  /** The names of the exported meters, by Ratis component. */
+  private static final Map<String, Set<String>> EXPORTED =
       Map.of(
           "log_worker",
           Set.of(
@@ -72,7 +72,7 @@ final class MicrometerRegistry implements RatisMetricRegistry {
 
   @Override
   public Timekeeper timer(String name) {
-    if (!isShown(name)) {
+    if (!isExported(name)) {
       return UNTIMED;
     }
     Timer timer = (Timer) meters.computeIfAbsent(name, this::newTimer);
@@ -89,7 +89,7 @@ final class MicrometerRegistry implements RatisMetricRegistry {
   @Override
   public LongCounter counter(String name) {
     Counter counter = counters.computeIfAbsent(name, key -> new Counter());
-    if (isShown(name)) {
+    if (isExported(name)) {
       meters.computeIfAbsent(
           name,
           key ->
@@ -102,7 +102,7 @@ final class MicrometerRegistry implements RatisMetricRegistry {
 
   @Override
   public <T> void gauge(String name, Supplier<Supplier<T>> value) {
-    if (isShown(name)) {
+    if (isExported(name)) {
       meters.computeIfAbsent(
           name,
           key ->
@@ -130,8 +130,8 @@ final class MicrometerRegistry implements RatisMetricRegistry {
     Set.copyOf(meters.keySet()).forEach(this::remove);
   }
 
-  private boolean isShown(String name) {
-    return SHOWN.getOrDefault(info.getMetricsComponentName(), Set.of()).contains(name);
+  private boolean isExported(String name) {
+    return EXPORTED.getOrDefault(info.getMetricsComponentName(), Set.of()).contains(name);
   }
 
   private Timer newTimer(String name) {
@@ -145,7 +145,10 @@ final class MicrometerRegistry implements RatisMetricRegistry {
     return info.getPrefix();
   }
 
-  /** {@code log_worker, syncTime} is {@code quorate_ratis_log_worker_sync_time}. */
+  /**
+   * Returns the Micrometer name of a Ratis meter. For example, {@code syncTime} of component {@code
+   * log_worker} is exported as {@code quorate_ratis_log_worker_sync_time}.
+   */
   private String meterName(String name) {
     return "quorate.ratis."
         + info.getMetricsComponentName()

@@ -10,9 +10,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Names and addresses by peer id: what a node has told this one of itself, else what the replicated
- * registry says, and until that is known what the group was formed or joined with. A node that
- * moved tells everybody, because without a leader the registry cannot. Thread-safe.
+ * Maps peer IDs to node names and addresses. An address that a peer has announced directly takes
+ * precedence over the replicated registry, which takes precedence over the list that the group was
+ * bootstrapped or joined with. A node whose address has changed announces it to all peers, because
+ * the replicated registry cannot be updated without a leader. Thread-safe.
  */
 public final class NodeRegistry {
   private final Map<String, PeerAddress> initial;
@@ -21,7 +22,7 @@ public final class NodeRegistry {
   private Map<String, PeerAddress> registered = Map.of();
 
   @GuardedBy("this")
-  private final Map<String, PeerAddress> told = new HashMap<>();
+  private final Map<String, PeerAddress> announced = new HashMap<>();
 
   private volatile Map<String, PeerAddress> peers;
 
@@ -35,25 +36,29 @@ public final class NodeRegistry {
         .collect(Collectors.toUnmodifiableMap(PeerAddress::id, Function.identity()));
   }
 
-  /** The same map until something changes. */
+  /** Returns the known peers by ID. The same map instance is returned until an entry changes. */
   public Map<String, PeerAddress> peers() {
     return peers;
   }
 
-  /** Replaces what is known of the registry's content. What changed there is newer than talk. */
+  /**
+   * Replaces the local copy of the replicated registry. An entry that changed in the registry
+   * supersedes the address that the peer announced earlier.
+   */
   public synchronized void update(List<PeerAddress> content) {
     Map<String, PeerAddress> before = registered;
-    Map<String, PeerAddress> now = byId(content);
-    registered = now;
-    told.keySet()
-        .removeIf(id -> before.containsKey(id) && !Objects.equals(before.get(id), now.get(id)));
+    Map<String, PeerAddress> updated = byId(content);
+    registered = updated;
+    announced
+        .keySet()
+        .removeIf(id -> before.containsKey(id) && !Objects.equals(before.get(id), updated.get(id)));
     merge();
   }
 
-  /** This peer says so of itself, now; ignored unless the peer is known. */
-  public synchronized void told(PeerAddress peer) {
+  /** Records the address that a peer has just announced for itself. Unknown peers are ignored. */
+  public synchronized void onAnnouncement(PeerAddress peer) {
     if (peers.containsKey(peer.id())) {
-      told.put(peer.id(), peer);
+      announced.put(peer.id(), peer);
       merge();
     }
   }
@@ -62,7 +67,7 @@ public final class NodeRegistry {
   private void merge() {
     Map<String, PeerAddress> merged = new HashMap<>(initial);
     merged.putAll(registered);
-    merged.putAll(told);
+    merged.putAll(announced);
     if (!merged.equals(peers)) {
       peers = Map.copyOf(merged);
     }

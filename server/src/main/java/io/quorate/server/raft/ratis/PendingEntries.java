@@ -17,17 +17,17 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Entries that are handed to Ratis, and those of them that are not decided: it never completes the
- * futures of a log that failed. Any thread.
+ * Submits entries to Ratis and tracks those whose outcome is still open, so that they can be failed
+ * explicitly. Ratis never completes their futures after a log failure. Thread-safe.
  */
 final class PendingEntries {
-  // A reused client id would meet Ratis' retry cache and be acknowledged without being appended:
-  // new with every start.
+  // The client ID is new on every start. With a reused ID, requests would hit Ratis' retry cache
+  // and be acknowledged without being appended.
   private final ClientId client = ClientId.randomId();
   private final RaftFailures failures;
-  private final Map<Long, CompletableFuture<CommittedEntry>> open = new ConcurrentHashMap<>();
-  private final AtomicLong numbers = new AtomicLong();
-  private final AtomicLong unknown = new AtomicLong();
+  private final Map<Long, CompletableFuture<CommittedEntry>> inFlight = new ConcurrentHashMap<>();
+  private final AtomicLong nextId = new AtomicLong();
+  private final AtomicLong unknownCount = new AtomicLong();
 
   PendingEntries(RaftFailures failures) {
     this.failures = failures;
@@ -35,23 +35,24 @@ final class PendingEntries {
 
   CompletableFuture<CommittedEntry> add() {
     CompletableFuture<CommittedEntry> entry = new CompletableFuture<>();
-    long number = numbers.incrementAndGet();
-    open.put(number, entry);
+    long id = nextId.incrementAndGet();
+    inFlight.put(id, entry);
     NodeThreads.whenDone(
         entry,
         (done, failure) -> {
-          open.remove(number);
+          inFlight.remove(id);
           if (failure instanceof RequestException e && e.error().getOutcome() == Outcome.UNKNOWN) {
-            unknown.incrementAndGet();
+            unknownCount.incrementAndGet();
           }
         });
     return entry;
   }
 
   /**
-   * Hands an entry to the division, past the server's executor: one hand-over less for each.
+   * Submits an entry directly to the division. Bypassing the server's executor saves one thread
+   * handoff per entry.
    *
-   * @param result from {@link #add}
+   * @param result a future returned by {@link #add}
    */
   Submission submit(
       RaftServer.Division division, Entry entry, CompletableFuture<CommittedEntry> result) {
@@ -63,7 +64,7 @@ final class PendingEntries {
             .setClientId(client)
             .setServerId(division.getMemberId().getPeerId())
             .setGroupId(division.getMemberId().getGroupId())
-            .setCallId(numbers.incrementAndGet())
+            .setCallId(nextId.incrementAndGet())
             .setMessage(submission)
             .setType(RaftClientRequest.writeRequestType())
             .build();
@@ -82,19 +83,23 @@ final class PendingEntries {
     return submission;
   }
 
-  /** How many were answered as of unknown outcome since {@link #forgetUnknown}. */
-  long unknown() {
-    return unknown.get();
+  /**
+   * Returns the number of entries that failed with outcome UNKNOWN since the last call to {@link
+   * #resetUnknownCount}.
+   */
+  long unknownCount() {
+    return unknownCount.get();
   }
 
-  void forgetUnknown() {
-    unknown.set(0);
+  void resetUnknownCount() {
+    unknownCount.set(0);
   }
 
-  /** Their fate is not known here. */
-  void fail(String why) {
-    for (CompletableFuture<CommittedEntry> entry : open.values()) {
-      entry.completeExceptionally(RequestException.leadershipLost("submitted, and " + why));
+  /** Fails all pending entries with outcome UNKNOWN. */
+  void failAll(String reason) {
+    for (CompletableFuture<CommittedEntry> entry : inFlight.values()) {
+      entry.completeExceptionally(
+          RequestException.leadershipLost("the write was submitted, but " + reason));
     }
   }
 }

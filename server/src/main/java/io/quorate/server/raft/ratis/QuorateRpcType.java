@@ -19,9 +19,10 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis' gRPC with our log appenders, which tell the {@link ReplicationTracker} what each follower
- * has, send heartbeats at our interval, and nothing at all while the {@link DiskFence} is up. Ratis
- * creates it by name, so the {@link RatisHost} comes in {@link Parameters}.
+ * Ratis' gRPC transport with custom log appenders. The appenders report each follower's progress to
+ * the {@link ReplicationTracker}, send heartbeats at the configured interval, and send nothing
+ * while the {@link DiskFence} is raised. Ratis instantiates this class by name, so the {@link
+ * RatisHost} is passed in the {@link Parameters}.
  */
 public final class QuorateRpcType implements RpcType {
   static final String HOST = "quorate.host";
@@ -44,17 +45,21 @@ public final class QuorateRpcType implements RpcType {
       this.host = parameters.getNonNull(HOST, RatisHost.class);
     }
 
-    /** Called for every follower of every term that this node leads. */
+    /**
+     * Creates a log appender. Ratis calls this for every follower in every term in which this node
+     * is the leader.
+     */
     @Override
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower) {
-      RatisHost.Hosted group = host.hosted(division.getMemberId().getGroupId());
+      RatisHost.HostedGroup group = host.hosted(division.getMemberId().getGroupId());
       ReplicationTracker tracker = group.tracker();
       var member =
-          tracker.followerAdded(division.getInfo().getCurrentTerm(), follower.getId().toString());
+          tracker.onFollowerAdded(division.getInfo().getCurrentTerm(), follower.getId().toString());
       TrackingLeaderState tracking =
-          new TrackingLeaderState(state, tracker, member, division, group.host()::held);
-      // A member's appender that was restarted.
+          new TrackingLeaderState(
+              state, tracker, member, division, group.host()::cappedCommitIndex);
+      // If the appender of an existing member was restarted, mark the member as caught up again.
       tracking.endBootstrap(follower);
       Appender appender =
           new Appender(
@@ -63,8 +68,8 @@ public final class QuorateRpcType implements RpcType {
               follower,
               group.settings().heartbeatInterval().toMillis(),
               group.fence(),
-              group.host()::held);
-      member.wakes(appender::notifyLogAppender);
+              group.host()::cappedCommitIndex);
+      member.setWakeCallback(appender::notifyLogAppender);
       return appender;
     }
   }
@@ -72,17 +77,23 @@ public final class QuorateRpcType implements RpcType {
   private static final class Appender extends GrpcLogAppender {
     private final long intervalMs;
     private final DiskFence fence;
-    private final LongUnaryOperator held;
-    private final CommitNotifier news = new CommitNotifier();
+    private final LongUnaryOperator highWatermark;
+    private final CommitNotifier commitNotifier = new CommitNotifier();
 
-    /** In which this node was elected. */
+    /** The term in which this node was elected leader. */
     private final long term;
 
-    /** Entries were sent since the thread last waited. Only touched by that thread. */
+    /**
+     * Whether entries were sent since the appender thread last waited. Accessed only by that
+     * thread.
+     */
     private boolean entriesSent;
 
-    /** Whether the thread waits, or may be about to, for longer than news can. */
-    private volatile boolean waitsLong = true;
+    /**
+     * Whether the appender thread is sleeping, or may be about to sleep, for longer than a commit
+     * notification may be delayed.
+     */
+    private volatile boolean inLongSleep = true;
 
     Appender(
         RaftServer.Division division,
@@ -90,21 +101,22 @@ public final class QuorateRpcType implements RpcType {
         FollowerInfo follower,
         long intervalMs,
         DiskFence fence,
-        LongUnaryOperator held) {
+        LongUnaryOperator highWatermark) {
       super(division, state, follower);
       this.term = division.getInfo().getCurrentTerm();
-      this.held = held;
+      this.highWatermark = highWatermark;
       this.intervalMs = intervalMs;
       this.fence = fence;
     }
 
     /**
-     * Ratis derives half of the minimum election time-out; as there, never more often than at half
-     * the interval.
+     * Returns the time until the next heartbeat, based on the configured interval instead of Ratis'
+     * half of the minimum election timeout. As in Ratis, heartbeats are at least half an interval
+     * apart.
      */
     @Override
     public long getHeartbeatWaitTimeMs() {
-      if (fence.isUp()) {
+      if (fence.isRaised()) {
         return intervalMs;
       }
       FollowerInfo follower = getFollower();
@@ -119,8 +131,9 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Believes a follower that reports a shorter log than it has acknowledged, which it does after
-     * it has removed a damaged tail. Ratis would ignore that for the rest of the term (RATIS-2523).
+     * Trusts a follower that reports a shorter log than it has acknowledged, which happens after it
+     * truncates a corrupt tail. Ratis would ignore that report for the rest of the term
+     * (RATIS-2523).
      */
     @Override
     protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
@@ -131,89 +144,102 @@ public final class QuorateRpcType implements RpcType {
 
     @Override
     public boolean shouldSendAppendEntries() {
-      return !fence.isUp() && super.shouldSendAppendEntries();
+      return !fence.isRaised() && super.shouldSendAppendEntries();
     }
 
-    /** Null = nothing is sent: Ratis also asks when a follower lags behind the commit index. */
+    /**
+     * Returns the next AppendEntries request, or null if there is nothing to send. Ratis also calls
+     * this when the follower's commit index lags behind the leader's.
+     */
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
-      if (fence.isUp()) {
+      if (fence.isRaised()) {
         return null;
       }
       AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
       if (request != null) {
         entriesSent = request.getEntriesCount() > 0;
-        news.sent(request.getLeaderCommit(), entriesSent, System.nanoTime());
+        commitNotifier.onAppendSent(request.getLeaderCommit(), entriesSent, System.nanoTime());
         return request;
       }
-      long commit = heldIndex();
-      if (!mayTell() || !news.isDue(commit, System.nanoTime())) {
+      long commit = highWatermarkIndex();
+      if (!canSendCommitIndex() || !commitNotifier.isDue(commit, System.nanoTime())) {
         return null;
       }
-      news.sentAlone(commit);
+      commitNotifier.onEmptyAppendSent(commit);
       return super.newAppendEntriesRequest(callId, true);
     }
 
     /**
-     * Also wakes up to tell a follower of a commit. That of the entries just sent comes soon, and
-     * the next ones may, too: it looks after a moment instead of being woken for each. While it has
-     * no connection Ratis would not wait at all, though it begins one only to send something.
+     * Returns how long the appender thread may sleep, taking pending commit notifications into
+     * account. After sending entries the thread sleeps only briefly, because their commit, and
+     * possibly more entries, will follow soon; this avoids a wakeup for each. Without this override
+     * Ratis would not sleep at all while it has no connection, although it only connects when there
+     * is something to send.
      */
     @Override
     public long getWaitTimeMs() {
-      waitsLong = true; // first: what changes from here on wakes the thread
-      long mostMs = hasAppendEntries() ? super.getWaitTimeMs() : getHeartbeatWaitTimeMs();
+      inLongSleep = true; // set first, so later changes wake the thread
+      long maxMs = hasAppendEntries() ? super.getWaitTimeMs() : getHeartbeatWaitTimeMs();
       if (entriesSent) {
         entriesSent = false;
-        mostMs = Math.min(mostMs, news.patienceMs());
+        maxMs = Math.min(maxMs, commitNotifier.delayMs());
       }
-      long waitMs = mayTell() ? news.waitMs(heldIndex(), System.nanoTime(), mostMs) : mostMs;
-      waitsLong = waitMs > CommitNotifier.MOST_MS;
+      long waitMs =
+          canSendCommitIndex()
+              ? commitNotifier.waitMs(highWatermarkIndex(), System.nanoTime(), maxMs)
+              : maxMs;
+      inLongSleep = waitMs > CommitNotifier.MAX_DELAY_MS;
       return waitMs;
     }
 
     /**
-     * Ratis wakes the thread for each entry, and again for its commit and its acknowledgement, when
-     * there mostly is nothing to do. Any thread.
+     * Wakes the appender thread only if it has work to do. Ratis calls this for every entry, and
+     * again for its commit and its acknowledgment, when there is usually nothing to send.
+     * Thread-safe.
      */
     @Override
     public void notifyLogAppender() {
-      if (!isRunning()) { // its log may be closed, or locked for long by another leader's append
+      // The log of a stopped appender may be closed, or locked for a long time by an append from
+      // another leader.
+      if (!isRunning()) {
         super.notifyLogAppender();
         return;
       }
-      boolean untold = mayTell();
-      if (untold) {
-        news.notice(System.nanoTime());
+      boolean hasUnsentCommit = canSendCommitIndex();
+      if (hasUnsentCommit) {
+        commitNotifier.onCommit(System.nanoTime());
       }
-      if (shouldSendAppendEntries() || (untold && waitsLong)) {
+      if (shouldSendAppendEntries() || (hasUnsentCommit && inLongSleep)) {
         super.notifyLogAppender();
       }
     }
 
     /**
-     * What goes out while entries are under way says nothing of the commit index. And Ratis asks
-     * for no append when the follower knows of it already.
+     * Returns whether a new commit index can be sent to the follower now. Requests sent while
+     * entries are in flight do not carry the commit index, and Ratis does not request an append if
+     * the follower already knows it.
      */
-    private boolean mayTell() {
-      return !fence.isUp()
+    private boolean canSendCommitIndex() {
+      return !fence.isRaised()
           && !hasPendingDataRequests()
-          && heldIndex() > getFollower().getCommitIndex();
+          && highWatermarkIndex() > getFollower().getCommitIndex();
     }
 
-    /** Up to where the follower may apply. */
-    private long heldIndex() {
-      return held.applyAsLong(getRaftLog().getLastCommittedIndex());
+    /** Returns the highest index that the follower may apply. */
+    private long highWatermarkIndex() {
+      return highWatermark.applyAsLong(getRaftLog().getLastCommittedIndex());
     }
 
     /**
-     * Names one entry more than Ratis: a follower whose log ends where ours begins would answer
-     * that it needs no checkpoint, and Ratis cannot append after an entry that is purged.
+     * Requests a checkpoint at one index higher than Ratis would. Otherwise a follower whose log
+     * ends just before the start of the leader's log would reply that it needs no checkpoint,
+     * although Ratis cannot append after a purged entry.
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
-      TermIndex first = fence.isUp() ? null : super.shouldNotifyToInstallSnapshot();
+      TermIndex first = fence.isRaised() ? null : super.shouldNotifyToInstallSnapshot();
       return first == null || first.getIndex() == 0
           ? first
           : TermIndex.valueOf(first.getTerm(), first.getIndex() + 1);

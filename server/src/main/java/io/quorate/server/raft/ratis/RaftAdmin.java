@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.server.RaftServer;
 
-/** Changes of membership and leadership, by this node's RaftServer. */
+/** Submits membership changes and leadership transfers to the local {@code RaftServer}. */
 final class RaftAdmin {
   private final RaftServer server;
   private final RaftRequests requests;

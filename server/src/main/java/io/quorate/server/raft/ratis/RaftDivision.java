@@ -29,16 +29,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A division of the RaftServer: running or stopped, its configuration, and what has failed in it.
- * Stopped and started by one thread, read by any.
+ * Wraps one Ratis division (this node's member of a Raft group), and tracks whether it is running,
+ * its membership and its failures. One thread starts and stops the division; any thread may read
+ * its status.
  */
 final class RaftDivision implements DivisionLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(RaftDivision.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final Duration FOREVER = Duration.ofDays(365);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration NO_TIMEOUT = Duration.ofDays(365);
 
   private final RatisHost host;
-  private final GroupSpec origin;
+  private final GroupSpec spec;
   private final RaftGroupId group;
   private final RaftRequests requests;
   private final PendingEntries pending;
@@ -51,39 +52,44 @@ final class RaftDivision implements DivisionLifecycle {
   private volatile @Nullable CachedMembership cached;
   private volatile Membership lastKnown = new Membership(Set.of(), Set.of(), Set.of(), List.of());
 
-  /** Is starting, or its start has failed. */
-  private volatile RaftServer.@Nullable Division begun;
+  /**
+   * The division that is currently starting or whose start has failed, or null if there is none.
+   */
+  private volatile RaftServer.@Nullable Division startingDivision;
 
-  /** A start that is not known to have ended. Only changed by the thread that starts and stops. */
-  private volatile @Nullable CompletableFuture<RaftClientReply> starting;
+  /**
+   * The start request that is not known to have completed, or null if there is none. Written only
+   * by the thread that starts and stops the division.
+   */
+  private volatile @Nullable CompletableFuture<RaftClientReply> pendingStart;
 
   private record CachedMembership(
       RaftConfiguration configuration, Map<String, PeerAddress> registry, Membership membership) {}
 
   RaftDivision(
       RatisHost host,
-      GroupSpec origin,
+      GroupSpec spec,
       RaftRequests requests,
       PendingEntries pending,
       RaftEvents events,
       Supplier<Map<String, PeerAddress>> registry) {
     this.host = host;
-    this.origin = origin;
-    this.group = RatisHost.id(origin);
+    this.spec = spec;
+    this.group = RatisHost.id(spec);
     this.requests = requests;
     this.pending = pending;
     this.events = events;
     this.registry = registry;
   }
 
-  /** Ratis begins to start a division. Any thread. */
-  void starting(RaftServer.Division division) {
-    begun = division;
+  /** Records the division that Ratis has begun to start. Thread-safe. */
+  void onStarting(RaftServer.Division division) {
+    startingDivision = division;
   }
 
-  private void started() throws IOException {
+  private void onStarted() throws IOException {
     current = host.server().getDivision(group);
-    begun = null;
+    startingDivision = null;
     events.leadershipChanged();
   }
 
@@ -91,9 +97,8 @@ final class RaftDivision implements DivisionLifecycle {
     return current;
   }
 
-  /** As the division has it, or had it when it was stopped. */
-  @SuppressWarnings(
-      "ReferenceEquality") // both are replaced, never changed: the same object means no change
+  /** Returns the division's current membership, or its last known membership if it is stopped. */
+  @SuppressWarnings("ReferenceEquality") // immutable objects, so identity implies no change
   Membership membership() {
     RaftServer.Division division = current;
     if (division == null) {
@@ -109,7 +114,7 @@ final class RaftDivision implements DivisionLifecycle {
     return last.membership;
   }
 
-  /** Returns whether it is the first failure since the last start. */
+  /** Records a log failure, and returns whether it is the first one since the last start. */
   boolean logFailed(Throwable cause) {
     boolean first = logFailure == null;
     if (first) {
@@ -127,7 +132,7 @@ final class RaftDivision implements DivisionLifecycle {
   }
 
   @Override
-  public Optional<String> trouble() {
+  public Optional<String> failureReason() {
     RaftServer.Division division = current;
     if (division == null || events.isStopped()) {
       return Optional.empty();
@@ -149,12 +154,12 @@ final class RaftDivision implements DivisionLifecycle {
   }
 
   @Override
-  public void mendVote() throws IOException {
+  public void repairVoteFile() throws IOException {
     RaftServer.Division division = current;
     if (division != null
         && division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
-        && (VoteFile.isStranded(division) || !VoteFile.isCurrent(division))) {
-      VoteFile.mend(division);
+        && (VoteFile.isStuckCandidate(division) || !VoteFile.isCurrent(division))) {
+      VoteFile.repair(division);
     }
   }
 
@@ -191,60 +196,62 @@ final class RaftDivision implements DivisionLifecycle {
       join(host.close(requests.removeGroup()));
     } finally {
       current = null;
-      pending.fail("the division was stopped");
+      pending.failAll("the division was stopped");
       events.leadershipChanged();
     }
   }
 
   @Override
-  public void dropLog(long upTo) throws IOException {
-    LogSegmentFile.delete(folder().resolve("current"), upTo);
+  public void deleteLogSegments(long upTo) throws IOException {
+    LogSegmentFile.delete(directory().resolve("current"), upTo);
   }
 
   /** Fsyncs the directory of the log and its metadata. */
   void syncDirectory() throws IOException {
-    DurableFiles.sync(folder().resolve("current"));
+    DurableFiles.sync(directory().resolve("current"));
   }
 
-  private Path folder() {
-    return host.hosted(group).settings().storage().resolve(origin.groupId());
+  private Path directory() {
+    return host.hosted(group).settings().storage().resolve(spec.groupId());
   }
 
   @Override
   public void start() throws IOException {
-    CompletableFuture<RaftClientReply> start = starting;
-    // Ratis goes on with a start that took us too long, and would refuse another one.
+    CompletableFuture<RaftClientReply> start = pendingStart;
+    // Ratis continues a start that timed out here and would reject a second one, so keep waiting
+    // for the same request.
     if (start == null || start.isCompletedExceptionally()) {
-      clearAway();
-      start = begin();
-      starting = start;
+      closeFailedStart();
+      start = requestStart();
+      pendingStart = start;
     }
-    // The first one reads the whole log, and who waits for it would only begin again.
-    join(start, lastKnown.peers().isEmpty() ? FOREVER : PATIENCE);
-    starting = null;
-    started();
+    // The first start has no timeout, because it reads the whole log and a retry would only start
+    // over.
+    join(start, lastKnown.peers().isEmpty() ? NO_TIMEOUT : REQUEST_TIMEOUT);
+    pendingStart = null;
+    onStarted();
   }
 
   /**
-   * Of a start that failed Ratis forgets the division as it is: with the lock on its folder, an
-   * open log and an open state, which would keep every later start from succeeding.
+   * Closes the division left behind by a failed start. Ratis drops it with its directory lock held
+   * and its log and state machine open, which would make every later start fail.
    */
-  private void clearAway() throws IOException {
-    RaftServer.Division failed = begun;
+  private void closeFailedStart() throws IOException {
+    RaftServer.Division failed = startingDivision;
     if (failed != null) {
       failed.close();
-      failed.getStateMachine().close(); // as a thread of the division does, had it come so far
-      begun = null;
+      failed.getStateMachine().close(); // normally done by the updater thread
+      startingDivision = null;
     }
   }
 
-  private CompletableFuture<RaftClientReply> begin() {
+  private CompletableFuture<RaftClientReply> requestStart() {
     logFailure = null;
     applyFailure = null;
     Membership known = lastKnown;
-    if (known.peers().isEmpty()) { // it has never run in this process
+    if (known.peers().isEmpty()) { // first start in this process
       return host.open(
-          requests.addGroup(origin.voters(), origin.learners()), Files.notExists(folder()));
+          requests.addGroup(spec.voters(), spec.learners()), Files.notExists(directory()));
     }
     List<PeerAddress> voters =
         known.peers().stream().filter(peer -> known.voters().contains(peer.id())).toList();
@@ -253,38 +260,38 @@ final class RaftDivision implements DivisionLifecycle {
     return host.open(requests.addGroup(voters, learners), false);
   }
 
-  /** For good. */
+  /** Stops the division permanently and unregisters the group from the host. */
   void close() {
-    CompletableFuture<RaftClientReply> start = starting;
+    CompletableFuture<RaftClientReply> start = pendingStart;
     try {
-      if (start != null) { // Ratis cannot remove what is not there yet
+      if (start != null) { // Ratis cannot remove a division that is still starting
         join(start);
-        begun = null;
+        startingDivision = null;
       }
     } catch (IOException e) {
-      LOG.debug("not started: {}", e.toString());
+      LOG.debug("the pending start of the division failed during shutdown: {}", e.toString());
     }
     try {
       join(host.close(requests.removeGroup()));
     } catch (IOException e) {
-      LOG.debug("not closed: {}", e.toString()); // it was stopped before
+      LOG.debug("failed to close the division: {}", e.toString()); // it was already stopped
     }
     try {
-      clearAway();
+      closeFailedStart();
     } catch (IOException e) {
-      LOG.warn("what a failed start had left could not be closed: {}", e.toString());
+      LOG.warn("cannot close the division left behind by a failed start: {}", e.toString());
     }
-    host.forget(group);
+    host.unregister(group);
   }
 
   static void join(CompletableFuture<RaftClientReply> call) throws IOException {
-    join(call, PATIENCE);
+    join(call, REQUEST_TIMEOUT);
   }
 
-  private static void join(CompletableFuture<RaftClientReply> call, Duration patience)
+  private static void join(CompletableFuture<RaftClientReply> call, Duration timeout)
       throws IOException {
     try {
-      RaftClientReply reply = call.get(patience.toSeconds(), TimeUnit.SECONDS);
+      RaftClientReply reply = call.get(timeout.toSeconds(), TimeUnit.SECONDS);
       if (reply.getException() != null) {
         throw reply.getException();
       }
@@ -294,7 +301,7 @@ final class RaftDivision implements DivisionLifecycle {
     } catch (ExecutionException e) {
       throw new IOException(e.getCause());
     } catch (TimeoutException e) {
-      throw new IOException("Ratis did not answer within " + patience.toSeconds() + " s", e);
+      throw new IOException("Ratis did not respond within " + timeout.toSeconds() + " s", e);
     }
   }
 }

@@ -10,13 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries work away from Ratis' threads, which hold its locks, to one of ours, and tells of changes
- * of leadership there. After {@link #stop} nobody is told any more.
+ * Runs tasks and leadership listeners on a dedicated thread, so that they never run on Ratis'
+ * threads while those hold Ratis' locks. Listeners are no longer notified after {@link #stop}.
  */
 final class RaftEvents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftEvents.class);
 
-  private final ExecutorService thread =
+  private final ExecutorService executor =
       Executors.newSingleThreadExecutor(
           NodeThreads.platform().name("quorate-raft-events").factory());
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -27,23 +27,26 @@ final class RaftEvents implements AutoCloseable {
   }
 
   void run(Runnable task) {
-    thread.execute(task);
+    executor.execute(task);
   }
 
   void leadershipChanged() {
     if (!stopped) {
-      thread.execute(() -> listeners.forEach(RaftEvents::tell));
+      executor.execute(() -> listeners.forEach(RaftEvents::notifyListener));
     }
   }
 
-  /** A listener that fails keeps none of the others from being told. */
-  private static void tell(Runnable listener) {
+  /**
+   * Runs a listener and logs any exception, so that one failing listener does not affect the
+   * others.
+   */
+  private static void notifyListener(Runnable listener) {
     try {
       listener.run();
     } catch (RequestException stopping) {
-      LOG.debug("a change of leadership was told in vain: {}", stopping.getMessage());
+      LOG.debug("a leadership listener could not handle the change: {}", stopping.getMessage());
     } catch (RuntimeException e) {
-      LOG.error("a listener to changes of leadership failed", e);
+      LOG.error("a leadership listener failed", e);
     }
   }
 
@@ -57,6 +60,6 @@ final class RaftEvents implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdown();
+    executor.shutdown();
   }
 }

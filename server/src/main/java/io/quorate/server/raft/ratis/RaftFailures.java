@@ -17,9 +17,12 @@ import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
 
-/** What Ratis' exceptions mean to a caller. */
+/** Translates Ratis' exceptions into the errors that are returned to clients. */
 final class RaftFailures {
-  /** How Ratis names the local member and its components, such as {@code ID@group-6C28-RaftLog}. */
+  /**
+   * Matches the names that Ratis gives the local member and its components, such as {@code
+   * ID@group-6C28-RaftLog}.
+   */
   private static final Pattern MEMBER_ID = Pattern.compile("[\\w-]+@group-[\\w-]+");
 
   private static final Pattern LOG_POSITION = Pattern.compile("\\(t:(\\d{1,18}), i:(-?\\d+)\\)");
@@ -27,35 +30,38 @@ final class RaftFailures {
   private final Supplier<String> leaderAddress;
 
   /**
-   * @param leaderAddress the leader's gRPC address as known now; empty = unknown
+   * Creates the translator.
+   *
+   * @param leaderAddress a supplier of the current leader's gRPC address, or of an empty string if
+   *     it is unknown
    */
   RaftFailures(Supplier<String> leaderAddress) {
     this.leaderAddress = leaderAddress;
   }
 
   RequestException notLeader() {
-    return RequestException.notLeader(leaderAddress.get(), "this node does not lead");
+    return RequestException.notLeader(leaderAddress.get(), "this node is not the leader");
   }
 
   /**
-   * Of a write. Sure of NOT_APPLIED only when Ratis never gave the entry an index; whatever the
-   * exception is called.
+   * Translates the failure of a write. The outcome is NOT_APPLIED only if Ratis never assigned the
+   * entry an index, regardless of the exception type.
    */
   RequestException of(Throwable failure, Submission submission) {
     Throwable cause = unwrap(failure);
     if (submission.mayBeInLog()) {
       return RequestException.leadershipLost(
-          "submitted, and its fate is not known here: " + describe(cause));
+          "the write was submitted, but its outcome is unknown: " + describe(cause));
     }
     return switch (cause) {
       case NotLeaderException e -> notLeader();
       case ResourceUnavailableException e ->
-          RequestException.overloaded(20, "the log's queue is full");
+          RequestException.overloaded(20, "the Raft log queue is full");
       default -> RequestException.unavailable("not accepted: " + describe(cause));
     };
   }
 
-  /** Of a change of membership or leadership. */
+  /** Translates the failure of a membership change or leadership transfer. */
   RequestException ofAdmin(Throwable failure) {
     Throwable cause = unwrap(failure);
     String message = describe(cause);
@@ -70,7 +76,7 @@ final class RaftFailures {
       case TransferLeadershipException e ->
           RequestException.timeout(
               Outcome.UNKNOWN,
-              "the other node did not take leadership over; try again, or name another node");
+              "the target node did not become the leader; retry, or choose another node");
       case SetConfigurationException e -> RequestException.refused(message);
       default -> RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, message);
     };

@@ -14,7 +14,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 
-/** Our members as Ratis knows them, and the other way round. */
+/** Converts between Quorate's membership types and Ratis' peers and roles. */
 final class RaftPeers {
   private RaftPeers() {}
 
@@ -26,7 +26,8 @@ final class RaftPeers {
   }
 
   private static RaftPeer peer(PeerAddress peer, RaftPeerRole role) {
-    // Equal priorities: Ratis' leaders yield to a higher one by themselves.
+    // All peers have the same priority, because a Ratis leader automatically yields to a peer with
+    // a higher one.
     return RaftPeer.newBuilder()
         .setId(peer.id())
         .setAddress(peer.raft())
@@ -46,15 +47,17 @@ final class RaftPeers {
   }
 
   /**
-   * @param names names and addresses by peer id, as far as they are registered
+   * Converts a Ratis configuration to a {@link Membership}.
+   *
+   * @param names the registered names and addresses by peer ID; may be incomplete
    */
   static Membership membership(RaftConfiguration configuration, Map<String, PeerAddress> names) {
     Collection<RaftPeer> voters = configuration.getCurrentPeers(RaftPeerRole.FOLLOWER);
     Collection<RaftPeer> previous = configuration.getPreviousPeers(RaftPeerRole.FOLLOWER);
     Collection<RaftPeer> learners = configuration.getCurrentPeers(RaftPeerRole.LISTENER);
     Map<String, PeerAddress> peers = new TreeMap<>();
-    for (Collection<RaftPeer> some : List.of(previous, learners, voters)) {
-      some.forEach(peer -> peers.put(peer.getId().toString(), address(peer, names)));
+    for (Collection<RaftPeer> subset : List.of(previous, learners, voters)) {
+      subset.forEach(peer -> peers.put(peer.getId().toString(), address(peer, names)));
     }
     return new Membership(ids(voters), ids(previous), ids(learners), List.copyOf(peers.values()));
   }
@@ -68,7 +71,7 @@ final class RaftPeers {
   private static PeerAddress address(RaftPeer peer, Map<String, PeerAddress> names) {
     String id = peer.getId().toString();
     PeerAddress known = names.get(id);
-    // Of a member that moved, Ratis keeps the old address.
+    // Prefer the registry, because Ratis keeps the old address of a member that has moved.
     return known != null
         ? known
         : new PeerAddress(id, id, peer.getClientAddress(), peer.getAddress(), "");

@@ -13,10 +13,13 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 
-/** What this node asks its own RaftServer, each time under a new call id. */
+/**
+ * Builds the administrative requests that this node sends to its own {@code RaftServer}, each with
+ * a new call ID.
+ */
 final class RaftRequests {
-  // A reused client id would meet Ratis' retry cache and be acknowledged without being appended:
-  // new with every start.
+  // The client ID is new on every start. With a reused ID, requests would hit Ratis' retry cache
+  // and be acknowledged without being appended.
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private final RaftPeerId self;
@@ -48,17 +51,17 @@ final class RaftRequests {
         group,
         calls.incrementAndGet(),
         RaftPeerId.valueOf(target),
-        // It gives up before we do, because it knows better why.
+        // Let Ratis time out slightly before the caller does, because its error is more specific.
         Math.max(1, timeout.toMillis() - 50));
   }
 
-  /** Takes the group out of the server and keeps its directory. */
+  /** Returns a request that removes the group from the server but keeps its directory. */
   GroupManagementRequest removeGroup() {
     return GroupManagementRequest.newRemove(
         client, self, calls.incrementAndGet(), group, false, false);
   }
 
-  /** Adds the group again, from its directory. */
+  /** Returns a request that adds the group to the server, recovering it from its directory. */
   GroupManagementRequest addGroup(
       Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
     return GroupManagementRequest.newAdd(

@@ -4,17 +4,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * What Ratis is told, in our words; {@link RatisProperties} translates.
+ * The Raft settings of a node. {@link RatisProperties} translates them to Ratis' configuration
+ * keys.
  *
- * @param storage folder of the log; every UUID-named folder in it is started as a group
- * @param bindHost where Ratis' server port listens
- * @param port of Ratis between nodes
- * @param electionTimeoutMin and {@code Max}: a follower waits a random time between them before it
- *     campaigns
- * @param heartbeatInterval of the leader; below half of the minimum
- * @param stepDownWait how long a leader that lost its majority does not campaign
- * @param appenderBytes most bytes in one append; an entry is never larger
- * @param compress entries on their way to other nodes
+ * @param storage the directory for Raft logs; every UUID-named subdirectory is started as a group
+ * @param bindHost the address on which the Ratis server listens
+ * @param port the port for Raft traffic between nodes
+ * @param electionTimeoutMin the minimum election timeout; a follower waits a random time between
+ *     this and {@code electionTimeoutMax} before it starts an election
+ * @param heartbeatInterval the interval between the leader's heartbeats; less than half of the
+ *     minimum election timeout
+ * @param stepDownWait how long a leader that has lost its majority waits before it starts an
+ *     election
+ * @param appenderBytes the maximum size of one AppendEntries request; no entry is larger
+ * @param compress whether to compress entries that are sent to other nodes
  */
 public record RaftSettings(
     Path storage,

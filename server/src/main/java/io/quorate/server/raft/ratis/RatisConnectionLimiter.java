@@ -10,11 +10,11 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
 /**
- * Plain text on the port of Ratis, which has a Netty of its own, for as many connections as {@link
- * OpenFiles} has room for.
+ * A plaintext protocol negotiator for the Raft port that admits only as many connections as {@link
+ * OpenFiles} allows. The port needs its own limiter because Ratis uses a shaded copy of Netty.
  */
 final class RatisConnectionLimiter implements ProtocolNegotiator {
-  private final ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
+  private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
   private final OpenFiles files;
 
   RatisConnectionLimiter(OpenFiles files) {
@@ -23,45 +23,47 @@ final class RatisConnectionLimiter implements ProtocolNegotiator {
 
   @Override
   public AsciiString scheme() {
-    return plain.scheme();
+    return plaintext.scheme();
   }
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
-    return new Arrival(plain.newHandler(connection));
+    return new NewConnectionHandler(plaintext.newHandler(connection));
   }
 
   @Override
   public void close() {
-    plain.close();
+    plaintext.close();
   }
 
   /**
-   * The first handler of a connection until something is read: callers speak first, and at once.
+   * Tracks a new connection until its first bytes arrive, and then removes itself from the
+   * pipeline. Legitimate clients send data immediately after connecting.
    */
-  private final class Arrival extends ChannelInboundHandlerAdapter {
+  private final class NewConnectionHandler extends ChannelInboundHandlerAdapter {
     private final ChannelHandler next;
     private Runnable close = () -> {};
 
-    Arrival(ChannelHandler next) {
+    NewConnectionHandler(ChannelHandler next) {
       this.next = next;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       context.pipeline().addAfter(context.name(), null, next);
-      // Not by the next handlers: they would say goodbye and wait for an answer.
+      // Close from this context to bypass the later handlers, which would start a graceful
+      // shutdown and wait for the peer's response.
       close =
           () -> {
             var _ = context.close();
           };
-      files.arrived(OpenFiles.Caller.NODE, close);
-      var _ = context.channel().closeFuture().addListener(closed -> files.settled(close));
+      files.onAccepted(OpenFiles.Caller.NODE, close);
+      var _ = context.channel().closeFuture().addListener(closed -> files.onActiveOrClosed(close));
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      files.settled(close);
+      files.onActiveOrClosed(close);
       context.fireChannelRead(message);
       context.pipeline().remove(this);
     }

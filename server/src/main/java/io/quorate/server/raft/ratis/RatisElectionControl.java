@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts Ratis' election in this process by the request with which a leader hands over, as if the
- * lost leader had sent it: no pre-vote, and voters need not have lost the leader themselves.
+ * Starts an election on this node by submitting Ratis' leadership transfer request on behalf of the
+ * failed leader. Such an election skips the pre-vote, and voters grant their votes even if they
+ * have not yet noticed the leader's failure.
  */
 final class RatisElectionControl implements ElectionControl, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisElectionControl.class);
@@ -35,10 +36,11 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
   private final Supplier<RaftServer.@Nullable Division> division;
   private final DurableAppends appends;
   private final Consumer<String> resetChannel;
-  private final BooleanSupplier fit;
+  private final BooleanSupplier eligible;
   private final Logger log;
-  private final ExecutorService calls =
-      Executors.newThreadPerTaskExecutor(NodeThreads.virtual().name("quorate-greeting").factory());
+  private final ExecutorService probeExecutor =
+      Executors.newThreadPerTaskExecutor(
+          NodeThreads.virtual().name("quorate-peer-probe").factory());
 
   RatisElectionControl(
       RaftServer server,
@@ -46,7 +48,7 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
       Supplier<RaftServer.@Nullable Division> division,
       DurableAppends appends,
       Consumer<String> resetChannel,
-      BooleanSupplier fit,
+      BooleanSupplier eligible,
       Logger log) {
     this.log = log;
     this.server = server;
@@ -54,7 +56,7 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
     this.division = division;
     this.appends = appends;
     this.resetChannel = resetChannel;
-    this.fit = fit;
+    this.eligible = eligible;
   }
 
   @Override
@@ -65,13 +67,13 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
   }
 
   @Override
-  public boolean isFit() {
-    return fit.getAsBoolean();
+  public boolean canBecomeLeader() {
+    return eligible.getAsBoolean();
   }
 
   @Override
   public boolean start(String leader, long term) {
-    return appends.whileNothingIsAppended(() -> startNow(leader, term));
+    return appends.withAppendsBlocked(() -> startNow(leader, term));
   }
 
   private boolean startNow(String leader, long term) {
@@ -81,21 +83,23 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
     try {
       return server.startLeaderElection(request).getServerReply().getSuccess();
     } catch (IOException | RuntimeException e) {
-      log.info("an election could not be started: {}", e.toString());
+      log.info("cannot start an election: {}", e.toString());
       return false;
     }
   }
 
   /**
-   * To the candidate, in the name of the leader of {@code term}.
+   * Builds the request that makes the candidate start an election, on behalf of the leader of
+   * {@code term}.
    *
-   * @param last entry of the candidate's log
+   * @param last the position of the last entry in the candidate's log
    */
   static StartLeaderElectionRequestProto request(
       RaftGroupId group, String leader, String candidate, long term, TermIndex last) {
     return StartLeaderElectionRequestProto.newBuilder()
         .setServerRequest(request(group, leader, candidate))
-        // Ratis wants proof that the leader's log is no longer than ours, in the leader's term.
+        // Ratis requires the leader's last entry to be in the leader's term and not beyond the end
+        // of the candidate's log.
         .setLeaderLastEntry(
             org.apache.ratis.server.protocol.TermIndex.valueOf(
                     term, last.term() == term ? last.index() : 0)
@@ -104,19 +108,19 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
   }
 
   /**
-   * Ends the back-off and makes a call that has no effect, so that the connection is there when a
-   * vote is needed.
+   * Resets the reconnect backoff for the peer and sends it a no-op request, so that the connection
+   * is already established when a vote is needed.
    */
   @Override
-  public void reachable(String peer) {
+  public void onPeerReachable(String peer) {
     try {
-      calls.execute(() -> greet(peer));
-    } catch (RejectedExecutionException closed) {
-      LOG.debug("closed: {}", closed.getMessage());
+      probeExecutor.execute(() -> probe(peer));
+    } catch (RejectedExecutionException e) {
+      LOG.debug("skipping the connection probe during shutdown: {}", e.getMessage());
     }
   }
 
-  private void greet(String peer) {
+  private void probe(String peer) {
     resetChannel.accept(peer);
     try {
       var _ =
@@ -149,6 +153,6 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
 
   @Override
   public void close() {
-    calls.shutdownNow();
+    probeExecutor.shutdownNow();
   }
 }

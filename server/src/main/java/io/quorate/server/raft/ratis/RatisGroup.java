@@ -51,24 +51,24 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.Appointment;
 import org.apache.ratis.server.impl.DurableStorage;
-import org.apache.ratis.server.impl.LeaderHeard;
+import org.apache.ratis.server.impl.LastLeaderContact;
 import org.apache.ratis.server.impl.PromotedLearner;
+import org.apache.ratis.server.impl.RoleAssignment;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consensus of one group by Apache Ratis: a division of the {@link RatisHost}.
+ * Implements consensus for one group with Apache Ratis, as one division of the {@link RatisHost}.
  *
- * <p>Ratis' callbacks arrive on its own threads and under its locks; here they only set fields,
- * complete futures or hand work to the {@code events} thread.
+ * <p>Ratis invokes the callbacks on its own threads while holding its locks, so they only set
+ * fields, complete futures or hand work to the {@code events} thread.
  */
 public final class RatisGroup implements Replicator, StateMachineHost, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
-  private static final Duration SEAL_LIMIT = Duration.ofSeconds(2);
+  private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
 
   private final RaftSettings settings;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
@@ -79,7 +79,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   private final DurableAppends appends;
   private final PendingCheckpoint checkpoint;
   private final DiskFence fence = new DiskFence();
-  private final EpochGate gate;
+  private final EpochGate epochGate;
   private final VoteGuard voteGuard;
   private final AppendMonitor appendMonitor = new AppendMonitor(System::nanoTime);
   private final RaftServer server;
@@ -91,50 +91,59 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   private final LogProgress log;
   private final ElectionMonitor elections;
   private final PeerChannels channels;
-  private final RatisElectionControl campaign;
-  private final ApplyScheduler turns;
-  private final HighWatermarkGate entries;
-  private final Ticker.Look watch;
-  private volatile GroupSpec origin;
+  private final RatisElectionControl electionControl;
+  private final ApplyScheduler applyScheduler;
+  private final HighWatermarkGate watermarkGate;
+  private final Ticker.Registration pollTask;
+  private volatile GroupSpec spec;
   private volatile long readyTerm = -1;
 
-  /** In which this node has logged its epoch's first entry. Only touched by the events' thread. */
-  private long foundedTerm = -1;
+  /**
+   * The term in which this node appended the first entry of its epoch. Accessed only by the events
+   * thread.
+   */
+  private long epochStartTerm = -1;
 
-  /** All that a primary may have acknowledged before it was started again. */
-  private volatile long loggedAtElection = -1;
+  /**
+   * The last log index when this node became leader. It covers every write that a primary may have
+   * acknowledged before a restart.
+   */
+  private volatile long lastIndexAtElection = -1;
 
-  /** The last entry that was acknowledged before its commit. */
-  private volatile TermIndex tentative = TermIndex.NONE;
+  /** The position of the last entry that was acknowledged before it was committed. */
+  private volatile TermIndex lastTentative = TermIndex.NONE;
 
-  /** False from {@link #requireConfirmation} until the epoch is confirmed or replaced. */
+  /**
+   * Whether replicas have confirmed this primary's epoch. It is false from {@link
+   * #requireConfirmation} until the epoch is confirmed or replaced.
+   */
   private volatile boolean confirmed = true;
 
-  private volatile Optional<String> unconfirmedBecause = Optional.empty();
+  private volatile Optional<String> unconfirmedReason = Optional.empty();
 
-  /** Only touched by the ticker. */
+  /** The membership at the previous poll. Accessed only by the ticker thread. */
   private @Nullable Membership lastMembership;
 
   /**
-   * Not open yet.
+   * Creates the group without opening it. Call {@link #start} to open it.
    *
-   * @param registry names and addresses by peer id, as replicated; the same map instance while
-   *     nothing changes
-   * @param ticker looks at what Ratis does not tell
+   * @param registry a supplier of the replicated names and addresses by peer ID; it returns the
+   *     same map instance until an entry changes
+   * @param ticker the ticker that polls for changes for which Ratis has no callback
    */
   public RatisGroup(
       RatisHost host,
       RaftSettings settings,
-      GroupSpec origin,
+      GroupSpec spec,
       LocalStateHost local,
       ReplicationTracker tracker,
       Supplier<Map<String, PeerAddress>> registry,
       Ticker ticker) {
     this.settings = settings;
-    this.origin = origin;
+    this.spec = spec;
     this.self = host.self();
-    this.group = RatisHost.id(origin);
-    this.gate = new EpochGate(origin);
+    this.group = RatisHost.id(spec);
+    this.epochGate = new EpochGate(spec);
     this.local = local;
     this.tracker = tracker;
     this.server = host.server();
@@ -146,44 +155,47 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     this.requests = new RaftRequests(self, group);
     RaftFailures failures = new RaftFailures(this::leaderAddress);
     this.pending = new PendingEntries(failures);
-    this.division = new RaftDivision(host, origin, requests, pending, events, registry);
+    this.division = new RaftDivision(host, spec, requests, pending, events, registry);
     this.admin = new RaftAdmin(server, requests, failures);
-    this.log = new LogProgress(division, appends, local.state(), this::held);
+    this.log = new LogProgress(division, appends, local.state(), this::cappedCommitIndex);
     this.voteGuard = new VoteGuard(this::origin, log::end);
     this.elections = new ElectionMonitor(this, server, settings, events::leadershipChanged);
     this.channels = new PeerChannels(this, host.connections());
-    this.campaign =
+    this.electionControl =
         new RatisElectionControl(
             server,
             group,
             division::current,
             appends,
             channels::reset,
-            () -> !fence.isUp() && voteGuard.damage().isEmpty(),
+            () -> !fence.isRaised() && voteGuard.damage().isEmpty(),
             LoggerFactory.getLogger(RatisElectionControl.class));
-    this.turns =
+    this.applyScheduler =
         new ApplyScheduler(
-            this::commitIndex, () -> leadership().follows(), local.state()::rest, System::nanoTime);
-    this.entries =
+            this::commitIndex,
+            () -> leadership().isFollowing(),
+            local.state()::pauseApply,
+            System::nanoTime);
+    this.watermarkGate =
         new HighWatermarkGate(
             self,
-            origin.lineage(),
-            index -> tracker.holders(index, false),
+            spec.lineage(),
+            index -> tracker.membersWith(index, false),
             () -> {
               if (delaysCommit()) {
                 tracker.wakeAppenders();
               }
             },
             events::leadershipChanged);
-    tracker.onAdvance(entries::advanced);
-    host.host(
+    tracker.onAdvance(watermarkGate::onReplicationProgress);
+    host.register(
         group,
-        new RatisHost.Hosted(
+        new RatisHost.HostedGroup(
             settings,
             this,
             tracker,
             fence,
-            () -> leadership().follows() && appends.keepsUp(),
+            () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
             List.of(
                 appends,
                 checkpoint,
@@ -192,31 +204,37 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
                 voteGuard,
                 new PromotedLearner(this::ratisDivision),
                 elections.votes(),
-                gate)));
-    this.watch = ticker.each(this::look);
+                epochGate)));
+    this.pollTask = ticker.register(this::poll);
   }
 
-  /** Around every transfer of leadership from this node: a lease must not be trusted meanwhile. */
+  /**
+   * Registers actions to run before and after every leadership transfer from this node. The leader
+   * lease must not be trusted during a transfer.
+   */
   public void aroundTransfer(Runnable before, Runnable after) {
     admin.aroundTransfer(before, after);
   }
 
-  /** Makes this node's writes wait for the quorum while it leads. Call before {@link #start}. */
+  /**
+   * Makes this node's writes wait for the given quorum while it is the leader. Call before {@link
+   * #start}.
+   */
   public void require(SyncQuorum quorum) {
-    entries.require(quorum);
+    watermarkGate.require(quorum);
   }
 
   /** Returns whether a committed entry is waiting for more members, which blocks all later ones. */
   public boolean isBlocked() {
-    return entries.isBlocked();
+    return watermarkGate.isBlocked();
   }
 
   /**
-   * How many of the entries that it proposed since it was last elected were answered as of unknown
-   * outcome.
+   * Returns the number of entries proposed since this node's last election that failed with outcome
+   * UNKNOWN.
    */
-  public long unknownEntries() {
-    return pending.unknown();
+  public long unknownOutcomeCount() {
+    return pending.unknownCount();
   }
 
   public ElectionMonitor elections() {
@@ -227,37 +245,37 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     return log;
   }
 
-  private void look() {
+  private void poll() {
     Membership now = membership();
-    if (!now.equals(
-        lastMembership)) { // a member moved, perhaps: clients are told where members are
+    // A member's address may have changed, and clients must be notified of that.
+    if (!now.equals(lastMembership)) {
       lastMembership = now;
       events.leadershipChanged();
     }
-    log.look();
+    log.poll();
     if (!confirmed && readyTerm == currentTerm() && checkConfirmation()) {
       events.leadershipChanged();
     }
-    if (entries.hasSyncQuorum()) {
-      entries.advanced(); // the quorum also changes with the membership
+    if (watermarkGate.hasSyncQuorum()) {
+      watermarkGate.onReplicationProgress(); // the quorum also changes with the membership
     }
     voteGuard.refresh();
-    found();
-    channels.look(System.nanoTime());
-    elections.look();
+    appendEpochStartEntry();
+    channels.poll(System.nanoTime());
+    elections.poll();
   }
 
-  public ElectionControl campaign() {
-    return campaign;
+  public ElectionControl electionControl() {
+    return electionControl;
   }
 
   @Override
-  public Optional<Duration> sinceLeaderHeard() {
+  public Optional<Duration> sinceLeaderContact() {
     RaftServer.Division current = division.current();
     if (current == null) {
       return Optional.empty();
     }
-    return LeaderHeard.since(current);
+    return LastLeaderContact.since(current);
   }
 
   /** Keeps a primary from being ready until its epoch is confirmed. Call before {@link #start}. */
@@ -272,60 +290,70 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
    */
   private boolean checkConfirmation() {
     Set<String> replied =
-        others().stream().filter(id -> sinceLastReply(id).isPresent()).collect(Collectors.toSet());
-    List<ReplicaSet> inDoubt = entries.inDoubt();
-    Optional<String> waiting = EpochConfirmation.waitingFor(self, membership(), inDoubt, replied);
-    if (!waiting.equals(unconfirmedBecause)) {
+        otherMemberIds().stream()
+            .filter(id -> sinceLastReply(id).isPresent())
+            .collect(Collectors.toSet());
+    List<ReplicaSet> possibleInSyncSets = watermarkGate.possibleInSyncSets();
+    Optional<String> waiting =
+        EpochConfirmation.waitingFor(self, membership(), possibleInSyncSets, replied);
+    if (!waiting.equals(unconfirmedReason)) {
       LOG.info("{}", waiting.orElse("replicas have confirmed that this node is still the primary"));
     }
-    unconfirmedBecause = waiting;
-    if (waiting.isEmpty() && !entries.isFounding()) {
+    unconfirmedReason = waiting;
+    if (waiting.isEmpty() && !watermarkGate.isStartingEpoch()) {
       confirmed = true;
     }
     return confirmed;
   }
 
   @Override
-  public Optional<String> unconfirmedBecause() {
-    return confirmed ? Optional.empty() : unconfirmedBecause;
+  public Optional<String> unconfirmedReason() {
+    return confirmed ? Optional.empty() : unconfirmedReason;
   }
 
-  /** Opens the group from its folder, or makes that. Blocks. */
+  /**
+   * Opens the group from its directory, creating the directory if necessary. Blocks until the
+   * division has started.
+   */
   public void start() throws IOException {
     division.start();
     log.opened();
   }
 
-  /** This primary logs nothing any more, until {@link #goOn}. */
-  public void withhold() {
-    gate.withhold();
+  /** Stops this primary from appending entries until {@link #continueIn} is called. */
+  public void blockLocalAppends() {
+    epochGate.blockLocalAppends();
     events.leadershipChanged();
   }
 
   /**
-   * Ends this node's part in its epoch: its log stays as it is, and it neither leads nor follows
-   * until {@link #goOn}. Blocks until the log is on the disk.
+   * Seals this node's current epoch: the log no longer changes, and the node is neither leader nor
+   * follower until {@link #continueIn} is called. Blocks until the log is on disk.
    *
-   * @return whether it has; else the group must be closed for it
+   * @return true if the epoch was sealed; false if the group must be closed to seal it
    */
   public boolean seal() {
-    gate.close();
+    epochGate.close();
     events.leadershipChanged();
-    others().forEach(campaign::reachable); // this node may have to send them entries in a moment
-    boolean sealed = isRunning() && log.flush(SEAL_LIMIT) && hasResigned();
-    events.run(() -> pending.fail("another node becomes the primary"));
+    otherMemberIds()
+        .forEach(electionControl::onPeerReachable); // this node may soon replicate to them
+    boolean sealed = isRunning() && log.flush(SEAL_TIMEOUT) && tryResign();
+    events.run(() -> pending.failAll("another node is being promoted to primary"));
     return sealed;
   }
 
-  /** A leader needs a while for it, which the founder of the next epoch has, too. */
-  private boolean hasResigned() {
+  /**
+   * Makes a voter give up its role, and returns whether that succeeded. Stepping down takes a
+   * leader a while, which overlaps with the time that the next epoch's first primary needs.
+   */
+  private boolean tryResign() {
     try {
       if (!isLearner()) {
-        Appointment.resign(Objects.requireNonNull(division.current()));
+        RoleAssignment.resign(Objects.requireNonNull(division.current()));
       }
       return true;
     } catch (IOException e) {
-      LOG.warn("the group is closed, since this node cannot give up its role otherwise", e);
+      LOG.warn("cannot step down while the group is running; closing the group instead", e);
       return false;
     }
   }
@@ -338,25 +366,34 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   }
 
   /**
-   * Whether a later epoch can be entered without closing the group: this node has nothing that the
-   * epoch lacks, or founds it. A checkpoint on its way in may hold what the epoch lacks.
+   * Returns whether this node can enter the given epoch without closing the group. It can if it is
+   * the epoch's first primary or has no data that the epoch lacks. It cannot during a full sync,
+   * because the incoming checkpoint may contain such data.
    */
-  public boolean canGoOn(GroupSpec next) {
-    EpochHistory lineage = next.lineage();
-    if (lineage == null || next.isElected() || !isRunning() || !gate.isClosed() || isInFullSync()) {
+  public boolean canContinueIn(GroupSpec next) {
+    EpochHistory history = next.lineage();
+    if (history == null
+        || next.isElected()
+        || !isRunning()
+        || !epochGate.isClosed()
+        || isInFullSync()) {
       return false;
     }
-    if (lineage.founding().primary().equals(self)) {
+    if (history.founding().primary().equals(self)) {
       return true;
     }
-    boolean mayBeCut = isLearner() && !lineage.founding().forced(); // nobody was told of its end
-    TermIndex reached = mayBeCut ? local.state().applied() : log.end();
-    return entries.isIdle()
+    boolean mayTruncate =
+        isLearner() && !history.founding().forced(); // its log tail was never exposed
+    TermIndex reached = mayTruncate ? local.state().applied() : log.end();
+    return watermarkGate.isIdle()
         && local.state().applied().index() >= (isLearner() ? 0 : reached.index())
-        && lineage.split(origin).filter(split -> reached.compareTo(split) <= 0).isPresent();
+        && history.forkPoint(spec).filter(split -> reached.compareTo(split) <= 0).isPresent();
   }
 
-  /** Until the checkpoint is the state: Ratis is done with it before. */
+  /**
+   * Returns whether a full sync is in progress. It lasts until the checkpoint has become the local
+   * state, which is later than Ratis considers it finished.
+   */
   private boolean isInFullSync() {
     RaftServer.Division current = division.current();
     return checkpoint.exists()
@@ -370,50 +407,55 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   }
 
   /**
-   * In an epoch that {@link #canGoOn} has said yes to. Blocks for a moment.
+   * Enters a later epoch without closing the group. {@link #canContinueIn} must have returned true
+   * for it. Blocks briefly.
    *
-   * @throws IOException the group must be closed for it
+   * @throws IOException if the switch failed, in which case the group must be closed to enter the
+   *     epoch
    */
-  public void goOn(GroupSpec next) throws IOException {
+  public void continueIn(GroupSpec next) throws IOException {
     RaftServer.Division current = Objects.requireNonNull(division.current());
-    boolean founds = next.voters().stream().anyMatch(voter -> voter.id().equals(self));
+    boolean isFirstPrimary = next.voters().stream().anyMatch(voter -> voter.id().equals(self));
     List<RaftPeer> members = RaftPeers.of(next.voters(), next.learners());
     TermIndex end = log.end();
-    if (founds || !isLearner()) {
-      // Whatever starts the division again before its next entry must find it in its new role.
-      Path folder = current.getRaftStorage().getStorageDir().getCurrentDir().toPath();
-      EpochLogMigration.configure(folder, next, end, founds || log.endsInConfiguration());
+    if (isFirstPrimary || !isLearner()) {
+      // Persist the new configuration, so that the division has its new role even if it restarts
+      // before the next entry.
+      Path directory = current.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+      EpochLogMigration.writeConfiguration(
+          directory, next, end, isFirstPrimary || log.endsInConfiguration());
     }
-    if (founds) {
-      begin(next);
-      Appointment.lead(current, members, next.termBefore());
+    if (isFirstPrimary) {
+      enterEpoch(next);
+      RoleAssignment.becomeLeader(current, members, next.termBefore());
     } else {
       if (!isLearner()) {
-        Appointment.follow(current, members, next.termBefore());
+        RoleAssignment.becomeLearner(current, members, next.termBefore());
         if (!log.end().equals(end)) {
-          throw new IOException("a primary that is replaced has logged something late");
+          throw new IOException("the demoted primary appended an entry after its log was sealed");
         }
       }
-      begin(next);
+      enterEpoch(next);
     }
-    gate.open(next);
+    epochGate.open(next);
     events.leadershipChanged();
   }
 
-  private void begin(GroupSpec next) {
-    entries.begin(Objects.requireNonNull(next.lineage()));
-    origin = next;
+  private void enterEpoch(GroupSpec next) {
+    watermarkGate.enterEpoch(Objects.requireNonNull(next.lineage()));
+    spec = next;
     confirmed = true; // the promotion has consulted the members, or the operator overrode them
     voteGuard.refresh();
   }
 
   /**
-   * This node's disk takes no writes: it neither leads nor campaigns until {@link #unfence}. What
-   * is pending fails as UNKNOWN. Does not block, whatever the disk does.
+   * Fences this node because its disk does not accept writes. The node neither acts as leader nor
+   * starts elections until {@link #unfence} is called, and pending proposals fail with outcome
+   * UNKNOWN. Never blocks, even if the disk hangs.
    */
-  public void fence(String why) {
-    fence.raise(why);
-    events.run(() -> pending.fail("this node's disk takes no writes: " + why));
+  public void fence(String reason) {
+    fence.raise(reason);
+    events.run(() -> pending.failAll("this node's disk does not accept writes: " + reason));
     events.leadershipChanged();
   }
 
@@ -422,18 +464,24 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     events.leadershipChanged();
   }
 
-  /** Why it neither leads nor campaigns; empty when it may. */
-  public Optional<String> fencedBecause() {
+  /**
+   * Returns the reason this node is fenced from leading and from starting elections, or empty if it
+   * is not fenced.
+   */
+  public Optional<String> fenceReason() {
     return fence.reason();
   }
 
-  /** Describes the damage while this node's log may lack entries that it has acknowledged. */
+  /**
+   * Returns a description of the log damage while this node's log may lack entries that it has
+   * acknowledged, and empty otherwise.
+   */
   public Optional<String> logDamage() {
     return voteGuard.damage();
   }
 
   /** Returns why this node cannot be relied on to append a leader's entries, or empty if it can. */
-  public Optional<String> appendObstacle() {
+  public Optional<String> appendBlockedReason() {
     Optional<String> damage = logDamage();
     if (damage.isPresent()) {
       return Optional.of(
@@ -442,20 +490,20 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
                   damage.get(), hasPrimary() ? "replication promote --plan" : "recover plan"));
     }
     Leadership now = leadership();
-    if (now.leads() || now.leader().isEmpty()) {
+    if (now.isLeader() || now.leader().isEmpty()) {
       return Optional.empty();
     }
     return checkpoint.exists()
         ? Optional.of("this node accepts no entries until its full sync has finished")
-        : appendMonitor.obstacle();
+        : appendMonitor.blockedReason();
   }
 
-  /** For its keeper. */
+  /** Returns the lifecycle operations that {@link DivisionSupervisor} uses. */
   DivisionLifecycle division() {
     return division;
   }
 
-  // ---- what we are ----
+  // ---- Status ----
 
   @Override
   public String self() {
@@ -464,7 +512,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public GroupSpec origin() {
-    return origin;
+    return spec;
   }
 
   @Override
@@ -476,8 +524,8 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     DivisionInfo info = current.getInfo();
     long term = info.getCurrentTerm();
     if (info.getLifeCycleState() != LifeCycle.State.RUNNING
-        || gate.isSilent()
-        || !origin.hasTerm(term)) { // it has not heard of its epoch's leader yet
+        || epochGate.blocksLocalAppends()
+        || !spec.hasTerm(term)) { // no contact with this epoch's leader yet
       return new Leadership(Role.NONE, term, "", false);
     }
     Role role = RaftPeers.role(info.getCurrentRole());
@@ -488,31 +536,32 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
             && info.isLeaderReady()
             && readyTerm == term
             && confirmed
-            && !entries.isFounding()
+            && !watermarkGate.isStartingEpoch()
             && keepsData();
     return new Leadership(role, term, leader == null ? "" : leader.toString(), ready);
   }
 
   @Override
-  public boolean isTakingOver() {
+  public boolean isBecomingLeader() {
     Leadership now = leadership();
-    return now.leads()
+    return now.isLeader()
         && !now.ready()
         && mayLead(now.term())
         && keepsData()
-        && unconfirmedBecause().isEmpty();
+        && unconfirmedReason().isEmpty();
   }
 
-  /** Nothing keeps this node from doing what a leader of that term does. */
+  /**
+   * Returns whether this node is allowed and healthy enough to act as the leader of the given term.
+   */
   private boolean mayLead(long term) {
-    // Of a later epoch its founder alone: Ratis may take a member for the voter that it once was.
-    return (origin.lineage() == null
-            || origin.lineage().founding().hasVote(self)
-            || origin.isElected())
+    // In a later epoch without elections, only its designated voter may lead. Ratis may still
+    // treat a former voter as a voter.
+    return (spec.lineage() == null || spec.lineage().founding().hasVote(self) || spec.isElected())
         && !division.isLogFailed()
         && division.applyFailure() == null
         && !elections.isIsolated(term)
-        && !fence.isUp();
+        && !fence.isRaised();
   }
 
   @Override
@@ -522,12 +571,12 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public long commitIndex() {
-    return delaysCommit() ? Math.max(log.commitIndex(), loggedAtElection) : log.commitIndex();
+    return delaysCommit() ? Math.max(log.commitIndex(), lastIndexAtElection) : log.commitIndex();
   }
 
   @Override
   public long acknowledgedIndex() {
-    TermIndex last = tentative;
+    TermIndex last = lastTentative;
     return last.term() == readyTerm ? Math.max(commitIndex(), last.index()) : commitIndex();
   }
 
@@ -557,7 +606,7 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     events.onLeadershipChange(listener);
   }
 
-  // ---- what we do ----
+  // ---- Operations ----
 
   @Override
   public CompletableFuture<CommittedEntry> propose(Entry entry) {
@@ -572,20 +621,22 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   private CompletableFuture<CommittedEntry> submit(
       Entry entry, @Nullable Consumer<TermIndex> onDisk) {
     Leadership now = leadership();
-    if (!now.leads()) {
+    if (!now.isLeader()) {
       return CompletableFuture.failedFuture(
-          RequestException.notLeader(leaderAddress(), "this node does not lead"));
+          RequestException.notLeader(leaderAddress(), "this node is not the leader"));
     }
     if (!now.ready()) {
-      return CompletableFuture.failedFuture(RequestException.unavailable(unready(now.term())));
+      return CompletableFuture.failedFuture(
+          RequestException.unavailable(notReadyReason(now.term())));
     }
     CompletableFuture<CommittedEntry> result = pending.add();
     RaftServer.Division current = division.current();
     if (current == null
-        || fence.isUp()
-        || !gate.pass(() -> append(current, entry, result, onDisk))) {
-      // Since the look above: what is pending may have been failed before.
-      result.completeExceptionally(RequestException.unavailable(unready(now.term())));
+        || fence.isRaised()
+        || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
+      // The state changed after the check above, and pending entries may have been failed before
+      // this one was added.
+      result.completeExceptionally(RequestException.unavailable(notReadyReason(now.term())));
     }
     return result;
   }
@@ -600,42 +651,44 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     if (onDisk == null || position == null) {
       return;
     }
-    // On the log's writer, which must take no lock of the log. In its term nothing is cut off.
+    // Runs on the log writer thread, which must not take any log lock. The log is never truncated
+    // while the entry's term is current.
     Runnable written =
         () -> {
           if (!result.isDone()
               && current.getRaftLog().getFlushIndex() >= position.index()
               && current.getInfo().getCurrentTerm() == position.term()
-              && !gate.isSilent()
+              && !epochGate.blocksLocalAppends()
               && mayLead(position.term())) {
-            tentative = position;
+            lastTentative = position;
             onDisk.accept(position);
           }
         };
     FollowerLog.of(() -> current).afterQueuedWrites(written);
   }
 
-  private String unready(long term) {
+  private String notReadyReason(long term) {
     if (!keepsData()) {
-      return "this node is a witness and has the newest log: it hands leadership over as soon as a"
-          + " member with data has that, too";
+      return "this node is a witness and has the newest log; it will transfer leadership as soon as"
+                 + " a member with data has caught up";
     }
-    if (entries.isFounding()) {
-      return "this node has just become the primary, and too few members follow it yet";
+    if (watermarkGate.isStartingEpoch()) {
+      return "this node has just become the primary and is waiting for enough members to follow it";
     }
     return fence
         .reason()
-        .map(why -> "this leader's disk takes no writes: " + why)
-        .or(this::unconfirmedBecause)
+        .map(reason -> "this leader's disk does not accept writes: " + reason)
+        .or(this::unconfirmedReason)
         .orElseGet(
             () ->
                 elections.isIsolated(term)
-                    ? "this leader has lost touch with a majority of the voters: nothing heard of "
-                        + membership().names(silent())
+                    ? "this leader has lost contact with a majority of the voters: no response from"
+                          + " "
+                        + membership().names(unresponsiveVoters())
                     : "elected in " + Terms.format(term) + " and not ready yet");
   }
 
-  private List<String> silent() {
+  private List<String> unresponsiveVoters() {
     return membership()
         .allVoters()
         .filter(id -> !id.equals(self))
@@ -658,16 +711,22 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     return admin.transferLeadership(target, timeout);
   }
 
-  /** As soon as Ratis has it, which may be before we know that it runs. */
+  /**
+   * Returns the division as soon as Ratis has created it, which may be before its start has
+   * completed. Returns null if it is stopped.
+   */
   private RaftServer.@Nullable Division ratisDivision() {
     try {
       return server.getDivision(group);
-    } catch (IOException stopped) {
+    } catch (IOException e) {
       return null;
     }
   }
 
-  /** While the division starts, too: an election may be won before we know that it runs. */
+  /**
+   * Returns the current term, even while the division is starting, because it can win an election
+   * before its start has completed.
+   */
   private long currentTerm() {
     RaftServer.Division known = ratisDivision();
     return known == null ? 0 : known.getInfo().getCurrentTerm();
@@ -677,12 +736,12 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
     return division.current();
   }
 
-  // ---- what Ratis tells us ----
+  // ---- Callbacks from Ratis ----
 
   @Override
   public void starting(RaftServer.Division started) throws IOException {
     ElectionTimeouts.install(started);
-    division.starting(started);
+    division.onStarting(started);
     DurableStorage.install(started);
     voteGuard.starting(started);
     appendMonitor.reset(false);
@@ -692,8 +751,8 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   public Engine open() throws IOException {
     local.checkpoints().installStaged();
     Engine engine = local.source().get();
-    entries.opened(engine.applied().index(), engine.replicas());
-    local.state().opened(engine);
+    watermarkGate.opened(engine.applied().index(), engine.replicas());
+    local.state().onOpened(engine);
     return engine;
   }
 
@@ -704,58 +763,69 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public void close(Engine engine) {
-    entries.close();
-    local.state().closed();
+    watermarkGate.close();
+    local.state().onClosed();
     if (events.isStopped()) {
-      flushLast(engine);
+      flushAtShutdown(engine);
     }
     engine.close();
   }
 
-  /** A clean stop spares the next start the replay; if it cannot, the log has everything. */
-  private static void flushLast(Engine engine) {
+  /**
+   * Flushes the state machine at shutdown so that the next start need not replay the log. A failure
+   * is harmless, because the log contains every entry.
+   */
+  private static void flushAtShutdown(Engine engine) {
     try {
       engine.flush();
     } catch (RuntimeException e) {
-      LOG.warn("the state was not flushed at the end; the log will be replayed", e);
+      LOG.warn(
+          "cannot flush the state machine at shutdown; the log will be replayed at the next start",
+          e);
     }
   }
 
   @Override
   public void awaitTurn(long index) {
-    turns.await(index);
+    applyScheduler.await(index);
   }
 
   @Override
-  public void whenHeld(
+  public void whenReplicated(
       TermIndex position, boolean ownWrite, @Nullable ReplicaSet next, Runnable apply) {
-    entries.offer(position, ownWrite, next, apply);
+    watermarkGate.offer(position, ownWrite, next, apply);
   }
 
   @Override
-  public long held(long committed) {
-    return delaysCommit() ? Math.min(committed, entries.last()) : committed;
+  public long cappedCommitIndex(long committed) {
+    return delaysCommit() ? Math.min(committed, watermarkGate.lastAppliedIndex()) : committed;
   }
 
-  /** Returns whether this node requires more of an entry than the commit by Ratis. */
+  /**
+   * Returns whether a commit by Ratis is not enough, because this node also waits for a write
+   * quorum or sync quorum.
+   */
   private boolean delaysCommit() {
-    if (!entries.hasSyncQuorum()) {
+    if (!watermarkGate.hasSyncQuorum()) {
       return isPrimary();
     }
     RaftServer.Division current = division.current();
     return current != null && current.getInfo().isLeader();
   }
 
-  /** Until it is known who belongs to the group, a lone voter is taken for a primary. */
+  /**
+   * Returns whether this node is the primary. Until the in-sync set is known, a sole voter is
+   * assumed to be a primary.
+   */
   private boolean isPrimary() {
-    if (origin.isElected()) {
+    if (spec.isElected()) {
       return false;
     }
-    EpochHistory lineage = origin.lineage();
-    if (lineage != null) { // the state may be older
-      return lineage.founding().primary().equals(self);
+    EpochHistory history = spec.lineage();
+    if (history != null) { // the state machine may be in an older epoch
+      return history.founding().primary().equals(self);
     }
-    Optional<ReplicaSet> known = entries.replicas();
+    Optional<ReplicaSet> known = watermarkGate.replicas();
     return known.isPresent()
         ? known.get().primary().equals(self)
         : Set.of(self).containsAll(membership().voters());
@@ -763,12 +833,12 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public Optional<ReplicaSet> replicas() {
-    return entries.replicas();
+    return watermarkGate.replicas();
   }
 
   @Override
   public Optional<ReplicaSet> nextReplicas() {
-    return entries.nextReplicas();
+    return watermarkGate.nextReplicas();
   }
 
   @Override
@@ -782,9 +852,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
       fatalErrors.uncaughtException(Thread.currentThread(), cause);
     }
     division.applyFailed(cause);
-    String why = RaftFailures.firstLine(cause);
-    LOG.error("entry {} could not be applied: {}", position, why);
-    events.run(() -> pending.fail("applying it failed on this node: " + why));
+    String reason = RaftFailures.firstLine(cause);
+    LOG.error("entry {} could not be applied: {}", position, reason);
+    events.run(() -> pending.failAll("applying it failed on this node: " + reason));
     events.leadershipChanged();
   }
 
@@ -792,11 +862,13 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
       String leader, TermIndex firstAvailable) {
     Optional<PeerAddress> source = membership().peer(leader);
-    if (source.isEmpty()) { // it has joined meanwhile; Ratis learns of that unless this call fails
+    // The leader joined after this node's last known configuration. Ratis learns the new
+    // configuration only if this call does not fail.
+    if (source.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     LOG.info(
-        "full sync from {}: its log has not what follows {}",
+        "full sync from {}: its log no longer has the entries after index {}",
         source.get().name(),
         local.state().applied().index());
     return local
@@ -809,57 +881,58 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
 
   @Override
   public void leaderChanged(String leader) {
-    local.state().hurry();
+    local.state().suspendApplyPauses();
     if (leader.equals(self)) {
-      pending.forgetUnknown();
+      pending.resetUnknownCount();
       appendMonitor.reset(true);
     }
-    elections.history().leads(leader, currentTerm());
+    elections.history().onLeaderChanged(leader, currentTerm());
     events.leadershipChanged();
   }
 
   @Override
   public void leaderReady() {
-    loggedAtElection = log.lastIndex();
+    lastIndexAtElection = log.lastIndex();
     if (!confirmed) {
       checkConfirmation();
     }
     readyTerm = currentTerm();
     elections.history().ready();
-    found();
+    appendEpochStartEntry();
     events.leadershipChanged();
   }
 
   /**
-   * Logs what the log of a new epoch must say first, unless the log has it. Called again and again,
-   * since it may come while the division starts or the gate is still closed.
+   * Appends the first entry of a new epoch, unless the log already has it. Called repeatedly,
+   * because an attempt can fail while the division is starting or the epoch gate is still closed.
    */
-  private void found() {
-    if (entries.isFounding() && readyTerm == currentTerm()) {
-      events.run(() -> found(readyTerm));
+  private void appendEpochStartEntry() {
+    if (watermarkGate.isStartingEpoch() && readyTerm == currentTerm()) {
+      events.run(() -> appendEpochStartEntry(readyTerm));
     }
   }
 
-  private void found(long term) {
+  private void appendEpochStartEntry(long term) {
     RaftServer.Division current = ratisDivision();
-    if (current == null || term == foundedTerm || !entries.lacksFounding()) {
+    if (current == null || term == epochStartTerm || !watermarkGate.needsEpochStartEntry()) {
       return;
     }
-    ReplicaSet founding = Objects.requireNonNull(origin.lineage()).founding();
-    ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(founding));
+    ReplicaSet initialSet = Objects.requireNonNull(spec.lineage()).founding();
+    ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(initialSet));
     Entry entry = new Entry(Entry.REPLICA_SETS, 0, 0, List.of(first));
     CompletableFuture<CommittedEntry> logged = pending.add();
     NodeThreads.whenDone(
         logged,
         (done, failure) -> {
           if (failure != null) {
-            events.run(() -> foundedTerm = -1);
+            events.run(() -> epochStartTerm = -1);
           }
         });
-    if (gate.pass(() -> pending.submit(current, entry, logged))) {
-      foundedTerm = term;
+    if (epochGate.tryAppend(() -> pending.submit(current, entry, logged))) {
+      epochStartTerm = term;
     } else {
-      logged.completeExceptionally(RequestException.unavailable("the epoch is not entered yet"));
+      logged.completeExceptionally(
+          RequestException.unavailable("this node has not entered the new epoch yet"));
     }
   }
 
@@ -881,9 +954,9 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   @Override
   public void logFailed(Throwable cause) {
     if (division.logFailed(cause)) {
-      String why = RaftFailures.firstLine(cause);
-      LOG.error("the log cannot be written: {}", why);
-      events.run(() -> pending.fail("this node's log failed: " + why));
+      String reason = RaftFailures.firstLine(cause);
+      LOG.error("the log cannot be written: {}", reason);
+      events.run(() -> pending.failAll("this node's log failed: " + reason));
       events.leadershipChanged();
     }
   }
@@ -892,20 +965,20 @@ public final class RatisGroup implements Replicator, StateMachineHost, AutoClose
   public void divisionClosed() {
     if (!events.isStopped()) {
       LOG.warn("Ratis closed the division");
-      events.run(() -> pending.fail("the division closed"));
+      events.run(() -> pending.failAll("the division closed"));
       events.leadershipChanged();
     }
   }
 
   @Override
   public void close() {
-    gate.close(); // streams from before may outlive this
+    epochGate.close(); // existing streams may outlive the group
     events.stop();
-    watch.close();
-    campaign.close();
+    pollTask.close();
+    electionControl.close();
     local.state().stop();
     division.close();
-    pending.fail("the node stopped");
+    pending.failAll("the node stopped");
     events.close();
   }
 }

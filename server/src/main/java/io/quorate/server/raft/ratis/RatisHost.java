@@ -41,9 +41,9 @@ import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.LifeCycle;
 
 /**
- * A node's part in Ratis: one RaftServer with its port and its connections to other nodes, in which
- * groups are opened and closed one by one, each with a folder and time-outs of its own. One that
- * cannot be opened does not keep the others from it. Any thread.
+ * Owns this node's {@code RaftServer}, including its port and its connections to other nodes.
+ * Groups are opened and closed individually, each with its own directory and timeouts. A group that
+ * fails to open does not affect the others. Thread-safe.
  */
 public final class RatisHost implements AutoCloseable {
   static {
@@ -57,49 +57,51 @@ public final class RatisHost implements AutoCloseable {
 
   private final RaftServer server;
   private final PeerConnections connections;
-  private final Map<RaftGroupId, Hosted> groups = new ConcurrentHashMap<>();
+  private final Map<RaftGroupId, HostedGroup> groups = new ConcurrentHashMap<>();
   private final Set<RaftGroupId> open = ConcurrentHashMap.newKeySet();
 
-  /** Done when the last group that was to be opened is open, or could not be. */
+  /** Completes when the most recently requested group has opened or failed to open. */
   @GuardedBy("this")
   private CompletableFuture<?> lastOpening = CompletableFuture.completedFuture(null);
 
   /**
-   * What Ratis' threads need of a group, from before it is opened until it is forgotten.
+   * The objects of one group that Ratis' threads need. They are registered before the group is
+   * opened and remain until {@link RatisHost#unregister} is called.
    *
-   * @param quick see {@link AppendThreads}
-   * @param filters see the calls of other servers that are for this group, the last one first, and
-   *     their answers last
+   * @param canAppendInline whether appends can be processed on the event loop; see {@link
+   *     AppendThreads}
+   * @param interceptors the interceptors for incoming calls to this group; the last in the list
+   *     sees requests first and responses last
    */
-  record Hosted(
+  record HostedGroup(
       RaftSettings settings,
       StateMachineHost host,
       ReplicationTracker tracker,
       DiskFence fence,
-      BooleanSupplier quick,
-      List<ServerInterceptor> filters) {}
+      BooleanSupplier canAppendInline,
+      List<ServerInterceptor> interceptors) {}
 
   /**
-   * Opens no port yet.
+   * Creates the server without opening its port.
    *
-   * @param self this node's peer id, in all groups
-   * @param settings of the port; what is of a group comes with each
+   * @param self this node's peer ID, which is the same in all groups
+   * @param settings the settings for the port; each group supplies its own remaining settings
    */
   public RatisHost(String self, RaftSettings settings) throws IOException {
     AcknowledgementThreads.install();
     TcpUserTimeout.install(settings.requestTimeout());
     Parameters parameters = new Parameters();
     parameters.put(QuorateRpcType.HOST, this, RatisHost.class);
-    RecipientCheck incoming = new RecipientCheck(self, this::filters);
+    RecipientCheck incoming = new RecipientCheck(self, this::interceptors);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (builder, types) ->
             builder
                 .intercept(incoming)
                 .protocolNegotiator(new RatisConnectionLimiter(OpenFiles.ofThisProcess()))
-                // Ends the connections of peers that have vanished and of strangers.
+                // Closes connections from vanished peers and from unrelated clients.
                 .keepAliveTime(1, TimeUnit.MINUTES)
-                .callExecutor(new AppendThreads(this::isQuick)));
+                .callExecutor(new AppendThreads(this::canAppendInline)));
     this.server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf(self))
@@ -132,14 +134,14 @@ public final class RatisHost implements AutoCloseable {
     return connections.bytesSent();
   }
 
-  /** Opens the port, unless it is open. */
+  /** Opens the Raft port, unless it is already open. */
   public void start() throws IOException {
     if (server.getLifeCycleState() == LifeCycle.State.NEW) {
       server.start();
     }
   }
 
-  /** This node's peer id. */
+  /** Returns this node's peer ID. */
   String self() {
     return server.getId().toString();
   }
@@ -156,29 +158,35 @@ public final class RatisHost implements AutoCloseable {
     return connections;
   }
 
-  /** Must come before the group is opened, which it can be again after it was closed. */
-  void host(RaftGroupId group, Hosted hosted) {
+  /**
+   * Registers a group. This must precede opening it; a registered group can be closed and reopened.
+   */
+  void register(RaftGroupId group, HostedGroup hosted) {
     groups.put(group, hosted);
   }
 
-  /** Throws IllegalStateException for a group that was never hosted, or is forgotten. */
-  Hosted hosted(RaftGroupId group) {
-    Hosted hosted = groups.get(group);
+  /**
+   * Returns the objects registered for a group.
+   *
+   * @throws IllegalStateException if the group is not registered
+   */
+  HostedGroup hosted(RaftGroupId group) {
+    HostedGroup hosted = groups.get(group);
     if (hosted == null) {
-      throw new IllegalStateException("no group " + group);
+      throw new IllegalStateException("group " + group + " is not registered on this node");
     }
     return hosted;
   }
 
-  void forget(RaftGroupId group) {
+  void unregister(RaftGroupId group) {
     groups.remove(group);
   }
 
   /**
-   * Groups are opened one after the other, because Ratis reads the settings of each from the same
-   * properties.
+   * Opens a group. Groups are opened sequentially, because Ratis reads the settings of every group
+   * from the same properties object.
    *
-   * @param isNew whether it may make the group's folder; otherwise a folder that is not found is an
+   * @param isNew whether the group's directory may be created; if false, a missing directory is an
    *     error
    */
   synchronized CompletableFuture<RaftClientReply> open(GroupManagementRequest add, boolean isNew) {
@@ -187,9 +195,9 @@ public final class RatisHost implements AutoCloseable {
         lastOpening
             .handle((done, failure) -> null)
             .thenCompose(
-                free -> {
+                ignored -> {
                   RatisProperties.setGroup(
-                      server.getProperties(), settings, isNew, isAlone(add, settings));
+                      server.getProperties(), settings, isNew, isSoleVoter(add, settings));
                   return server.groupManagementAsync(add);
                 });
     lastOpening = opening;
@@ -203,9 +211,10 @@ public final class RatisHost implements AutoCloseable {
   }
 
   /**
-   * Whether nobody else has a vote: as the group's folder says, which may know of later members.
+   * Returns whether this node is the only voter. The configuration stored in the group's directory
+   * takes precedence over the request, because it may include members that were added later.
    */
-  private boolean isAlone(GroupManagementRequest add, RaftSettings settings) {
+  private boolean isSoleVoter(GroupManagementRequest add, RaftSettings settings) {
     Path stored =
         settings
             .storage()
@@ -222,21 +231,21 @@ public final class RatisHost implements AutoCloseable {
       return configuration.getOldPeersCount() == 0
           && configuration.getPeersList().stream()
               .allMatch(peer -> peer.getId().equals(server.getId().toByteString()));
-    } catch (IOException unreadable) { // Ratis will say so
+    } catch (IOException e) { // Ratis reports this when it opens the group
       return false;
     }
   }
 
   /**
-   * The group's folder stays. On a thread of its own: Ratis waits there for what is committed to be
-   * applied, for as long as that takes.
+   * Closes a group and keeps its directory. Runs on a dedicated thread, because Ratis blocks
+   * without a timeout until all committed entries are applied.
    */
   CompletableFuture<RaftClientReply> close(GroupManagementRequest remove) {
     open.remove(remove.getRaftGroupId());
     try {
-      LogWriterShutdown.expect(server.getDivision(remove.getRaftGroupId()));
-    } catch (IOException notOpen) {
-      // Ratis will say so
+      LogWriterShutdown.interruptOnClose(server.getDivision(remove.getRaftGroupId()));
+    } catch (IOException e) {
+      // The group is not open; the remove request below reports that.
     }
     return CompletableFuture.completedFuture(remove)
         .thenComposeAsync(
@@ -244,25 +253,26 @@ public final class RatisHost implements AutoCloseable {
             task -> NodeThreads.platform().name("quorate-close-group").start(task));
   }
 
-  /** Empty for a group that is not open here. */
-  private Optional<List<ServerInterceptor>> filters(ByteString group) {
+  /** Returns the interceptors of a group, or empty if the group is not open on this node. */
+  private Optional<List<ServerInterceptor>> interceptors(ByteString group) {
     RaftGroupId id = RaftGroupId.valueOf(group);
-    return Optional.ofNullable(open.contains(id) ? groups.get(id) : null).map(Hosted::filters);
+    return Optional.ofNullable(open.contains(id) ? groups.get(id) : null)
+        .map(HostedGroup::interceptors);
   }
 
-  private boolean isQuick() {
-    for (Hosted group : groups.values()) {
-      if (!group.quick().getAsBoolean()) {
+  private boolean canAppendInline() {
+    for (HostedGroup group : groups.values()) {
+      if (!group.canAppendInline().getAsBoolean()) {
         return false;
       }
     }
     return true;
   }
 
-  /** With the groups that are still open. */
+  /** Closes the server, including any groups that are still open. */
   @Override
   public void close() throws IOException {
-    connections.end();
+    connections.closeAll();
     server.close();
   }
 }

@@ -11,50 +11,58 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Our settings in Ratis' keys, with the reason where a default of Ratis is a trap. */
+/**
+ * Translates {@link RaftSettings} to Ratis' configuration keys, and overrides the Ratis defaults
+ * that are unsafe or unsuitable.
+ */
 final class RatisProperties {
-  private static final Duration AT_ONCE = Duration.ofMillis(1);
+  private static final Duration IMMEDIATE = Duration.ofMillis(1);
 
   private RatisProperties() {}
 
-  /** Of a server without groups: it finds none in its folder, which is never made. */
+  /**
+   * Returns the properties of a server without groups. Its storage directory is never created, so
+   * Ratis finds no groups to start.
+   */
   static RaftProperties ofServer(RaftSettings settings) {
     RaftProperties properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, new QuorateRpcType());
-    RaftServerConfigKeys.setStorageDir(properties, List.of(noFolder(settings)));
+    RaftServerConfigKeys.setStorageDir(properties, List.of(nonexistentDirectory(settings)));
     network(properties, settings);
     timing(properties, settings);
     return properties;
   }
 
   /**
-   * Of the group that is opened next. A folder that Ratis does not find, or cannot list for want of
-   * descriptors, it makes anew, and deletes the log that is there; but not while it has two places
-   * to choose from.
+   * Sets the properties for the group that is opened next. If Ratis cannot find the group's
+   * directory, or cannot list it for lack of file descriptors, it recreates the directory and
+   * deletes the existing log. It does not do so when two storage directories are configured, so an
+   * existing group gets a second, nonexistent one.
    *
-   * @param isNew whether it may make the folder
-   * @param alone whether this node is its only voter, which no leader will call
+   * @param isNew whether Ratis may create the group's directory
+   * @param soleVoter whether this node is the only voter, in which case there is no leader to wait
+   *     for
    */
   static void setGroup(
-      RaftProperties properties, RaftSettings settings, boolean isNew, boolean alone) {
+      RaftProperties properties, RaftSettings settings, boolean isNew, boolean soleVoter) {
     File storage = settings.storage().toFile();
     RaftServerConfigKeys.setStorageDir(
-        properties, isNew ? List.of(storage) : List.of(storage, noFolder(settings)));
+        properties, isNew ? List.of(storage) : List.of(storage, nonexistentDirectory(settings)));
     snapshots(properties);
     timing(properties, settings);
-    if (alone) {
-      firstElection(properties, AT_ONCE, AT_ONCE);
+    if (soleVoter) {
+      setFirstElectionTimeouts(properties, IMMEDIATE, IMMEDIATE);
     }
     log(properties, settings);
   }
 
-  private static File noFolder(RaftSettings settings) {
-    return settings.storage().resolve("no-such-folder").toFile();
+  private static File nonexistentDirectory(RaftSettings settings) {
+    return settings.storage().resolve("no-such-directory").toFile();
   }
 
   private static void snapshots(RaftProperties properties) {
-    // Ratis never takes part in snapshots: the engine's durable index stands for them, and
-    // LogPurger purges.
+    // Ratis never takes or installs snapshots. The engine's durable index replaces them, and
+    // LogPurger purges the log.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
@@ -64,8 +72,8 @@ final class RatisProperties {
   private static void network(RaftProperties properties, RaftSettings settings) {
     GrpcConfigKeys.Server.setHost(properties, settings.bindHost());
     GrpcConfigKeys.Server.setPort(properties, settings.port());
-    // Event loops of its own for what comes in: an append may wait for answers to this node's own
-    // calls, which come by the others (design 016).
+    // Use separate event loops for incoming calls. An append may wait for responses to this node's
+    // outgoing calls, which arrive on the other event loops (design 016).
     GrpcConfigKeys.Server.setWorkerGroupSize(properties, 2);
     GrpcConfigKeys.Server.setBossGroupSize(properties, 1);
     // Heartbeats must not queue behind data.
@@ -79,29 +87,34 @@ final class RatisProperties {
   private static void timing(RaftProperties properties, RaftSettings settings) {
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(settings.electionTimeoutMin()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(settings.electionTimeoutMax()));
-    firstElection(properties, settings, 1);
+    setFirstElectionTimeouts(properties, settings, 1);
     RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, time(settings.slownessTimeout()));
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, time(settings.stepDownWait()));
     RaftServerConfigKeys.setSleepDeviationThreshold(
         properties, TimeDuration.valueOf(300, TimeUnit.MILLISECONDS));
-    // A pause of a minute (SIGSTOP, suspended VM) would close the whole server.
+    // By default, a one-minute pause (SIGSTOP, suspended VM) would close the whole server.
     RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(1, TimeUnit.DAYS));
-    // Ratis' retry cache is not our exactly-once, and no call id comes twice. What it keeps
-    // for longer than a moment is copied by each collection of the young generation.
+    // Deduplication does not rely on Ratis' retry cache, and call IDs are never reused. Expire its
+    // entries quickly, because every young-generation collection would copy them.
     RaftServerConfigKeys.RetryCache.setExpiryTime(
         properties, TimeDuration.valueOf(100, TimeUnit.MILLISECONDS));
   }
 
-  /** Election time-outs, so many times as long, of divisions that have not known a leader yet. */
-  static void firstElection(RaftProperties properties, RaftSettings settings, int times) {
-    firstElection(
+  /**
+   * Sets the election timeouts of divisions that have not seen a leader yet to the configured
+   * timeouts times the given multiplier.
+   */
+  static void setFirstElectionTimeouts(
+      RaftProperties properties, RaftSettings settings, int multiplier) {
+    setFirstElectionTimeouts(
         properties,
-        settings.electionTimeoutMin().multipliedBy(times),
-        settings.electionTimeoutMax().multipliedBy(times));
+        settings.electionTimeoutMin().multipliedBy(multiplier),
+        settings.electionTimeoutMax().multipliedBy(multiplier));
   }
 
-  private static void firstElection(RaftProperties properties, Duration min, Duration max) {
+  private static void setFirstElectionTimeouts(
+      RaftProperties properties, Duration min, Duration max) {
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, time(max));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, time(min));
   }
@@ -116,17 +129,20 @@ final class RatisProperties {
         properties, SizeInBytes.valueOf(settings.segmentCacheBytes()));
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
         properties, SizeInBytes.valueOf(settings.appenderBytes()));
-    // Half of what the queue of a follower's log takes: one append never fills it (design 016).
+    // This is half the capacity of a follower's log queue, so a single append never fills it
+    // (design 016).
     RaftServerConfigKeys.Log.Appender.setBufferElementLimit(properties, 2048);
-    // Must hold the largest entry and a header of 8 bytes; one direct buffer of this size per
-    // group.
+    // The buffer must fit the largest entry plus an 8-byte header. Each group allocates one direct
+    // buffer of this size.
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(settings.appenderBytes() + 1024));
-    // Composed appends acknowledge entries that were never appended: see DurableAppends.
+    // With composed appends, Ratis acknowledges entries that were never appended. See
+    // DurableAppends.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
-    // The default waits 5 s after an error: too long for a node that just restarted, because the
-    // next one that stops may leave the cluster without a majority until this one has caught up.
+    // The default policy waits 5 s after an error. That is too long for a node that has just
+    // restarted: if another node stops, the cluster may lack a majority until the first has caught
+    // up.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10,100ms,1000000");
     RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
@@ -134,8 +150,8 @@ final class RatisProperties {
     // Never acknowledge before the fsync (async-flush reports success after a failed one).
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
-    // An entry for each commit would double the entries, appends and fsyncs of a lone write:
-    // followers hear of commits by CommitNotifier.
+    // A metadata entry per commit would double the entries, appends and fsyncs of an isolated
+    // write. CommitNotifier notifies followers of commits instead.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);

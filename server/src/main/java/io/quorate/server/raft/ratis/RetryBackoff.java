@@ -2,34 +2,37 @@ package io.quorate.server.raft.ratis;
 
 import java.util.concurrent.TimeUnit;
 
-/** Between attempts at something that fails: 200 ms, then twice as long each time, 3 s at most. */
+/**
+ * An exponential backoff between retries that starts at 200 ms and doubles up to 3 s. Not
+ * thread-safe.
+ */
 final class RetryBackoff {
-  private static final long FIRST_MS = 200;
-  private static final long LONGEST_MS = 3_000;
+  private static final long INITIAL_DELAY_MS = 200;
+  private static final long MAX_DELAY_MS = 3_000;
 
   private long endNanos;
   private boolean paused;
-  private long nextMs = FIRST_MS;
+  private long nextMs = INITIAL_DELAY_MS;
 
-  /** Another attempt has failed. */
-  void begin(long nowNanos) {
+  /** Records a failed attempt and starts the next delay. */
+  void onFailure(long nowNanos) {
     endNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(nextMs);
     paused = true;
-    nextMs = Math.min(nextMs * 2, LONGEST_MS);
+    nextMs = Math.min(nextMs * 2, MAX_DELAY_MS);
   }
 
-  boolean isOver(long nowNanos) {
+  boolean hasElapsed(long nowNanos) {
     return !paused || nowNanos - endNanos >= 0;
   }
 
-  /** Whether the last attempt had failed, too. */
-  boolean isLonger() {
-    return nextMs > FIRST_MS;
+  /** Returns whether a failure has been recorded since the last reset. */
+  boolean hasFailedBefore() {
+    return nextMs > INITIAL_DELAY_MS;
   }
 
-  /** All is well: the next pause is the shortest. */
-  void forget() {
+  /** Resets the backoff after a success, so that the next delay is the shortest. */
+  void reset() {
     paused = false;
-    nextMs = FIRST_MS;
+    nextMs = INITIAL_DELAY_MS;
   }
 }

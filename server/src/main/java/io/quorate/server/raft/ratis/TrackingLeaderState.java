@@ -8,30 +8,30 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.CaughtUp;
+import org.apache.ratis.server.impl.CaughtUpMarker;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * Ratis' own leader state for one appender, with an ear on what its follower has acknowledged. Runs
- * on Ratis' gRPC and appender threads.
+ * Wraps Ratis' leader state for one log appender, and reports the follower's acknowledgments to the
+ * {@link ReplicationTracker}. Called on Ratis' gRPC and appender threads.
  */
 final class TrackingLeaderState implements LeaderState {
   private final LeaderState delegate;
   private final ReplicationTracker tracker;
   private final ReplicationTracker.Member member;
   private final RaftServer.Division division;
-  private final LongUnaryOperator held;
+  private final LongUnaryOperator highWatermark;
 
   TrackingLeaderState(
       LeaderState delegate,
       ReplicationTracker tracker,
       ReplicationTracker.Member member,
       RaftServer.Division division,
-      LongUnaryOperator held) {
-    this.held = held;
+      LongUnaryOperator highWatermark) {
+    this.highWatermark = highWatermark;
     this.delegate = delegate;
     this.tracker = tracker;
     this.member = member;
@@ -40,19 +40,20 @@ final class TrackingLeaderState implements LeaderState {
 
   @Override
   public void onFollowerSuccessAppendEntries(FollowerInfo follower) {
-    // First: the other may commit the entry, whose answer names who holds it.
-    tracker.replied(member, follower.getMatchIndex());
+    // Update the tracker first. The delegate may commit the entry, and the client's response lists
+    // the members that have stored it.
+    tracker.onReply(member, follower.getMatchIndex());
     delegate.onFollowerSuccessAppendEntries(follower);
   }
 
   /**
-   * Every reply, also heartbeats; after a checkpoint was installed the match index moves without
-   * the callback above.
+   * Updates the tracker on every reply, including heartbeat replies. After a checkpoint is
+   * installed, the match index advances without a call to {@link #onFollowerSuccessAppendEntries}.
    */
   @Override
   public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
     delegate.onAppendEntriesReply(appender, reply);
-    tracker.replied(member, appender.getFollower().getMatchIndex());
+    tracker.onReply(member, appender.getFollower().getMatchIndex());
   }
 
   @Override
@@ -65,17 +66,21 @@ final class TrackingLeaderState implements LeaderState {
       FollowerInfo follower, List<LogEntryProto> entries, TermIndex previous, long callId) {
     AppendEntriesRequestProto request =
         delegate.newAppendEntriesRequestProto(follower, entries, previous, callId);
-    long told = held.applyAsLong(request.getLeaderCommit());
-    // "Initializing" keeps a node that is not a voter yet from an election timer.
+    long commitIndex = highWatermark.applyAsLong(request.getLeaderCommit());
+    // The "initializing" flag keeps a node that is not yet a voter from starting its election
+    // timer.
     boolean initializing =
         request.getInitializing()
             || division.getRaftConf().getPeer(follower.getId(), RaftPeerRole.FOLLOWER) == null;
-    return request.getInitializing() == initializing && request.getLeaderCommit() == told
+    return request.getInitializing() == initializing && request.getLeaderCommit() == commitIndex
         ? request
-        : request.toBuilder().setInitializing(initializing).setLeaderCommit(told).build();
+        : request.toBuilder().setInitializing(initializing).setLeaderCommit(commitIndex).build();
   }
 
-  /** With every turn of the follower's appender, whether it answers or not. */
+  /**
+   * Marks an existing member as caught up, and then runs Ratis' health check. Called on every
+   * iteration of the appender loop, whether or not the follower responds.
+   */
   @Override
   public void checkHealth(FollowerInfo follower) {
     endBootstrap(follower);
@@ -83,7 +88,7 @@ final class TrackingLeaderState implements LeaderState {
   }
 
   void endBootstrap(FollowerInfo follower) {
-    CaughtUp.mark(division, delegate, follower);
+    CaughtUpMarker.mark(division, delegate, follower);
   }
 
   @Override
@@ -91,7 +96,10 @@ final class TrackingLeaderState implements LeaderState {
     return delegate.onFollowerTerm(follower, followerTerm);
   }
 
-  /** Ratis would look for watchers, which we have none of, and wake all appenders. */
+  /**
+   * Records the follower's commit index and nothing else. Ratis would also check its watch
+   * requests, which Quorate does not use, and wake all appenders.
+   */
   @Override
   public void onFollowerCommitIndex(FollowerInfo follower, long commitIndex) {
     follower.updateCommitIndex(commitIndex);

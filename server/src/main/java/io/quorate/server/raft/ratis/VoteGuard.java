@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces the {@link VoteFloor} of a log that was damaged: the node starts no election, and
- * refuses its vote to candidates whose logs end below the floor. Thread-safe.
+ * Enforces the {@link VoteFloor} after log damage: the node starts no election, and denies its vote
+ * to candidates whose logs end below the floor. Thread-safe.
  */
 final class VoteGuard implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(VoteGuard.class);
@@ -30,7 +30,7 @@ final class VoteGuard implements ServerInterceptor {
   private final Supplier<GroupSpec> group;
   private final Supplier<TermIndex> logEnd;
 
-  /** Null unless the log is below its floor. */
+  /** The vote floor while the log ends below it, and null otherwise. */
   private volatile @Nullable VoteFloor floor;
 
   private RaftServer.@Nullable Division division;
@@ -40,7 +40,7 @@ final class VoteGuard implements ServerInterceptor {
     this.logEnd = logEnd;
   }
 
-  /** Reads the floor of a division that has not taken a role yet. */
+  /** Loads the vote floor of a division that is starting and has not taken a role yet. */
   synchronized void starting(RaftServer.Division started) throws IOException {
     division = started;
     floor =
@@ -49,7 +49,7 @@ final class VoteGuard implements ServerInterceptor {
     ElectionPause.set(started, floor != null);
   }
 
-  /** Lifts the restrictions once the log has reached the floor. */
+  /** Lifts the voting restrictions once the log has reached the vote floor. */
   void refresh() {
     VoteFloor pending = floor;
     if (pending != null && !pending.isAbove(logEnd.get(), group.get())) {
@@ -61,11 +61,14 @@ final class VoteGuard implements ServerInterceptor {
     if (floor != null && division != null) {
       floor = null;
       ElectionPause.set(division, false);
-      LOG.info("the log has been restored after its damage; this node may campaign again");
+      LOG.info("the damaged log has been restored; this node may start elections again");
     }
   }
 
-  /** Describes the damage while the log may lack acknowledged entries. */
+  /**
+   * Returns a description of the log damage while the log may lack acknowledged entries, and empty
+   * otherwise.
+   */
   Optional<String> damage() {
     return Optional.ofNullable(floor).map(VoteFloor::cause);
   }
@@ -73,14 +76,14 @@ final class VoteGuard implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Replies<Q, R> replies = new Replies<>(call);
+    VoteFilteringCall<Q, R> replies = new VoteFilteringCall<>(call);
     return new SimpleForwardingServerCallListener<>(next.startCall(replies, headers)) {
       @Override
       public void onMessage(Q message) {
         VoteFloor pending = floor;
         if (pending != null && message instanceof RequestVoteRequestProto request) {
           var last = request.getCandidateLastEntry();
-          replies.refuse =
+          replies.deny =
               pending.isAbove(new TermIndex(last.getTerm(), last.getIndex()), group.get());
         }
         super.onMessage(message);
@@ -88,20 +91,20 @@ final class VoteGuard implements ServerInterceptor {
     };
   }
 
-  private static final class Replies<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private volatile boolean refuse;
+  private static final class VoteFilteringCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private volatile boolean deny;
 
-    Replies(ServerCall<Q, R> call) {
+    VoteFilteringCall(ServerCall<Q, R> call) {
       super(call);
     }
 
     @Override
     @SuppressWarnings("unchecked") // The reply keeps its type.
     public void sendMessage(R message) {
-      if (refuse && message instanceof RequestVoteReplyProto reply) {
-        var refusal = reply.toBuilder();
-        refusal.getServerReplyBuilder().setSuccess(false);
-        super.sendMessage((R) refusal.build());
+      if (deny && message instanceof RequestVoteReplyProto reply) {
+        var denial = reply.toBuilder();
+        denial.getServerReplyBuilder().setSuccess(false);
+        super.sendMessage((R) denial.build());
       } else {
         super.sendMessage(message);
       }

@@ -10,13 +10,19 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
-/** Remembers whom this node last gave its vote, which Ratis tells nobody. Not for votes before. */
+/**
+ * Records the last vote that this node granted, which Ratis does not expose. Pre-votes and earlier
+ * votes are not kept. Thread-safe.
+ */
 final class VoteRecorder implements ServerInterceptor {
   private record Vote(long term, String candidate) {}
 
   private volatile Vote last = new Vote(0, "");
 
-  /** The candidate's peer id; empty = nobody that is remembered. */
+  /**
+   * Returns the peer ID of the candidate that this node voted for in the given term, or empty if no
+   * such vote is recorded.
+   */
   Optional<String> votedFor(long term) {
     Vote vote = last;
     return vote.term() == term ? Optional.of(vote.candidate()) : Optional.empty();
@@ -25,12 +31,12 @@ final class VoteRecorder implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Watched<Q, R> watched = new Watched<>(call);
-    return new SimpleForwardingServerCallListener<>(next.startCall(watched, headers)) {
+    RecordingCall<Q, R> recording = new RecordingCall<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(recording, headers)) {
       @Override
       public void onMessage(Q message) {
         if (message instanceof RequestVoteRequestProto request && !request.getPreVote()) {
-          watched.asked =
+          recording.requested =
               new Vote(
                   request.getCandidateTerm(),
                   request.getServerRequest().getRequestorId().toStringUtf8());
@@ -40,10 +46,10 @@ final class VoteRecorder implements ServerInterceptor {
     };
   }
 
-  private final class Watched<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private volatile Vote asked = new Vote(0, "");
+  private final class RecordingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private volatile Vote requested = new Vote(0, "");
 
-    Watched(ServerCall<Q, R> call) {
+    RecordingCall(ServerCall<Q, R> call) {
       super(call);
     }
 
@@ -51,8 +57,8 @@ final class VoteRecorder implements ServerInterceptor {
     public void sendMessage(R message) {
       if (message instanceof RequestVoteReplyProto reply
           && reply.getServerReply().getSuccess()
-          && asked.term() > 0) {
-        last = asked;
+          && requested.term() > 0) {
+        last = requested;
       }
       super.sendMessage(message);
     }

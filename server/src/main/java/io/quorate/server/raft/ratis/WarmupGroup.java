@@ -19,31 +19,33 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Three throw-away voters in this JVM, on loopback, to rehearse with: real logs, real elections,
- * and a state that nobody reads. For one thread.
+ * A temporary Raft group of three voters that runs in this JVM on the loopback interface to warm up
+ * the failover code. It has real logs and elections, but its state is never read. Not thread-safe.
  */
 public final class WarmupGroup implements AutoCloseable {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
-  private final Path folder;
+  private final Path directory;
   private final List<WarmupMember> members = new ArrayList<>();
 
   /**
-   * @param folder for their files; deleted before and afterwards
+   * Starts the three members.
+   *
+   * @param directory the directory for the members' files, which is deleted now and again on close
    */
-  public WarmupGroup(Path folder) throws IOException {
-    this.folder = folder;
-    DurableFiles.deleteTree(folder);
+  public WarmupGroup(Path directory) throws IOException {
+    this.directory = directory;
+    DurableFiles.deleteTree(directory);
     try {
       List<PeerAddress> peers = new ArrayList<>();
       for (String name : List.of("a", "b", "c")) {
-        Files.createDirectories(folder.resolve(name));
+        Files.createDirectories(directory.resolve(name));
         peers.add(
             new PeerAddress(name, name, "127.0.0.1:" + freePort(), "127.0.0.1:" + freePort(), ""));
       }
-      GroupSpec group = GroupSpec.founded(UUID.randomUUID().toString(), peers);
+      GroupSpec group = GroupSpec.bootstrap(UUID.randomUUID().toString(), peers);
       for (PeerAddress peer : peers) {
-        Host host = new Host(folder.resolve(peer.id()).resolve("state"));
+        Host host = new Host(directory.resolve(peer.id()).resolve("state"));
         members.add(WarmupMember.start(peer.id(), group, settings(peer), host));
       }
     } catch (IOException | RuntimeException e) {
@@ -65,7 +67,7 @@ public final class WarmupGroup implements AutoCloseable {
   private RaftSettings settings(PeerAddress peer) {
     int port = Integer.parseInt(peer.raft().substring(peer.raft().lastIndexOf(':') + 1));
     return new RaftSettings(
-        folder.resolve(peer.id()).resolve("raft"),
+        directory.resolve(peer.id()).resolve("raft"),
         "127.0.0.1",
         port,
         ELECTION_TIMEOUT,
@@ -84,22 +86,22 @@ public final class WarmupGroup implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    IOException failed = null;
+    IOException failure = null;
     for (WarmupMember member : members) {
       try {
         member.close();
       } catch (IOException e) {
-        failed = e; // the others all the same
+        failure = e; // still close the remaining members
       }
     }
     members.clear();
-    DurableFiles.deleteTree(folder);
-    if (failed != null) {
-      throw failed;
+    DurableFiles.deleteTree(directory);
+    if (failure != null) {
+      throw failure;
     }
   }
 
-  /** An engine and nobody to tell. */
+  /** A state machine host that opens an engine and ignores all notifications. */
   record Host(Path state) implements StateMachineHost {
     @Override
     public Engine open() {
@@ -114,7 +116,7 @@ public final class WarmupGroup implements AutoCloseable {
     @Override
     public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
         String leader, TermIndex firstAvailable) {
-      return CompletableFuture.failedFuture(new IOException("there is none"));
+      return CompletableFuture.failedFuture(new IOException("a warm-up group has no checkpoints"));
     }
 
     @Override

@@ -28,41 +28,40 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * A voter of a {@link WarmupGroup}, as the parts that are rehearsed see it: it proposes and
- * campaigns; its members never change. Any thread.
+ * One voter of a {@link WarmupGroup}. It supports what the warm-up exercises, namely proposing
+ * entries and starting elections. Its membership never changes. Thread-safe.
  */
 public final class WarmupMember implements Consensus, ElectionControl {
   private final RatisHost host;
   private final RaftServer server;
-  private final GroupSpec origin;
+  private final GroupSpec spec;
   private final RaftRequests requests;
-  private final ElectionControl campaign;
+  private final ElectionControl electionControl;
   private final PendingEntries entries = new PendingEntries(new RaftFailures(() -> ""));
 
-  private WarmupMember(RatisHost host, GroupSpec origin, DurableAppends appends) {
-    RaftGroupId group = RatisHost.id(origin);
+  private WarmupMember(RatisHost host, GroupSpec spec, DurableAppends appends) {
+    RaftGroupId group = RatisHost.id(spec);
     this.host = host;
     this.server = host.server();
-    this.origin = origin;
+    this.spec = spec;
     this.requests = new RaftRequests(host.self(), group);
-    this.campaign =
+    this.electionControl =
         new RatisElectionControl(
             server, group, this::division, appends, id -> {}, () -> true, NOPLogger.NOP_LOGGER);
   }
 
-  static WarmupMember start(
-      String id, GroupSpec origin, RaftSettings settings, StateMachineHost host)
+  static WarmupMember start(String id, GroupSpec spec, RaftSettings settings, StateMachineHost host)
       throws IOException {
     var self = new WarmupMember[1];
     DurableAppends appends =
         new DurableAppends(FollowerLog.of(() -> division(self[0])), NOPLogger.NOP_LOGGER);
     RatisHost ratis = new RatisHost(id, settings);
-    self[0] = new WarmupMember(ratis, origin, appends);
+    self[0] = new WarmupMember(ratis, spec, appends);
     try {
       ratis.start();
-      ratis.host(
-          RatisHost.id(origin),
-          new RatisHost.Hosted(
+      ratis.register(
+          RatisHost.id(spec),
+          new RatisHost.HostedGroup(
               settings,
               host,
               new ReplicationTracker(Runnable::run),
@@ -70,7 +69,7 @@ public final class WarmupMember implements Consensus, ElectionControl {
               () -> false,
               List.of(appends)));
       RaftDivision.join(
-          ratis.open(self[0].requests.addGroup(origin.voters(), origin.learners()), true));
+          ratis.open(self[0].requests.addGroup(spec.voters(), spec.learners()), true));
     } catch (IOException | RuntimeException e) {
       ratis.close();
       throw e;
@@ -84,7 +83,7 @@ public final class WarmupMember implements Consensus, ElectionControl {
 
   private RaftServer.Division division() {
     try {
-      return server.getDivision(RatisHost.id(origin));
+      return server.getDivision(RatisHost.id(spec));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -97,7 +96,7 @@ public final class WarmupMember implements Consensus, ElectionControl {
 
   @Override
   public GroupSpec origin() {
-    return origin;
+    return spec;
   }
 
   @Override
@@ -112,16 +111,16 @@ public final class WarmupMember implements Consensus, ElectionControl {
   }
 
   @Override
-  public boolean isTakingOver() {
+  public boolean isBecomingLeader() {
     Leadership now = leadership();
-    return now.leads() && !now.ready();
+    return now.isLeader() && !now.ready();
   }
 
   @Override
   public Membership membership() {
     Set<String> voters =
-        origin.voters().stream().map(PeerAddress::id).collect(Collectors.toUnmodifiableSet());
-    return new Membership(voters, Set.of(), Set.of(), List.copyOf(origin.voters()));
+        spec.voters().stream().map(PeerAddress::id).collect(Collectors.toUnmodifiableSet());
+    return new Membership(voters, Set.of(), Set.of(), List.copyOf(spec.voters()));
   }
 
   @Override
@@ -143,27 +142,27 @@ public final class WarmupMember implements Consensus, ElectionControl {
 
   @Override
   public void onLeadershipChange(Runnable listener) {
-    // Nobody waits for it here: whoever does looks again by himself.
+    // No notification is needed, because warm-up callers poll for leadership changes.
   }
 
   @Override
   public TermIndex lastEntry() {
-    return campaign.lastEntry();
+    return electionControl.lastEntry();
   }
 
   @Override
-  public boolean isFit() {
-    return campaign.isFit();
+  public boolean canBecomeLeader() {
+    return electionControl.canBecomeLeader();
   }
 
   @Override
   public boolean start(String leader, long term) {
-    return campaign.start(leader, term);
+    return electionControl.start(leader, term);
   }
 
   @Override
-  public void reachable(String peer) {
-    campaign.reachable(peer);
+  public void onPeerReachable(String peer) {
+    electionControl.onPeerReachable(peer);
   }
 
   void close() throws IOException {

@@ -1,11 +1,12 @@
 /**
- * Apache Ratis behind the ports of {@code consensus}. The only package of the server that imports
- * {@code org.apache.ratis}, with those in it; its meters, too, come from here.
+ * Implements the consensus interfaces of {@code io.quorate.server.raft} with Apache Ratis, and
+ * exports Ratis' metrics. This package and its subpackages are the only server code that imports
+ * {@code org.apache.ratis}.
  *
- * <p>{@link io.quorate.server.raft.ratis.RatisGroup} is the port; {@link
- * io.quorate.server.raft.ratis.DivisionSupervisor} starts the division and starts it again whatever
- * closed it. What Ratis does otherwise than a group needs is mended in {@code mend}; the files of
- * its log are looked at in {@code log}.
+ * <p>{@link io.quorate.server.raft.ratis.RatisGroup} is the main implementation. {@link
+ * io.quorate.server.raft.ratis.DivisionSupervisor} restarts the division whenever it closes. The
+ * {@code workaround} subpackage corrects Ratis behavior that does not suit Quorate, and the {@code
+ * log} subpackage inspects the Raft log files.
  */
 @NullMarked
 package io.quorate.server.raft.ratis;

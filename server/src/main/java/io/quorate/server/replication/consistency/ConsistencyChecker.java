@@ -30,158 +30,183 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when the data of members differs. While anything changes, the leader logs a mark every so
- * often; every member writes down its digest there and tells the leader, which tells all of them
- * what most have. Who has another one halts. A leader hands over first, and goes on when nobody can
- * take over: a cluster that serves and says what is wrong is worth more than none.
+ * Detects members whose data differs, by comparing state digests. Runs on its own thread.
+ *
+ * <p>While the data is changing, the leader periodically logs a digest mark. Every member records
+ * its digest at that entry and reports it to the leader, which broadcasts the majority's digest. A
+ * member with a different digest halts.
+ *
+ * <p>A leader transfers leadership before it halts. If no other member can become the leader, it
+ * keeps serving, because a cluster that serves and reports the problem is more useful than one that
+ * is down.
  */
 public final class ConsistencyChecker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConsistencyChecker.class);
-  private static final Duration LOOK = Duration.ofSeconds(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Whose last word is older does not count. */
-  private static final Duration IN_REACH = Duration.ofSeconds(10);
+  /** The age after which a member's last reported digest is ignored. */
+  private static final Duration MAX_REPORT_AGE = Duration.ofSeconds(10);
 
   private final Consensus replicator;
   private final LocalState state;
-  private final Supplier<CompletableFuture<?>> logMark;
-  private final Predicate<String> giveUp;
+  private final Supplier<CompletableFuture<?>> proposeMark;
+  private final Predicate<String> halt;
   private final long intervalNanos;
   private final LongSupplier nanoTime;
-  private final Map<String, Told> marks = new ConcurrentHashMap<>();
-  private volatile CopiesWord word = CopiesWord.getDefaultInstance();
-  private volatile CopiesWord scrubbed = CopiesWord.getDefaultInstance();
+  private final Map<String, ReportedMark> marks = new ConcurrentHashMap<>();
+  private volatile CopiesWord result = CopiesWord.getDefaultInstance();
+  private volatile CopiesWord scrubResult = CopiesWord.getDefaultInstance();
 
-  /** By the digests, who differs; until most are known to have the same again. */
-  private volatile CopiesWord differing = CopiesWord.getDefaultInstance();
+  /** The current digest mismatch, if any. It is cleared once a majority is known to agree again. */
+  private volatile CopiesWord digestMismatch = CopiesWord.getDefaultInstance();
 
-  /** A member's data has been replaced since the last {@link ScrubCoordinator}. */
+  /** Whether a member's data has been replaced since the last scrub. */
   private volatile boolean replaced;
 
   private @Nullable PeriodicTask thread;
 
-  /** A member's last mark, and when it came. */
-  private record Told(DigestMark mark, long nanos) {}
+  /** A member's latest digest mark and the time at which the leader received it. */
+  private record ReportedMark(DigestMark mark, long nanos) {}
 
-  // Only touched by the thread that looks.
-  private long markSeen;
-  private long markSeenNanos;
-  private long found = -1; // index at which this node's digest has been compared
+  // Accessed only by the polling thread.
+  private long lastMarkIndex;
+  private long lastMarkNanos;
+  private long comparedIndex = -1; // index of the last compared mark
 
   /**
-   * @param logMark proposes a {@link Command.DigestMark}
-   * @param giveUp halts this node for the reason, after handing leadership over if need be; false =
-   *     nobody else can lead, so it serves on. Blocks
-   * @param interval between marks
+   * Creates a checker, which does nothing until {@link #start} is called.
+   *
+   * @param proposeMark proposes a {@link Command.DigestMark}
+   * @param halt halts this node with the given reason, after transferring leadership if necessary;
+   *     blocks, and returns false without halting if no other member can become the leader
+   * @param interval the time between digest marks
    */
   public ConsistencyChecker(
       Consensus replicator,
       LocalState state,
-      Supplier<CompletableFuture<?>> logMark,
-      Predicate<String> giveUp,
+      Supplier<CompletableFuture<?>> proposeMark,
+      Predicate<String> halt,
       Duration interval,
       LongSupplier nanoTime) {
     this.replicator = replicator;
     this.state = state;
-    this.logMark = logMark;
-    this.giveUp = giveUp;
+    this.proposeMark = proposeMark;
+    this.halt = halt;
     this.intervalNanos = interval.toNanos();
     this.nanoTime = nanoTime;
-    this.markSeenNanos = nanoTime.getAsLong();
+    this.lastMarkNanos = nanoTime.getAsLong();
   }
 
   public void start() {
-    thread = new PeriodicTask("quorate-digests", LOOK, this::look);
+    thread = new PeriodicTask("quorate-digests", POLL_INTERVAL, this::poll);
   }
 
-  /** A member's news, on the leader. Any thread. */
-  public void told(Progress news) {
-    if (news.getSyncing()) {
+  /** Records a member's progress report on the leader. Thread-safe. */
+  public void onProgress(Progress message) {
+    if (message.getSyncing()) {
       replaced = true;
     }
-    if (news.hasMark()) {
-      marks.put(news.getNodeId(), new Told(read(news.getMark()), nanoTime.getAsLong()));
+    if (message.hasMark()) {
+      marks.put(
+          message.getNodeId(),
+          new ReportedMark(fromProto(message.getMark()), nanoTime.getAsLong()));
     }
   }
 
-  /** The leader's word. Any thread. */
-  public void heard(CopiesWord news) {
-    word = news;
-  }
-
-  /** Another epoch begins, in which the same index may be of another entry. Any thread. */
-  public void forget() {
-    marks.clear();
-    word = CopiesWord.getDefaultInstance();
-    differing = CopiesWord.getDefaultInstance();
-  }
-
-  /** Whether the leader's data is known not to be what most have. Any thread. */
-  public boolean isLeaderWrong() {
-    return word.getLeaderIsWrong();
-  }
-
-  /** For all members, while this node leads. Any thread. */
-  public CopiesWord word() {
-    return word;
+  /** Records the result that the leader has broadcast. Thread-safe. */
+  public void onLeaderResult(CopiesWord message) {
+    result = message;
   }
 
   /**
-   * What the leader's last {@link ScrubCoordinator} has found.
-   *
-   * @param dispute who differs, where nobody is halted for it; empty = nobody does
-   * @param leader whether this node is one of them, and wrong
+   * Discards all digests and results when a new epoch starts, because the same index may then refer
+   * to a different entry. Thread-safe.
    */
-  void scrubbed(String dispute, boolean leader) {
-    scrubbed = CopiesWord.newBuilder().setDispute(dispute).setLeaderIsWrong(leader).build();
+  public void reset() {
+    marks.clear();
+    result = CopiesWord.getDefaultInstance();
+    digestMismatch = CopiesWord.getDefaultInstance();
   }
 
-  /** Whether what the last {@link ScrubCoordinator} has found may have been healed. Any thread. */
+  /** Returns whether the leader's data is known to differ from the majority's. Thread-safe. */
+  public boolean isLeaderWrong() {
+    return result.getLeaderIsWrong();
+  }
+
+  /** Returns the latest result, which the leader broadcasts to all members. Thread-safe. */
+  public CopiesWord result() {
+    return result;
+  }
+
+  /**
+   * Records the result of the leader's latest scrub.
+   *
+   * @param dispute a description of the mismatch if no member halts because of it, or an empty
+   *     string if there is no such mismatch
+   * @param leaderIsWrong whether this node is one of the members with wrong data
+   */
+  void onScrubResult(String dispute, boolean leaderIsWrong) {
+    scrubResult =
+        CopiesWord.newBuilder().setDispute(dispute).setLeaderIsWrong(leaderIsWrong).build();
+  }
+
+  /**
+   * Returns whether a resync may have repaired the mismatch that the last scrub found. Thread-safe.
+   */
   boolean isScrubOutdated() {
-    return replaced && !scrubbed.getDispute().isEmpty();
+    return replaced && !scrubResult.getDispute().isEmpty();
   }
 
-  /** One begins, or has ended without an answer. */
-  void scrubs(boolean begins) {
-    replaced = !begins;
+  /**
+   * Notes that a scrub is starting ({@code true}), or that it ended without a conclusive result and
+   * must be repeated ({@code false}).
+   */
+  void onScrub(boolean starting) {
+    replaced = !starting;
   }
 
-  /** For the leader: what this node has to compare. Any thread. */
+  /** Returns this node's digest at the latest mark, to be reported to the leader. Thread-safe. */
   public Optional<DigestAt> mark() {
-    return lastMark().map(ConsistencyChecker::write);
+    return lastMark().map(ConsistencyChecker::toProto);
   }
 
-  /** Who differs, where nobody is halted for it. Any thread. */
+  /**
+   * Returns a description of the current data mismatch, if there is one and no member halts because
+   * of it. Thread-safe.
+   */
   public Optional<String> dispute() {
-    return Optional.of(word.getDispute()).filter(text -> !text.isEmpty());
+    return Optional.of(result.getDispute()).filter(text -> !text.isEmpty());
   }
 
-  void look() throws InterruptedException {
-    if (state.haltedBecause() != null) {
+  void poll() throws InterruptedException {
+    if (state.haltReason() != null) {
       return;
     }
     if (replicator.leadership().ready()) {
       if (isDue()) {
         propose();
       }
-      word = judge();
+      result = evaluate();
     }
-    CopiesWord now = word;
-    if (now.hasRight() && now.getRight().getIndex() != found) {
-      compare(read(now.getRight()));
+    CopiesWord current = result;
+    if (current.hasRight() && current.getRight().getIndex() != comparedIndex) {
+      compare(fromProto(current.getRight()));
     }
   }
 
-  /** A new leader goes on in the rhythm of the last one. */
+  /**
+   * Returns whether the next mark is due. The interval counts from the last mark seen, so a new
+   * leader keeps the previous leader's schedule.
+   */
   private boolean isDue() {
     long last = lastMark().map(DigestMark::index).orElse(0L);
-    if (last != markSeen) {
-      markSeen = last;
-      markSeenNanos = nanoTime.getAsLong();
+    if (last != lastMarkIndex) {
+      lastMarkIndex = last;
+      lastMarkNanos = nanoTime.getAsLong();
     }
-    return nanoTime.getAsLong() - markSeenNanos >= intervalNanos
-        && state.ask(ConsistencyChecker::hasChanged).orElse(false);
+    return nanoTime.getAsLong() - lastMarkNanos >= intervalNanos
+        && state.query(ConsistencyChecker::hasChanged).orElse(false);
   }
 
   private static boolean hasChanged(Engine engine) {
@@ -193,86 +218,87 @@ public final class ConsistencyChecker implements AutoCloseable {
 
   private void propose() throws InterruptedException {
     try {
-      logMark.get().get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+      proposeMark.get().get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("the digests are compared later: {}", e.toString());
+      LOG.debug("postponing the digest comparison: {}", e.toString());
     }
   }
 
-  private CopiesWord judge() {
+  private CopiesWord evaluate() {
     DigestMark own = lastMark().orElse(null);
     if (own == null) {
-      return scrubbed;
+      return scrubResult;
     }
     Membership membership = replicator.membership();
     var digests = new HashMap<String, Hash128>();
     digests.put(replicator.self(), own.root());
     marks.forEach(
-        (id, told) -> {
-          boolean isInReach = nanoTime.getAsLong() - told.nanos < IN_REACH.toNanos();
-          if (told.mark.index() == own.index() && isInReach && membership.peer(id).isPresent()) {
-            digests.put(id, told.mark.root());
+        (id, reported) -> {
+          boolean isRecent = nanoTime.getAsLong() - reported.nanos < MAX_REPORT_AGE.toNanos();
+          if (reported.mark.index() == own.index() && isRecent && membership.peer(id).isPresent()) {
+            digests.put(id, reported.mark.root());
           }
         });
-    var votes = new DigestTally<>(digests, membership.peers().size());
-    Optional<Hash128> right = votes.majority();
-    boolean canHalt = membership.isMajority(votes.agreed());
-    CopiesWord.Builder verdict = CopiesWord.newBuilder();
-    if (right.isEmpty() && !votes.areEqual()) {
-      verdict.setDispute(
-          "since log index %d or before the data of these nodes differs: %s; and no majority says which is right. To replace the copy that you find wrong: quorate replication resync NODE"
-              .formatted(own.index(), votes.parties(membership::nameOf)));
-    } else if (right.isPresent() && !right.get().equals(own.root())) {
-      verdict.setDispute(
-          "since log index %d or before the data of %s, which leads, is not that of most nodes, and no other takes over by itself. Make another node lead (quorate replication promote), then replace the copy: quorate replication resync %2$s"
+    var tally = new DigestTally<>(digests, membership.peers().size());
+    Optional<Hash128> majority = tally.majority();
+    boolean canHalt = membership.isMajority(tally.agreed());
+    CopiesWord.Builder builder = CopiesWord.newBuilder();
+    if (majority.isEmpty() && !tally.allEqual()) {
+      builder.setDispute(
+          "data differs between nodes since log index %d or earlier: %s; no majority agrees on which copy is correct. To replace the copy that you consider wrong: quorate replication resync NODE"
+              .formatted(own.index(), tally.describeGroups(membership::nameOf)));
+    } else if (majority.isPresent() && !majority.get().equals(own.root())) {
+      builder.setDispute(
+          "since log index %d or earlier, the data of the leader %s differs from the majority's, and there is no automatic failover to another node. Make another node the leader (quorate replication promote), then replace the copy: quorate replication resync %2$s"
               .formatted(own.index(), membership.nameOf(replicator.self())));
-      verdict.setLeaderIsWrong(true);
-    } else if (!votes.areEqual() && !canHalt) {
-      verdict.setDispute(
-          "since log index %d or before the data of these nodes differs: %s. Who is wrong does not halt, as the voters that are left would be no majority. To replace a wrong copy: quorate replication resync NODE"
-              .formatted(own.index(), votes.parties(membership::nameOf)));
+      builder.setLeaderIsWrong(true);
+    } else if (!tally.allEqual() && !canHalt) {
+      builder.setDispute(
+          "data differs between nodes since log index %d or earlier: %s. Nodes with wrong data keep running, because the remaining voters would not be a majority. To replace a wrong copy: quorate replication resync NODE"
+              .formatted(own.index(), tally.describeGroups(membership::nameOf)));
     }
-    // Without a majority nothing is known yet: after a mark the members tell theirs one by one.
-    if (!verdict.getDispute().isEmpty() || (right.isPresent() && canHalt)) {
-      differing = verdict.build();
+    // Without a majority the result is still open, because the members report their digests one by
+    // one after a mark.
+    if (!builder.getDispute().isEmpty() || (majority.isPresent() && canHalt)) {
+      digestMismatch = builder.build();
     }
-    verdict = (differing.getDispute().isEmpty() ? scrubbed : differing).toBuilder();
-    if (right.isPresent() && canHalt) {
-      verdict.setRight(write(new DigestMark(own.index(), right.get())));
+    builder = (digestMismatch.getDispute().isEmpty() ? scrubResult : digestMismatch).toBuilder();
+    if (majority.isPresent() && canHalt) {
+      builder.setRight(toProto(new DigestMark(own.index(), majority.get())));
     }
-    return verdict.build();
+    return builder.build();
   }
 
-  private void compare(DigestMark right) {
+  private void compare(DigestMark majority) {
     Optional<DigestMark> own =
-        state.ask(Engine::digestMarks).stream()
+        state.query(Engine::digestMarks).stream()
             .flatMap(List::stream)
-            .filter(mark -> mark.index() == right.index())
+            .filter(mark -> mark.index() == majority.index())
             .findFirst();
     if (own.isEmpty()) {
-      return; // it is not there yet
+      return; // this node has not reached the mark yet
     }
-    if (own.get().equals(right)) {
-      found = right.index();
-    } else if (!giveUp.test(
-        "the data of this node differs from that of most nodes since log index %d or before"
-            .formatted(right.index()))) {
-      found = right.index(); // nobody takes over; it is tried again at the next mark
+    if (own.get().equals(majority)) {
+      comparedIndex = majority.index();
+    } else if (!halt.test(
+        "the data of this node differs from the majority's since log index %d or earlier"
+            .formatted(majority.index()))) {
+      comparedIndex = majority.index(); // no successor; retry at the next mark
     }
   }
 
   private Optional<DigestMark> lastMark() {
-    return state.ask(Engine::lastMark).flatMap(mark -> mark);
+    return state.query(Engine::lastMark).flatMap(mark -> mark);
   }
 
-  private static DigestAt write(DigestMark mark) {
+  private static DigestAt toProto(DigestMark mark) {
     return DigestAt.newBuilder()
         .setIndex(mark.index())
         .setDigest(ByteString.copyFrom(mark.root().bytes()))
         .build();
   }
 
-  private static DigestMark read(DigestAt mark) {
+  private static DigestMark fromProto(DigestAt mark) {
     return new DigestMark(mark.getIndex(), Hash128.read(mark.getDigest().toByteArray(), 0));
   }
 

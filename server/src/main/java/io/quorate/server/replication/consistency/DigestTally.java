@@ -7,61 +7,69 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * What members have in one place.
+ * The digests that the members report for the same data, counted to find a majority.
  *
- * @param of peer id → what it has; who has not answered is absent
- * @param members how many there are, silent ones too
+ * @param digests the reported digests by peer ID; members that have not responded are absent
+ * @param members the total number of members, including those that have not responded
  */
-record DigestTally<T>(Map<String, T> of, int members) {
+record DigestTally<T>(Map<String, T> digests, int members) {
   DigestTally {
-    of = Map.copyOf(of);
+    digests = Map.copyOf(digests);
   }
 
-  boolean areEqual() {
-    return of.values().stream().distinct().count() <= 1;
+  boolean allEqual() {
+    return digests.values().stream().distinct().count() <= 1;
   }
 
-  /** What more than half of all members have: whoever has something else is wrong. */
+  /**
+   * Returns the digest that more than half of all members report, if there is one. Any other digest
+   * is wrong.
+   */
   Optional<T> majority() {
-    return of.values().stream()
-        .collect(Collectors.groupingBy(each -> each, Collectors.counting()))
+    return digests.values().stream()
+        .collect(Collectors.groupingBy(item -> item, Collectors.counting()))
         .entrySet()
         .stream()
-        .filter(each -> each.getValue() * 2 > members)
+        .filter(item -> item.getValue() * 2 > members)
         .map(Map.Entry::getKey)
         .findFirst();
   }
 
-  /** Who has what most have; empty when no majority has the same. */
+  /**
+   * Returns the members that report the majority's digest, or an empty set if there is no majority.
+   */
   Set<String> agreed() {
     return majority().stream()
         .flatMap(
-            right ->
-                of.entrySet().stream()
-                    .filter(each -> each.getValue().equals(right))
+            winner ->
+                digests.entrySet().stream()
+                    .filter(item -> item.getValue().equals(winner))
                     .map(Map.Entry::getKey))
         .collect(Collectors.toSet());
   }
 
-  /** Who has not what most have; empty when no majority has the same, too. */
+  /**
+   * Returns the members whose digest differs from the majority's, or an empty set if there is no
+   * majority.
+   */
   Set<String> outvoted() {
     return majority().stream()
         .flatMap(
-            right ->
-                of.entrySet().stream()
-                    .filter(each -> !each.getValue().equals(right))
+            winner ->
+                digests.entrySet().stream()
+                    .filter(item -> !item.getValue().equals(winner))
                     .map(Map.Entry::getKey))
         .collect(Collectors.toSet());
   }
 
-  /** Who has the same together, as {@code a, b | c}. */
-  String parties(UnaryOperator<String> nameOf) {
-    return of.values().stream()
+  /** Formats the member names grouped by equal digest, for example {@code a, b | c}. */
+  String describeGroups(UnaryOperator<String> nameOf) {
+    return digests.values().stream()
         .distinct()
         .map(
-            each ->
-                of.entrySet().stream()
-                    .filter(vote -> vote.getValue().equals(each))
+            item ->
+                digests.entrySet().stream()
+                    .filter(vote -> vote.getValue().equals(item))
                     .map(vote -> nameOf.apply(vote.getKey()))
                     .sorted()
                     .collect(Collectors.joining(", ")))

@@ -25,72 +25,83 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a {@link StateComparison} on the leader: when it is asked for, and every so often. */
+/**
+ * Runs scrubs on the leader, on request and periodically. Each scrub is a {@link StateComparison}
+ * that runs on this class's own thread.
+ */
 public final class ScrubCoordinator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScrubCoordinator.class);
-  private static final Duration LOOK = Duration.ofSeconds(10);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
-  /** Between two that follow from the data of members being replaced. */
-  private static final Duration PAUSE = Duration.ofSeconds(30);
+  /** The minimum time between scrubs that are triggered by the replacement of a member's data. */
+  private static final Duration MIN_RESCRUB_INTERVAL = Duration.ofSeconds(30);
 
   private final Consensus replicator;
   private final LocalState state;
-  private final BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> members;
+  private final BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> sender;
   private volatile boolean closing;
-  private final Supplier<CompletableFuture<Long>> logMark;
-  private final ConsistencyChecker digests;
+  private final Supplier<CompletableFuture<Long>> proposeMark;
+  private final ConsistencyChecker consistencyChecker;
   private final long intervalNanos;
-  private final ScrubSnapshot own;
-  private final Predicate<String> witness;
+  private final ScrubSnapshot localSnapshot;
+  private final Predicate<String> isWitness;
   private final PeriodicTask thread;
 
-  /** Of the one that is under way here; null = none is. */
+  /** The progress of the scrub that this node is coordinating, or null if none is running. */
   private volatile @Nullable ScrubReport progress;
 
-  /** Peer ids; null = nobody has asked. */
-  private volatile @Nullable Set<String> wanted;
+  /**
+   * The peer IDs of the members that a requested scrub should compare, or null if none was
+   * requested.
+   */
+  private volatile @Nullable Set<String> requestedIds;
 
   /**
-   * @param members asks one, this node too, by its peer id
-   * @param logMark logs a mark and tells its index
-   * @param interval between two; zero = only when asked for
-   * @param own this node's part in it
-   * @param witness whether a member has no data to compare
+   * Starts the polling thread.
+   *
+   * @param sender sends a request to the member with the given peer ID, which may be this node
+   * @param proposeMark proposes a digest mark and returns its log index
+   * @param interval the time between periodic scrubs; zero means that scrubs run only on request
+   * @param localSnapshot this node's own participant in scrubs
+   * @param isWitness tests whether a member is a witness and therefore has no data to compare
    */
   public ScrubCoordinator(
       Consensus replicator,
       LocalState state,
-      BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> members,
-      Supplier<CompletableFuture<Long>> logMark,
-      ConsistencyChecker digests,
+      BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> sender,
+      Supplier<CompletableFuture<Long>> proposeMark,
+      ConsistencyChecker consistencyChecker,
       Duration interval,
-      ScrubSnapshot own,
-      Predicate<String> witness) {
-    this.witness = witness;
+      ScrubSnapshot localSnapshot,
+      Predicate<String> isWitness) {
+    this.isWitness = isWitness;
     this.replicator = replicator;
     this.state = state;
-    this.members = members;
-    this.logMark = logMark;
-    this.digests = digests;
+    this.sender = sender;
+    this.proposeMark = proposeMark;
+    this.consistencyChecker = consistencyChecker;
     this.intervalNanos = interval.toNanos();
-    this.own = own;
-    this.thread = new PeriodicTask("quorate-scrub", LOOK, this::look);
+    this.localSnapshot = localSnapshot;
+    this.thread = new PeriodicTask("quorate-scrub", POLL_INTERVAL, this::poll);
   }
 
-  /** Begins one if that is wanted and none is under way, and tells of it. Any thread. */
-  public synchronized ScrubReport answer(ScrubRequest request, Set<String> ids) {
+  /**
+   * Starts a scrub if the request asks for one and none is running. Returns the report of the
+   * running scrub, or else of the last one. Thread-safe.
+   */
+  public synchronized ScrubReport handle(ScrubRequest request, Set<String> ids) {
     ScrubReport running = progress;
     if (running == null && request.getBegin()) {
       running = ScrubSnapshot.RUNNING;
       progress = running;
-      wanted = ids;
+      requestedIds = ids;
       thread.wake();
     }
-    return running == null ? own.report() : running;
+    return running == null ? localSnapshot.report() : running;
   }
 
-  private void look() throws InterruptedException {
-    Set<String> ids = wanted;
+  private void poll() throws InterruptedException {
+    Set<String> ids = requestedIds;
     if (ids == null && isDue()) {
       ids =
           replicator.membership().peers().stream().map(PeerAddress::id).collect(Collectors.toSet());
@@ -101,38 +112,38 @@ public final class ScrubCoordinator implements AutoCloseable {
   }
 
   private boolean isDue() {
-    long nanos = System.nanoTime() - own.releasedNanos();
+    long nanos = System.nanoTime() - localSnapshot.releasedNanos();
     return replicator.leadership().ready()
-        && (digests.isScrubOutdated()
-            ? nanos >= PAUSE.toNanos()
+        && (consistencyChecker.isScrubOutdated()
+            ? nanos >= MIN_RESCRUB_INTERVAL.toNanos()
             : intervalNanos > 0 && nanos >= intervalNanos);
   }
 
-  private void compare(Set<String> asked) throws InterruptedException {
+  private void compare(Set<String> requested) throws InterruptedException {
     Membership membership = replicator.membership();
     Set<String> ids =
-        asked.stream().filter(witness.negate()).collect(Collectors.toUnmodifiableSet());
+        requested.stream().filter(isWitness.negate()).collect(Collectors.toUnmodifiableSet());
     var comparison =
-        new StateComparison(ids, membership, this::ask, this::name, news -> progress = news);
+        new StateComparison(ids, membership, this::send, this::name, update -> progress = update);
     ScrubReport result;
-    boolean isOutdated = digests.isScrubOutdated();
-    digests.scrubs(true);
+    boolean isOutdated = consistencyChecker.isScrubOutdated();
+    consistencyChecker.onScrub(true);
     try {
-      result = comparison.run(replicator.self(), logMark);
-      boolean all = asked.size() == membership.peers().size();
+      result = comparison.run(replicator.self(), proposeMark);
+      boolean all = requested.size() == membership.peers().size();
       String dispute = comparison.dispute(ids);
       if (!dispute.isEmpty() || (all && result.getResult().equals("match"))) {
-        digests.scrubbed(dispute, comparison.isWrong(replicator.self()));
+        consistencyChecker.onScrubResult(dispute, comparison.isWrong(replicator.self()));
       } else if (isOutdated) {
-        digests.scrubs(false);
+        consistencyChecker.onScrub(false);
       }
     } finally {
-      wanted = null;
+      requestedIds = null;
       progress = null;
     }
     if (result.getResult().equals("differ")) {
       LOG.warn(
-          "the data of the nodes differs at log index {}: {}",
+          "scrub found that data differs between nodes at log index {}: {}",
           result.getIndex(),
           result.getNodesList().stream()
               .filter(node -> !node.getReason().isEmpty())
@@ -140,7 +151,7 @@ public final class ScrubCoordinator implements AutoCloseable {
               .collect(Collectors.joining("; ")));
     } else {
       LOG.info(
-          "the nodes' data was compared at log index {}: {}, {} records in {} ms",
+          "scrub finished at log index {}: {}, {} records in {} ms",
           result.getIndex(),
           result.getResult(),
           result.getRecords(),
@@ -148,21 +159,21 @@ public final class ScrubCoordinator implements AutoCloseable {
     }
   }
 
-  private CompletableFuture<CompareReply> ask(String member, CompareRequest request) {
+  private CompletableFuture<CompareReply> send(String member, CompareRequest request) {
     return closing
-        ? CompletableFuture.failedFuture(RequestException.unavailable("this node stops"))
-        : members.apply(member, request);
+        ? CompletableFuture.failedFuture(RequestException.unavailable("this node is stopping"))
+        : sender.apply(member, request);
   }
 
-  private RecordName name(ColumnFamily space, Bytes key) {
+  private RecordName name(ColumnFamily family, Bytes key) {
     return state
-        .ask(
+        .query(
             engine -> {
               try (View view = engine.view()) {
-                return view.name(space, key);
+                return view.name(family, key);
               }
             })
-        .orElseGet(() -> new RecordName(space.name(), "", key)); // this node has just halted
+        .orElseGet(() -> new RecordName(family.name(), "", key)); // this node has just halted
   }
 
   @Override

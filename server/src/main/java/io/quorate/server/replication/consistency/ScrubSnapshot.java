@@ -38,62 +38,73 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's part in a {@link StateComparison}: it holds its state as of one entry and says what
- * is in it, on a thread that takes what others leave of the processors.
+ * This node's participant in a {@link StateComparison}. It pins a snapshot of the state at one log
+ * entry and serves digests of that snapshot. The work runs on a low-priority thread, so that it
+ * uses mostly idle CPU time.
  */
 public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   static final ScrubReport RUNNING = ScrubReport.newBuilder().setResult("running").build();
 
-  private static final Duration CATCH_UP = Duration.ofSeconds(20);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(20);
   private static final long STEP_NANOS = Duration.ofMillis(50).toNanos();
-  private static final long FORGOTTEN_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long ABANDONED_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final LocalState state;
-  private final Predicate<String> giveUp;
+  private final Predicate<String> halt;
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(NodeThreads.platform().name("quorate-compare").factory());
 
-  /** By the index that each is of. */
+  /** The pinned snapshots, by applied index. */
   @GuardedBy("this")
   private final SortedMap<Long, View> views = new TreeMap<>();
 
-  /** A comparison is under way. */
+  /** Whether a comparison is in progress. */
   @GuardedBy("this")
-  private boolean holds;
+  private boolean active;
 
-  /** Its mark is known, and others do not count. */
+  /**
+   * Whether the comparison's digest mark is known, so that snapshots at other marks can be dropped.
+   */
   @GuardedBy("this")
-  private boolean isFound;
+  private boolean markKnown;
 
-  /** Of the state that is compared; -1 = none is. Only touched by the thread. */
+  /**
+   * The generation of the state being compared, or -1 before the first comparison. Accessed only by
+   * the comparison thread.
+   */
   private long generation = -1;
 
-  /** Not verified yet; null = not listed. Only touched by the thread. */
+  /**
+   * The files whose checksums remain to be verified, or null if they have not been listed yet.
+   * Accessed only by the comparison thread.
+   */
   private @Nullable Deque<Path> files;
 
-  private volatile long askedNanos;
+  private volatile long lastRequestNanos;
   private volatile long releasedNanos = System.nanoTime();
   private volatile ScrubReport report = ScrubReport.getDefaultInstance();
 
   /**
-   * @param giveUp see {@link ConsistencyChecker}
+   * Creates an idle participant.
+   *
+   * @param halt halts this node with the given reason; see {@link ConsistencyChecker}
    */
-  public ScrubSnapshot(LocalState state, Predicate<String> giveUp) {
+  public ScrubSnapshot(LocalState state, Predicate<String> halt) {
     this.state = state;
-    this.giveUp = giveUp;
+    this.halt = halt;
   }
 
-  /** Any thread. */
-  public CompletableFuture<CompareReply> answer(CompareRequest request) {
-    askedNanos = System.nanoTime();
+  /** Executes one step of a comparison on the comparison thread. Thread-safe. */
+  public CompletableFuture<CompareReply> handle(CompareRequest request) {
+    lastRequestNanos = System.nanoTime();
     return CompletableFuture.supplyAsync(
         () -> {
           try {
             return step(request).build();
-          } catch (
-              CorruptStateException damage) { // the leader knows whether this node can be spared
+          } catch (CorruptStateException damage) {
+            // Do not halt here: only the leader knows whether a majority would remain.
             throw RequestException.corrupt(String.valueOf(damage.getMessage()));
-          } catch (StateReplacedException replaced) {
+          } catch (StateReplacedException e) {
             throw RequestException.unavailable("its data has just been replaced");
           }
         },
@@ -106,47 +117,48 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
       case READ -> read(request.getRead());
       case VERIFY -> verify(request.getVerify().getIndex());
       case RELEASE -> release(request.getRelease());
-      case STEP_NOT_SET -> throw RequestException.invalid("no step of a comparison is named");
+      case STEP_NOT_SET ->
+          throw RequestException.invalid("the comparison request specifies no step");
     };
   }
 
   private CompareReply.Builder hold() {
     Niceness.lower();
-    forget();
-    String halted = state.haltedBecause();
+    releaseSnapshots();
+    String halted = state.haltReason();
     if (halted != null) {
       throw RequestException.unavailable("it has halted");
     }
     generation = state.generation();
     synchronized (this) {
-      holds = true;
-      isFound = false;
+      active = true;
+      markKnown = false;
     }
-    engine(
+    withEngine(
         engine -> {
-          engine.viewMarks(this::take);
+          engine.setMarkListener(this::onSnapshot);
           return true;
         });
     return CompareReply.newBuilder();
   }
 
-  private synchronized void take(View view) {
-    if (holds && !isFound) {
+  private synchronized void onSnapshot(View view) {
+    if (active && !markKnown) {
       views.put(view.applied().index(), view);
     } else {
       view.close();
     }
   }
 
-  private synchronized void forget() {
-    holds = false;
+  private synchronized void releaseSnapshots() {
+    active = false;
     files = null;
     views.values().forEach(View::close);
     views.clear();
     var _ =
-        state.ask(
+        state.query(
             engine -> {
-              engine.viewMarks(null);
+              engine.setMarkListener(null);
               return true;
             });
   }
@@ -166,12 +178,12 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
             .setRecords(read.records())
             .setBytes(read.bytes())
             .setDigest(ByteString.copyFrom(read.sum().bytes()));
-    for (RangeDigest.ReadRecord each : read.listed()) {
+    for (RangeDigest.RecordHash listed : read.listed()) {
       reply
           .addListedBuilder()
-          .setKey(ByteString.copyFrom(each.key().array()))
-          .setDigest(ByteString.copyFrom(each.hash().bytes()))
-          .setUnsound(!each.sound());
+          .setKey(ByteString.copyFrom(listed.key().array()))
+          .setDigest(ByteString.copyFrom(listed.hash().bytes()))
+          .setUnsound(!listed.intact());
     }
     return reply;
   }
@@ -182,20 +194,20 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
 
   private View view(long index) {
     try {
-      state.awaitApplied(index).get(CATCH_UP.toMillis(), TimeUnit.MILLISECONDS);
+      state.awaitApplied(index).get(CATCH_UP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      throw RequestException.unavailable("it is behind");
+      throw RequestException.unavailable("it is too far behind");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw RequestException.unavailable("it stops");
+      throw RequestException.unavailable("it is stopping");
     }
     synchronized (this) {
       View view = views.get(index);
       if (view == null) {
         throw RequestException.unavailable("its data has just been replaced");
       }
-      if (!isFound) {
-        isFound = true;
+      if (!markKnown) {
+        markKnown = true;
         views.values().stream().filter(other -> other != view).forEach(View::close);
         views.keySet().retainAll(Set.of(index));
       }
@@ -204,61 +216,70 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   }
 
   private CompareReply.Builder verify(long index) {
-    var _ = view(index); // from here on only this state is kept
-    Deque<Path> left = files;
-    if (left == null) {
-      left = new ArrayDeque<>(engine(Engine::files));
-      files = left;
+    var _ = view(index); // releases the other snapshots
+    Deque<Path> remaining = files;
+    if (remaining == null) {
+      remaining = new ArrayDeque<>(withEngine(Engine::files));
+      files = remaining;
     }
-    long began = System.nanoTime();
-    while (!left.isEmpty() && System.nanoTime() - began < STEP_NANOS) {
-      Path file = left.remove();
-      engine(
+    long startNanos = System.nanoTime();
+    while (!remaining.isEmpty() && System.nanoTime() - startNanos < STEP_NANOS) {
+      Path file = remaining.remove();
+      withEngine(
           engine -> {
             engine.verifyChecksums(file);
             return true;
           });
     }
-    return CompareReply.newBuilder().setMore(!left.isEmpty());
+    return CompareReply.newBuilder().setMore(!remaining.isEmpty());
   }
 
   @CanIgnoreReturnValue
-  private <T> T engine(Function<Engine, T> question) {
+  private <T> T withEngine(Function<Engine, T> query) {
     return state
-        .ask(question)
+        .query(query)
         .orElseThrow(() -> RequestException.unavailable("its state is not open"));
   }
 
   private CompareReply.Builder release(Release end) {
     report = end.getReport();
     releasedNanos = System.nanoTime();
-    forget();
-    if (!end.getWrong().isEmpty() && generation == state.generation()) { // it may be healed already
-      var _ = giveUp.test(end.getWrong());
+    releaseSnapshots();
+    if (!end.getWrong().isEmpty() && generation == state.generation()) { // unless replaced since
+      var _ = halt.test(end.getWrong());
     }
     return CompareReply.newBuilder();
   }
 
-  /** When the last comparison ended, or this node started. Any thread. */
+  /**
+   * Returns the {@link System#nanoTime} at which the last comparison ended, or at which this node
+   * started if there has been none. Thread-safe.
+   */
   public long releasedNanos() {
     return releasedNanos;
   }
 
-  /** Of the last comparison, whoever led; "running" while one is under way. Any thread. */
+  /**
+   * Returns the report of the last comparison, whichever leader ran it. While a comparison is in
+   * progress, the result is "running". Thread-safe.
+   */
   public ScrubReport report() {
-    return isHolding() ? RUNNING : report;
+    return isActive() ? RUNNING : report;
   }
 
-  /** Gives up what a leader that is gone has asked for. */
+  /**
+   * Releases the pinned snapshots if the leader has stopped sending requests, for example because
+   * it crashed.
+   */
   @Override
   public void run() {
-    if (System.nanoTime() - askedNanos > FORGOTTEN_NANOS && isHolding()) {
-      thread.execute(this::forget);
+    if (System.nanoTime() - lastRequestNanos > ABANDONED_AFTER_NANOS && isActive()) {
+      thread.execute(this::releaseSnapshots);
     }
   }
 
-  private synchronized boolean isHolding() {
-    return holds;
+  private synchronized boolean isActive() {
+    return active;
   }
 
   @Override

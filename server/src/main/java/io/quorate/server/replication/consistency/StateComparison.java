@@ -39,70 +39,72 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares what members have on their disks, as of one entry of the log. Digests of some megabytes
- * at a time travel, and the keys of records only where those differ. It rests for as long as it
- * works. Blocks; for one thread, and for one run.
+ * Compares the members' on-disk data as of one log entry. Members exchange one digest for each
+ * range of a few megabytes, and send individual keys only for ranges whose digests differ. To limit
+ * the load, the comparison sleeps after each step for as long as the step took.
+ *
+ * <p>An instance performs a single blocking run and is not thread-safe.
  */
 final class StateComparison {
   private static final String MATCH = "match";
   private static final String DIFFER = "differ";
   private static final String NOT_CHECKED = "not_checked";
 
-  /** Most differences that are named. */
-  private static final int MOST_NAMED = 1000;
+  /** The maximum number of differences that a report lists. */
+  private static final int MAX_DIFFERENCES = 1000;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
   private static final long RANGE_BYTES = 4 << 20;
   private static final long LISTED_BYTES = 256 << 10;
 
-  /** A record that is not there. */
+  /** The placeholder for a record that a member does not have. */
   private static final RecordDigest ABSENT = RecordDigest.getDefaultInstance();
 
-  /** Empty stands for the end of all keys. */
-  private static final Comparator<ByteString> ENDS =
+  /** Orders the end keys of ranges. An empty key means the end of the key space and sorts last. */
+  private static final Comparator<ByteString> END_KEY_ORDER =
       Comparator.comparing(ByteString::isEmpty)
           .thenComparing(ByteString.unsignedLexicographicalComparator());
 
   private record Totals(long records, ByteString digest) {}
 
   private final Membership membership;
-  private final BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> members;
+  private final BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> sender;
   private final BiFunction<ColumnFamily, Bytes, RecordName> names;
   private final Consumer<ScrubReport> listener;
   private final ScrubReport.Builder report = ScrubSnapshot.RUNNING.toBuilder();
 
-  /** Peer ids of those that are compared. */
+  /** The peer IDs of the members that are still being compared. */
   private final Set<String> compared;
 
-  /** Peer id → why it was not compared, or not to the end. */
+  /** The reason why a member was not compared, or not completely, by peer ID. */
   private final Map<String, String> unchecked = new TreeMap<>();
 
-  /** Peer id → which file of it is damaged. */
+  /** The description of a member's damaged file, by peer ID. */
   private final Map<String, String> damaged = new TreeMap<>();
 
-  /** Peer id → its records that are not those of most. */
-  private final Map<String, Found> wrong = new TreeMap<>();
+  /** A member's records that differ from the majority's, by peer ID. */
+  private final Map<String, MismatchSummary> wrong = new TreeMap<>();
 
-  /** Records of which no majority has the same. */
-  private Found disputed = Found.NONE;
+  /** The records on which no majority agrees. */
+  private MismatchSummary disputed = MismatchSummary.NONE;
 
   private String disputedBy = "";
 
-  /** Those that are wrong. */
+  /** Whether the members with wrong data can halt and still leave a majority of voters. */
   private boolean canHalt = true;
 
-  private record Found(long records, String first) {
-    static final Found NONE = new Found(0, "");
+  private record MismatchSummary(long records, String first) {
+    static final MismatchSummary NONE = new MismatchSummary(0, "");
 
-    Found plus(Difference other) {
-      return new Found(records + 1, records == 0 ? text(other) : first);
+    MismatchSummary plus(Difference other) {
+      return new MismatchSummary(records + 1, records == 0 ? text(other) : first);
     }
 
-    private static String text(Difference of) {
-      String name = of.getKey().toStringUtf8();
-      return of.getCollection().isEmpty()
-          ? of.getKind() + " " + name
-          : of.getKind() + " " + of.getCollection() + "/" + name;
+    private static String text(Difference difference) {
+      String name = difference.getKey().toStringUtf8();
+      return difference.getCollection().isEmpty()
+          ? difference.getKind() + " " + name
+          : difference.getKind() + " " + difference.getCollection() + "/" + name;
     }
 
     @Override
@@ -112,103 +114,116 @@ final class StateComparison {
   }
 
   /**
-   * @param members asks one, by its peer id
-   * @param listener told of progress
+   * Prepares a comparison of the members with the given peer IDs.
+   *
+   * @param sender sends a request to the member with the given peer ID
+   * @param listener receives progress reports
    */
   StateComparison(
       Set<String> ids,
       Membership membership,
-      BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> members,
+      BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> sender,
       BiFunction<ColumnFamily, Bytes, RecordName> names,
       Consumer<ScrubReport> listener) {
     this.compared = new TreeSet<>(ids);
     this.membership = membership;
-    this.members = members;
+    this.sender = sender;
     this.names = names;
     this.listener = listener;
   }
 
   /**
-   * @param self peer id of this node
-   * @param logMark logs a mark at which all hold their state, and tells its index
+   * Runs the comparison and returns its report. Blocks.
+   *
+   * @param self the peer ID of this node
+   * @param proposeMark proposes a digest mark, at which all members pin their state, and returns
+   *     its log index
    */
-  ScrubReport run(String self, Supplier<CompletableFuture<Long>> logMark)
+  ScrubReport run(String self, Supplier<CompletableFuture<Long>> proposeMark)
       throws InterruptedException {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     report.setBeganMs(System.currentTimeMillis());
-    Set<String> asked = Set.copyOf(compared);
-    ask(compared, CompareRequest.newBuilder().setHold(Hold.getDefaultInstance()));
+    Set<String> requested = Set.copyOf(compared);
+    send(compared, CompareRequest.newBuilder().setHold(Hold.getDefaultInstance()));
     try {
-      report.setIndex(logMark.get().get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+      report.setIndex(proposeMark.get().get(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
       verifyFiles();
-      for (ColumnFamily space : ColumnFamily.values()) {
-        if (space.digested()) {
-          compare(space);
+      for (ColumnFamily family : ColumnFamily.values()) {
+        if (family.digested()) {
+          compare(family);
         }
       }
     } catch (ExecutionException | TimeoutException e) {
-      compared.forEach(id -> unchecked.put(id, "no entry could be logged"));
+      compared.forEach(id -> unchecked.put(id, "the digest mark could not be written to the log"));
     }
-    report.setTookMs((System.nanoTime() - began) / 1_000_000);
-    finish(asked, self);
+    report.setTookMs((System.nanoTime() - startNanos) / 1_000_000);
+    finish(requested, self);
     return report.build();
   }
 
-  /** What is on the disks and damaged may be read from memory: so all files are read first. */
+  /**
+   * Verifies the checksums of all files first, because later reads could be served from memory and
+   * miss damage on disk.
+   */
   private void verifyFiles() throws InterruptedException {
     var next =
         CompareRequest.newBuilder().setVerify(VerifyFile.newBuilder().setIndex(report.getIndex()));
     Map<String, CompareReply> replies;
     do {
-      long began = System.nanoTime();
-      replies = ask(compared, next); // also those that have no more: they forget who is silent
-      rest(began);
+      long startNanos = System.nanoTime();
+      // Include members that have finished, or they would drop the idle comparison.
+      replies = send(compared, next);
+      throttle(startNanos);
     } while (replies.values().stream().anyMatch(CompareReply::getMore));
   }
 
-  private void compare(ColumnFamily space) throws InterruptedException {
+  private void compare(ColumnFamily family) throws InterruptedException {
     ByteString from = ByteString.EMPTY;
     do {
-      long began = System.nanoTime();
-      Map<String, CompareReply> replies = readRange(space, from);
+      long startNanos = System.nanoTime();
+      Map<String, CompareReply> replies = readRange(family, from);
       if (replies.isEmpty()) {
         return;
       }
       CompareReply first = replies.values().iterator().next();
       if (replies.values().stream().map(StateComparison::totals).distinct().count() > 1) {
-        list(space, from, first.getEnd());
+        findDifferences(family, from, first.getEnd());
       }
       from = first.getEnd();
       report
           .setRecords(report.getRecords() + first.getRecords())
-          .setKeys(report.getKeys() + (space == ColumnFamily.KV ? first.getRecords() : 0))
+          .setKeys(report.getKeys() + (family == ColumnFamily.KV ? first.getRecords() : 0))
           .setBytes(report.getBytes() + first.getBytes());
       listener.accept(report.build());
-      rest(began);
+      throttle(startNanos);
     } while (!from.isEmpty());
   }
 
   /**
-   * One member says how far it goes, the others read as far, or less if they have more; empty =
-   * nobody is left.
+   * Reads the next range on all members. The first member chooses the end of the range. The others
+   * read up to the same key, or stop earlier if they have more data in it. Returns an empty map if
+   * no member is left.
    */
-  private Map<String, CompareReply> readRange(ColumnFamily space, ByteString from)
+  private Map<String, CompareReply> readRange(ColumnFamily family, ByteString from)
       throws InterruptedException {
-    ReadRange.Builder range = range(space, from).setMostBytes(RANGE_BYTES);
+    ReadRange.Builder range = range(family, from).setMostBytes(RANGE_BYTES);
     var replies = new LinkedHashMap<String, CompareReply>();
     while (replies.isEmpty() && !compared.isEmpty()) {
-      replies.putAll(ask(List.of(compared.iterator().next()), read(range)));
+      replies.putAll(send(List.of(compared.iterator().next()), read(range)));
     }
     if (!replies.isEmpty()) {
       ByteString end = replies.values().iterator().next().getEnd();
       List<String> others = compared.stream().filter(id -> !replies.containsKey(id)).toList();
-      replies.putAll(ask(others, read(range.setEnd(end))));
+      replies.putAll(send(others, read(range.setEnd(end))));
     }
     return replies;
   }
 
-  private ReadRange.Builder range(ColumnFamily space, ByteString from) {
-    return ReadRange.newBuilder().setIndex(report.getIndex()).setSpace(space.name()).setStart(from);
+  private ReadRange.Builder range(ColumnFamily family, ByteString from) {
+    return ReadRange.newBuilder()
+        .setIndex(report.getIndex())
+        .setSpace(family.name())
+        .setStart(from);
   }
 
   private static CompareRequest.Builder read(ReadRange.Builder range) {
@@ -219,33 +234,35 @@ final class StateComparison {
     return new Totals(reply.getRecords(), reply.getDigest());
   }
 
-  /** Finds the records of the range that differ. */
-  private void list(ColumnFamily space, ByteString from, ByteString end)
+  /** Finds the individual records that differ within a range. */
+  private void findDifferences(ColumnFamily family, ByteString from, ByteString end)
       throws InterruptedException {
     ByteString start = from;
     while (!report.getMore()) {
       Map<String, CompareReply> replies =
-          ask(
+          send(
               compared,
-              read(range(space, start).setEnd(end).setMostBytes(LISTED_BYTES).setList(true)));
+              read(range(family, start).setEnd(end).setMostBytes(LISTED_BYTES).setList(true)));
       if (replies.isEmpty()) {
         return;
       }
       ByteString reached =
-          replies.values().stream().map(CompareReply::getEnd).min(ENDS).orElseThrow();
+          replies.values().stream().map(CompareReply::getEnd).min(END_KEY_ORDER).orElseThrow();
       var records =
           new TreeMap<ByteString, Map<String, RecordDigest>>(
               ByteString.unsignedLexicographicalComparator());
       replies.forEach(
           (id, reply) ->
               reply.getListedList().stream()
-                  .filter(each -> reached.isEmpty() || ENDS.compare(each.getKey(), reached) < 0)
+                  .filter(
+                      item ->
+                          reached.isEmpty() || END_KEY_ORDER.compare(item.getKey(), reached) < 0)
                   .forEach(
-                      each ->
+                      item ->
                           records
-                              .computeIfAbsent(each.getKey(), _ -> new HashMap<>())
-                              .put(id, each)));
-      records.forEach((key, found) -> judge(space, key, replies.keySet(), found));
+                              .computeIfAbsent(item.getKey(), _ -> new HashMap<>())
+                              .put(id, item)));
+      records.forEach((key, found) -> evaluate(family, key, replies.keySet(), found));
       if (reached.equals(end)) {
         return;
       }
@@ -253,16 +270,16 @@ final class StateComparison {
     }
   }
 
-  private void judge(
-      ColumnFamily space, ByteString key, Set<String> ids, Map<String, RecordDigest> found) {
+  private void evaluate(
+      ColumnFamily family, ByteString key, Set<String> ids, Map<String, RecordDigest> found) {
     var digests = new HashMap<String, ByteString>();
     ids.forEach(id -> digests.put(id, found.getOrDefault(id, ABSENT).getDigest()));
-    var votes = new DigestTally<>(digests, membership.peers().size());
-    if (votes.areEqual()) {
+    var tally = new DigestTally<>(digests, membership.peers().size());
+    if (tally.allEqual()) {
       return;
     }
-    RecordName name = names.apply(space, Bytes.wrap(key.toByteArray()));
-    Set<String> outvoted = votes.outvoted();
+    RecordName name = names.apply(family, Bytes.wrap(key.toByteArray()));
+    Set<String> outvoted = tally.outvoted();
     Difference difference =
         Difference.newBuilder()
             .setKind(name.kind())
@@ -272,14 +289,15 @@ final class StateComparison {
             .addAllAbsent(names(ids.stream().filter(id -> !found.containsKey(id))))
             .addAllUnsound(
                 names(ids.stream().filter(id -> found.getOrDefault(id, ABSENT).getUnsound())))
-            .setParties(votes.parties(membership::nameOf))
+            .setParties(tally.describeGroups(membership::nameOf))
             .build();
     if (outvoted.isEmpty()) {
       disputed = disputed.plus(difference);
       disputedBy = difference.getParties();
     }
-    outvoted.forEach(id -> wrong.put(id, wrong.getOrDefault(id, Found.NONE).plus(difference)));
-    if (report.getDifferencesCount() < MOST_NAMED) {
+    outvoted.forEach(
+        id -> wrong.put(id, wrong.getOrDefault(id, MismatchSummary.NONE).plus(difference)));
+    if (report.getDifferencesCount() < MAX_DIFFERENCES) {
       report.addDifferences(difference);
     } else {
       report.setMore(true);
@@ -290,123 +308,133 @@ final class StateComparison {
     return ids.map(membership::nameOf).sorted().toList();
   }
 
-  /** The answers of those that gave one; the others are out of the comparison. */
-  private Map<String, CompareReply> ask(Collection<String> ids, CompareRequest.Builder request)
+  /**
+   * Sends a request to the given members and returns the responses. A member that fails or times
+   * out is dropped from the comparison.
+   */
+  private Map<String, CompareReply> send(Collection<String> ids, CompareRequest.Builder request)
       throws InterruptedException {
-    var asked = new LinkedHashMap<String, CompletableFuture<CompareReply>>();
-    ids.forEach(id -> asked.put(id, members.apply(id, request.build())));
+    var requested = new LinkedHashMap<String, CompletableFuture<CompareReply>>();
+    ids.forEach(id -> requested.put(id, sender.apply(id, request.build())));
     var replies = new LinkedHashMap<String, CompareReply>();
-    for (var each : asked.entrySet()) {
-      String id = each.getKey();
+    for (var item : requested.entrySet()) {
+      String id = item.getKey();
       try {
-        replies.put(id, each.getValue().get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+        replies.put(id, item.getValue().get(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
       } catch (TimeoutException e) {
-        unchecked.put(id, "it does not answer");
+        unchecked.put(id, "it did not respond");
       } catch (ExecutionException e) {
         drop(id, e.getCause());
       }
     }
-    compared.removeIf(id -> asked.containsKey(id) && !replies.containsKey(id));
+    compared.removeIf(id -> requested.containsKey(id) && !replies.containsKey(id));
     return replies;
   }
 
   private void drop(String id, @Nullable Throwable failure) {
     Error error =
-        failure instanceof RequestException refusal
-            ? refusal.error()
+        failure instanceof RequestException e
+            ? e.error()
             : RequestException.unavailable("it cannot be reached").error();
     switch (error.getCode()) {
       case DATA_CORRUPT -> damaged.put(id, error.getMessage());
-      case INVALID_ARGUMENT -> unchecked.put(id, "its version cannot compare");
+      case INVALID_ARGUMENT -> unchecked.put(id, "its version does not support scrubs");
       default -> unchecked.put(id, error.getMessage());
     }
   }
 
-  private static void rest(long began) throws InterruptedException {
-    TimeUnit.NANOSECONDS.sleep(System.nanoTime() - began);
+  private static void throttle(long startNanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(System.nanoTime() - startNanos);
   }
 
-  /** Tells all that it is over, and those that are wrong that they are; this node last. */
-  private void finish(Set<String> asked, String self) throws InterruptedException {
-    asked.stream()
-        .map(this::judge)
+  /**
+   * Notifies all members that the comparison has finished, and tells those with wrong data to halt.
+   * This node is notified last.
+   */
+  private void finish(Set<String> requested, String self) throws InterruptedException {
+    requested.stream()
+        .map(this::evaluate)
         .sorted(Comparator.comparing(ScrubbedNode.Builder::getId))
         .forEach(report::addNodes);
     List<String> results = report.getNodesList().stream().map(ScrubbedNode::getResult).toList();
     report.setResult(
         Stream.of(DIFFER, NOT_CHECKED).filter(results::contains).findFirst().orElse(MATCH));
-    canHalt = canHalt(asked);
+    canHalt = canHalt(requested);
     for (String id :
-        asked.stream().sorted(Comparator.comparing((String id) -> id.equals(self))).toList()) {
-      String why = canHalt ? whyWrong(id) : "";
-      ask(
+        requested.stream().sorted(Comparator.comparing((String id) -> id.equals(self))).toList()) {
+      String reason = canHalt ? wrongDataReason(id) : "";
+      send(
           List.of(id),
           CompareRequest.newBuilder()
-              .setRelease(Release.newBuilder().setWrong(why).setReport(report)));
+              .setRelease(Release.newBuilder().setWrong(reason).setReport(report)));
     }
   }
 
   /**
-   * Whether the voters that are left are a majority when those that are wrong halt. Those that were
-   * not compared are told how it went, and so show whether they are there.
+   * Returns whether a majority of voters would remain if the members with wrong data halted. Voters
+   * that were not compared are sent the report, and their responses show whether they are up.
    */
-  private boolean canHalt(Set<String> asked) throws InterruptedException {
-    if (asked.stream().noneMatch(this::isWrong)) {
+  private boolean canHalt(Set<String> requested) throws InterruptedException {
+    if (requested.stream().noneMatch(this::isWrong)) {
       return true;
     }
-    Set<String> left =
+    Set<String> remaining =
         new HashSet<>(
-            ask(
-                    membership.allVoters().filter(id -> !asked.contains(id)).toList(),
+            send(
+                    membership.allVoters().filter(id -> !requested.contains(id)).toList(),
                     CompareRequest.newBuilder().setRelease(Release.newBuilder().setReport(report)))
                 .keySet());
-    compared.stream().filter(id -> !isWrong(id)).forEach(left::add);
-    return membership.isMajority(left);
+    compared.stream().filter(id -> !isWrong(id)).forEach(remaining::add);
+    return membership.isMajority(remaining);
   }
 
-  /** Empty = it is not. */
-  private String whyWrong(String id) {
-    Found records = wrong.get(id);
+  /** Returns why the member's data is wrong, or an empty string if it is not. */
+  private String wrongDataReason(String id) {
+    MismatchSummary records = wrong.get(id);
     return records != null
-        ? "the data of this node is not that of most nodes at log index %d: %s"
+        ? "the data of this node differs from the majority's at log index %d: %s"
             .formatted(report.getIndex(), records)
         : damaged.getOrDefault(id, "");
   }
 
-  private ScrubbedNode.Builder judge(String id) {
+  private ScrubbedNode.Builder evaluate(String id) {
     ScrubbedNode.Builder node = ScrubbedNode.newBuilder().setId(membership.nameOf(id));
     if (damaged.containsKey(id)) {
       return node.setResult(DIFFER).setReason(damaged.get(id));
     }
     if (wrong.containsKey(id)) {
-      return node.setResult(DIFFER).setReason("it has not what most have: " + wrong.get(id));
+      return node.setResult(DIFFER).setReason("differs from the majority: " + wrong.get(id));
     }
     if (unchecked.containsKey(id)) {
       return node.setResult(NOT_CHECKED).setReason(unchecked.get(id));
     }
     if (disputed.records() > 0) {
-      return node.setResult(DIFFER).setReason("no majority says what is right: " + disputed);
+      return node.setResult(DIFFER).setReason("no majority agrees on: " + disputed);
     }
     return compared.size() < 2
-        ? node.setResult(NOT_CHECKED).setReason("there is no other to compare it with")
+        ? node.setResult(NOT_CHECKED).setReason("there is no other node to compare it with")
         : node.setResult(MATCH);
   }
 
-  /** Whether this member's data is damaged, or not what most have. */
+  /** Returns whether the member's data is damaged or differs from the majority's. */
   boolean isWrong(String id) {
-    return !whyWrong(id).isEmpty();
+    return !wrongDataReason(id).isEmpty();
   }
 
-  /** Who differs, where nobody halts for it; empty = nobody does. */
-  String dispute(Set<String> asked) {
-    String spared = canHalt ? "" : String.join(", ", names(asked.stream().filter(this::isWrong)));
-    if (!spared.isEmpty()) {
-      return "the data of %s is wrong, as quorate scrub --last says. It does not halt, as the voters that are left would be no majority. If it leads, make another node lead first (quorate replication promote); then replace the copy: quorate replication resync NODE"
-          .formatted(spared);
+  /**
+   * Returns a description of the mismatch if no member halts because of it, or an empty string if
+   * there is no such mismatch.
+   */
+  String dispute(Set<String> requested) {
+    String notHalted =
+        canHalt ? "" : String.join(", ", names(requested.stream().filter(this::isWrong)));
+    if (!notHalted.isEmpty()) {
+      return "the data of %s is wrong (see quorate scrub --last). The node keeps running, because the remaining voters would not be a majority. If it is the leader, first make another node the leader (quorate replication promote); then replace the copy: quorate replication resync NODE"
+          .formatted(notHalted);
     }
     return disputed.records() == 0
         ? ""
-        : "the data of these nodes differs at log index %d: %s (%s), and no majority says which is right. To replace the copy that you find wrong: quorate replication resync NODE"
+        : "data differs between nodes at log index %d: %s (%s); no majority agrees on which copy is correct. To replace the copy that you consider wrong: quorate replication resync NODE"
             .formatted(report.getIndex(), disputedBy, disputed);
   }
 }

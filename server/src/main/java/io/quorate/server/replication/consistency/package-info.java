@@ -1,10 +1,12 @@
 /**
- * Whether all members have the same data. {@link
- * io.quorate.server.replication.consistency.ConsistencyChecker} compares their maintained digests
- * every so often, which costs nothing. {@link
- * io.quorate.server.replication.consistency.ScrubCoordinator} compares what is on their disks, and
- * names the keys: its {@link io.quorate.server.replication.consistency.StateComparison} asks each
- * member's {@link io.quorate.server.replication.consistency.ScrubSnapshot}.
+ * Checks that all members have the same data.
+ *
+ * <p>{@link io.quorate.server.replication.consistency.ConsistencyChecker} periodically compares the
+ * members' incrementally maintained digests, at almost no cost. {@link
+ * io.quorate.server.replication.consistency.ScrubCoordinator} compares the data on their disks and
+ * reports the keys that differ. It does so by running a {@link
+ * io.quorate.server.replication.consistency.StateComparison}, which queries each member's {@link
+ * io.quorate.server.replication.consistency.ScrubSnapshot}.
  */
 @NullMarked
 package io.quorate.server.replication.consistency;

@@ -3,43 +3,49 @@ package io.quorate.server.replication.monitor;
 import java.util.OptionalLong;
 
 /**
- * How long a replica needs until it has applied all that is committed, from the pace of both over
- * some seconds. For one thread.
+ * Estimates how long a replica needs to apply all committed entries, from its apply rate and the
+ * commit rate over the last few seconds. Not thread-safe.
  */
 final class CatchUpEstimator {
-  private static final double MEMORY_SECONDS = 3;
+  private static final double SMOOTHING_SECONDS = 3;
 
-  /** Whoever could apply what it lacks in this time keeps up, however much is written. */
-  private static final double AT_ONCE_SECONDS = 1;
+  /**
+   * A replica that could apply its backlog within this many seconds is considered to be keeping up,
+   * regardless of the write rate.
+   */
+  private static final double KEEPING_UP_SECONDS = 1;
 
-  private long lookedAt;
+  private long lastSampleNanos;
   private long applied = -1;
   private long committed;
   private double appliedPerSecond;
   private double committedPerSecond;
 
   /**
-   * Called every so often.
+   * Records a sample and returns the new estimate. Must be called periodically.
    *
-   * @return milliseconds; empty = never at this pace, or not known yet
+   * @return the estimate in milliseconds, or empty if it is not known yet or the replica will never
+   *     catch up at the current rates
    */
-  OptionalLong look(long nanos, long appliedNow, long committedNow) {
-    double seconds = (nanos - lookedAt) / 1e9;
+  OptionalLong update(long nanos, long appliedNow, long committedNow) {
+    double seconds = (nanos - lastSampleNanos) / 1e9;
     if (applied >= 0 && seconds > 0) {
-      double weight = 1 - Math.exp(-seconds / MEMORY_SECONDS);
+      double weight = 1 - Math.exp(-seconds / SMOOTHING_SECONDS);
       appliedPerSecond += weight * ((appliedNow - applied) / seconds - appliedPerSecond);
       committedPerSecond += weight * ((committedNow - committed) / seconds - committedPerSecond);
     }
-    lookedAt = nanos;
+    lastSampleNanos = nanos;
     applied = appliedNow;
     committed = committedNow;
     long behind = committedNow - appliedNow;
     if (behind <= 0) {
       return OptionalLong.of(0);
     }
-    double alone = behind / appliedPerSecond; // infinite while it stands still
+    double backlogSeconds = behind / appliedPerSecond; // infinite if the replica is stalled
     double needed =
-        alone <= AT_ONCE_SECONDS ? alone : behind / (appliedPerSecond - committedPerSecond);
+        backlogSeconds <= KEEPING_UP_SECONDS
+            ? backlogSeconds
+            : behind / (appliedPerSecond - committedPerSecond);
     return needed > 0 && needed < Long.MAX_VALUE / 1e6
         ? OptionalLong.of(Math.round(needed * 1000))
         : OptionalLong.empty();

@@ -8,54 +8,64 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Up to where every member has the log. The leader knows it and tells the others, since each of
- * them may lead next and then serve a member that was away: see design 005.
+ * Tracks the highest log index that every member has stored. The leader computes the index and
+ * sends it to the followers, because any of them may become the next leader and have to serve a
+ * member that was down (design 005).
  */
 public final class MinMatchIndex implements PeriodicTask.Task {
-  private static final long AGAIN_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long SEND_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final Consensus replicator;
   private final LongSupplier matchIndex;
-  private final PeerTransport links;
+  private final PeerTransport transport;
   private final LongSupplier nanoTime;
-  private long toldAt; // only touched by the ticker
+  private long lastSentNanos; // accessed only by the ticker thread
   private volatile long index = -1;
 
   /**
-   * @param matchIndex up to where every other member has the log, as the leader knows it
+   * Creates an instance.
+   *
+   * @param matchIndex supplies, on the leader, the lowest match index among the other members
    */
   public MinMatchIndex(
-      Consensus replicator, LongSupplier matchIndex, PeerTransport links, LongSupplier nanoTime) {
+      Consensus replicator,
+      LongSupplier matchIndex,
+      PeerTransport transport,
+      LongSupplier nanoTime) {
     this.replicator = replicator;
     this.matchIndex = matchIndex;
-    this.links = links;
+    this.transport = transport;
     this.nanoTime = nanoTime;
-    this.toldAt = nanoTime.getAsLong() - AGAIN_NANOS;
+    this.lastSentNanos = nanoTime.getAsLong() - SEND_INTERVAL_NANOS;
   }
 
-  /** Every other member has all entries up to this one, synced to disk; -1 = not known. */
+  /**
+   * Returns the index up to which every other member has synced the log to disk, or -1 if it is
+   * unknown.
+   */
   public long index() {
     return index;
   }
 
-  /** The leader's word. Any thread. */
-  public void told(long common) {
-    index = common;
+  /** Records the index that the leader has sent. Thread-safe. */
+  public void onLeaderUpdate(long minIndex) {
+    index = minIndex;
   }
 
   @Override
   public void run() {
     long now = nanoTime.getAsLong();
-    if (now - toldAt < AGAIN_NANOS || !replicator.leadership().leads()) {
+    if (now - lastSentNanos < SEND_INTERVAL_NANOS || !replicator.leadership().isLeader()) {
       return;
     }
-    toldAt = now;
-    long common = matchIndex.getAsLong();
-    index = common;
-    LinkFrame news =
+    lastSentNanos = now;
+    long minIndex = matchIndex.getAsLong();
+    index = minIndex;
+    LinkFrame frame =
         LinkFrame.newBuilder()
-            .setCommonLog(io.quorate.proto.internal.v1.CommonLog.newBuilder().setMatchIndex(common))
+            .setCommonLog(
+                io.quorate.proto.internal.v1.CommonLog.newBuilder().setMatchIndex(minIndex))
             .build();
-    replicator.others().forEach(id -> links.tell(id, news));
+    replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
   }
 }

@@ -16,15 +16,19 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Tells the leader how far this node has applied, when that has moved: at every look while the
- * leader wants to know it, since a write waits for it, and else at every tenth. On a busy node it
- * moves all the time, and telling it costs both ends more than looking. Who waits is told at every
- * tenth look again, and who does not with each heartbeat or once it doubts: news that opens a link
- * is lost.
+ * Reports this node's applied index to the leader. Runs on the ticker thread.
+ *
+ * <p>A changed index is reported on every tick while a write on the leader is waiting for it, and
+ * otherwise on every tenth tick. On a busy node the index changes constantly, and a report costs
+ * both sides more than a check does.
+ *
+ * <p>A message that triggers a new peer connection is lost, so an unchanged index is also resent:
+ * on every tenth tick while the leader is waiting, and otherwise once per heartbeat interval or
+ * when the leader considers this node to be lagging.
  */
 public final class ProgressReporter implements PeriodicTask.Task {
-  private static final int SELDOM = 10;
-  private static final long WANTED_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final int IDLE_REPORT_TICKS = 10;
+  private static final long REQUEST_DURATION_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Consensus replicator;
   private final Supplier<TermIndex> applied;
@@ -32,19 +36,22 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private final LongSupplier operations;
   private final BooleanSupplier syncing;
   private final Supplier<Optional<DigestAt>> mark;
-  private final PeerTransport links;
+  private final PeerTransport transport;
   private final long heartbeatNanos;
   private final LongSupplier nanoTime;
-  private volatile long wantedAt;
-  private volatile boolean doubted;
+  private volatile long requestedAt;
+  private volatile boolean resendRequested;
   private final LongAdder heartbeats = new LongAdder();
-  private TermIndex reported = TermIndex.NONE; // this and below only touched by the ticker
+  private TermIndex reported = TermIndex.NONE; // this field and below: ticker thread only
   private long reportedAt;
-  private int looks;
+  private int ticks;
 
   /**
-   * @param mark the last digest that all members write down at the same entry
-   * @param heartbeat after which the leader is told again though nothing has moved
+   * Creates a reporter.
+   *
+   * @param mark supplies this node's digest at the latest digest mark, the entry at which all
+   *     members record theirs
+   * @param heartbeat the interval after which an unchanged index is reported again
    */
   public ProgressReporter(
       Consensus replicator,
@@ -53,7 +60,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
       LongSupplier operations,
       BooleanSupplier syncing,
       Supplier<Optional<DigestAt>> mark,
-      PeerTransport links,
+      PeerTransport transport,
       Duration heartbeat,
       LongSupplier nanoTime) {
     this.replicator = replicator;
@@ -62,58 +69,69 @@ public final class ProgressReporter implements PeriodicTask.Task {
     this.operations = operations;
     this.syncing = syncing;
     this.mark = mark;
-    this.links = links;
+    this.transport = transport;
     this.heartbeatNanos = heartbeat.toNanos();
     this.nanoTime = nanoTime;
-    this.wantedAt = nanoTime.getAsLong() - WANTED_NANOS;
+    this.requestedAt = nanoTime.getAsLong() - REQUEST_DURATION_NANOS;
   }
 
-  /** The leader waits for it. Any thread. */
-  public void wanted() {
-    wantedAt = nanoTime.getAsLong();
+  /**
+   * Notes that the leader is waiting for this node's progress, which speeds up reports for one
+   * second. Thread-safe.
+   */
+  public void onProgressRequested() {
+    requestedAt = nanoTime.getAsLong();
   }
 
-  /** The leader takes this node for further behind than it may be. Any thread. */
-  public void doubted() {
-    doubted = true;
+  /**
+   * Schedules another report, because the leader considers this node further behind than it may
+   * actually be. Thread-safe.
+   */
+  public void requestResend() {
+    resendRequested = true;
   }
 
-  /** How often the leader was told though nothing had moved. Any thread. */
+  /**
+   * Returns the number of reports that were sent although the applied index had not changed.
+   * Thread-safe.
+   */
   public long heartbeats() {
     return heartbeats.sum();
   }
 
   @Override
   public void run() {
-    looks++;
-    boolean tenth = looks % SELDOM == 0;
+    ticks++;
+    boolean isReportTick = ticks % IDLE_REPORT_TICKS == 0;
     long nanos = nanoTime.getAsLong();
-    boolean wanted = nanos - wantedAt < WANTED_NANOS;
-    if (!tenth && !wanted) {
+    boolean requested = nanos - requestedAt < REQUEST_DURATION_NANOS;
+    if (!isReportTick && !requested) {
       return;
     }
     Leadership leadership = replicator.leadership();
-    TermIndex now = applied.get();
-    boolean again = tenth && (wanted || doubted || nanos - reportedAt >= heartbeatNanos);
-    boolean isKnown = now.equals(reported) && !again;
-    if (leadership.leads() || leadership.leader().isEmpty() || isKnown) {
+    TermIndex position = applied.get();
+    boolean resend =
+        isReportTick && (requested || resendRequested || nanos - reportedAt >= heartbeatNanos);
+    boolean alreadyReported = position.equals(reported) && !resend;
+    if (leadership.isLeader() || leadership.leader().isEmpty() || alreadyReported) {
       return;
     }
-    doubted = false;
-    if (now.equals(reported)) {
+    resendRequested = false;
+    if (position.equals(reported)) {
       heartbeats.increment();
     }
-    Progress.Builder news =
+    Progress.Builder report =
         Progress.newBuilder()
             .setNodeId(replicator.self())
-            .setTerm(now.term())
-            .setAppliedIndex(now.index())
+            .setTerm(position.term())
+            .setAppliedIndex(position.index())
             .setDurableIndex(Math.max(0, durable.get().index()))
             .setOperations(operations.getAsLong())
             .setSyncing(syncing.getAsBoolean());
-    mark.get().ifPresent(news::setMark);
-    links.tell(leadership.leader(), LinkFrame.newBuilder().setProgress(news).build());
-    reported = now;
+    mark.get().ifPresent(report::setMark);
+    transport.sendNotification(
+        leadership.leader(), LinkFrame.newBuilder().setProgress(report).build());
+    reported = position;
     reportedAt = nanos;
   }
 }

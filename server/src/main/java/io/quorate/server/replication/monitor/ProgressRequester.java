@@ -10,38 +10,46 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Asks the other members to tell their progress as soon as it moves, while a write waits for that.
- * Members do so for a second; they are asked again four times in it, since news may be lost while a
- * link is being dialled. For one thread.
+ * Asks the other members to report their applied index as soon as it changes, while a write is
+ * waiting for them to apply it. A request stays in effect for one second. It is repeated four times
+ * per second, because messages can be lost while a peer connection is being established. Not
+ * thread-safe.
  */
 public final class ProgressRequester implements PeriodicTask.Task {
-  private static final long AGAIN_NANOS = Duration.ofMillis(250).toNanos();
-  private static final LinkFrame WANTED =
+  private static final long REQUEST_INTERVAL_NANOS = Duration.ofMillis(250).toNanos();
+  private static final LinkFrame REQUEST =
       LinkFrame.newBuilder().setProgressWanted(ProgressWanted.getDefaultInstance()).build();
 
   private final Consensus replicator;
   private final BooleanSupplier isWaiting;
-  private final PeerTransport links;
+  private final PeerTransport transport;
   private final LongSupplier nanoTime;
-  private long askedAt;
+  private long lastRequestNanos;
 
-  /** {@code isWaiting}: whether a write waits until members have applied it. */
+  /**
+   * Creates a requester.
+   *
+   * @param isWaiting returns whether any write is waiting for members to apply it
+   */
   public ProgressRequester(
-      Consensus replicator, BooleanSupplier isWaiting, PeerTransport links, LongSupplier nanoTime) {
+      Consensus replicator,
+      BooleanSupplier isWaiting,
+      PeerTransport transport,
+      LongSupplier nanoTime) {
     this.replicator = replicator;
     this.isWaiting = isWaiting;
-    this.links = links;
+    this.transport = transport;
     this.nanoTime = nanoTime;
-    this.askedAt = nanoTime.getAsLong() - AGAIN_NANOS;
+    this.lastRequestNanos = nanoTime.getAsLong() - REQUEST_INTERVAL_NANOS;
   }
 
   @Override
   public void run() {
     long now = nanoTime.getAsLong();
-    if (now - askedAt < AGAIN_NANOS || !isWaiting.getAsBoolean()) {
+    if (now - lastRequestNanos < REQUEST_INTERVAL_NANOS || !isWaiting.getAsBoolean()) {
       return;
     }
-    askedAt = now;
-    replicator.others().forEach(id -> links.tell(id, WANTED));
+    lastRequestNanos = now;
+    replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, REQUEST));
   }
 }

@@ -5,7 +5,8 @@ import io.quorate.server.config.NodeConfig;
 import java.time.Duration;
 
 /**
- * What a replica is called, and whether clients are to read from it: by how old its state may be.
+ * Classifies a replica as connected, syncing, lagging or disconnected, and decides whether clients
+ * should read from it, based on how stale its data may be.
  */
 public record ReplicaClassifier(Duration laggingAfter, Duration maxLag, Duration replicaTimeout) {
   static final String CONNECTED = "connected";
@@ -14,30 +15,32 @@ public record ReplicaClassifier(Duration laggingAfter, Duration maxLag, Duration
   static final String DISCONNECTED = "disconnected";
 
   public static ReplicaClassifier of(NodeConfig.Replication config) {
-    return new ReplicaClassifier(config.laggingAfter(), config.maxLag(), config.replicaTimeout());
+    return new ReplicaClassifier(config.lagThreshold(), config.maxLag(), config.replicaTimeout());
   }
 
   /**
-   * Sets the state, and whether it serves reads.
+   * Sets the replica's state and whether it serves reads.
    *
-   * @param lag for which it has lacked a committed entry, at least
-   * @param silence since it and the leader last heard of each other; zero = no longer than usual
-   * @param syncing whether it is being given a whole state
+   * @param lag a lower bound on how long the replica has been missing a committed entry
+   * @param sinceContact the time since the last contact between the replica and the leader, or zero
+   *     if that time is within the normal range
+   * @param syncing whether the replica is receiving a full sync
    */
-  void judge(ReplicaStatus.Builder replica, Duration lag, Duration silence, boolean syncing) {
-    Duration age = lag.compareTo(silence) > 0 ? lag : silence;
+  void classify(
+      ReplicaStatus.Builder replica, Duration lag, Duration sinceContact, boolean syncing) {
+    Duration staleness = lag.compareTo(sinceContact) > 0 ? lag : sinceContact;
     replica
-        .setReplicaState(state(age, silence, syncing))
-        .setServesReads(!syncing && age.compareTo(maxLag) <= 0);
+        .setReplicaState(state(staleness, sinceContact, syncing))
+        .setServesReads(!syncing && staleness.compareTo(maxLag) <= 0);
   }
 
-  private String state(Duration age, Duration silence, boolean syncing) {
-    if (silence.compareTo(replicaTimeout) > 0) {
+  private String state(Duration staleness, Duration sinceContact, boolean syncing) {
+    if (sinceContact.compareTo(replicaTimeout) > 0) {
       return DISCONNECTED;
     }
     if (syncing) {
       return SYNCING;
     }
-    return age.compareTo(laggingAfter) > 0 ? LAGGING : CONNECTED;
+    return staleness.compareTo(laggingAfter) > 0 ? LAGGING : CONNECTED;
   }
 }

@@ -18,130 +18,148 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The leader's judgement of every other member: how far it is behind, and what it is called for
- * that. For one thread, but for {@link #progress}.
+ * Measures, on the leader, how far each other member lags behind, and classifies the member
+ * accordingly. Not thread-safe, except for {@link #onProgress(Progress)}.
  */
 public final class ReplicaLagMonitor {
   /**
-   * What the leader knows of itself.
+   * The leader's own position, against which lag is measured.
    *
-   * @param applied index up to which its state has come
-   * @param operations counter of its state
-   * @param sinceNextCommitAfter for how long an entry after this one has been committed; empty =
-   *     for longer than this node knows
-   * @param bytesAfter size of the log after this entry; empty = not known
-   * @param bytesSent log bytes sent to a peer
+   * @param applied the leader's applied index
+   * @param operations the sequence number of the leader's last applied operation
+   * @param sinceNextCommitAfter how long ago the entry after a given index was committed, or empty
+   *     if that is longer ago than this node has records for
+   * @param bytesAfter the size of the log after a given index, or empty if it is unknown
+   * @param bytesSent the number of log bytes sent to a given peer
    */
-  public record Front(
+  public record LeaderPosition(
       LongSupplier applied,
       LongSupplier operations,
       LongFunction<Optional<Duration>> sinceNextCommitAfter,
       LongFunction<OptionalLong> bytesAfter,
       ToLongFunction<String> bytesSent) {}
 
-  private static final Duration IN_REACH = Duration.ofSeconds(1);
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final class Watched {
+  private static final class TrackedReplica {
     final CatchUpEstimator catchUp = new CatchUpEstimator();
     final long sinceNanos;
-    long heardNanos;
-    boolean heard;
+    long lastContactNanos;
+    boolean hasResponded;
 
-    Watched(long nanos) {
+    TrackedReplica(long nanos) {
       sinceNanos = nanos;
-      heardNanos = nanos;
+      lastContactNanos = nanos;
     }
   }
 
   private final Replicator replicator;
-  private final ReplicaClassifier rules;
-  private final Front front;
-  private final Predicate<String> witness;
+  private final ReplicaClassifier classifier;
+  private final LeaderPosition leader;
+  private final Predicate<String> isWitness;
   private final LongSupplier nanoTime;
   private final Map<String, Progress> progress = new ConcurrentHashMap<>();
-  private final Map<String, Watched> watched = new TreeMap<>();
+  private final Map<String, TrackedReplica> tracked = new TreeMap<>();
 
   /**
-   * @param witness whether a member has no data, so that nothing is safe with it alone
+   * Creates a monitor.
+   *
+   * @param isWitness tests whether a member is a witness; a write that is replicated only to
+   *     witnesses is still at risk
    */
   public ReplicaLagMonitor(
       Replicator replicator,
-      ReplicaClassifier rules,
-      Front front,
-      Predicate<String> witness,
+      ReplicaClassifier classifier,
+      LeaderPosition leader,
+      Predicate<String> isWitness,
       LongSupplier nanoTime) {
-    this.witness = witness;
+    this.isWitness = isWitness;
     this.replicator = replicator;
-    this.rules = rules;
-    this.front = front;
+    this.classifier = classifier;
+    this.leader = leader;
     this.nanoTime = nanoTime;
   }
 
-  /** A member's news. Any thread. */
-  public void progress(Progress news) {
-    progress.put(news.getNodeId(), news);
+  /** Records a member's progress report. Thread-safe. */
+  public void onProgress(Progress report) {
+    progress.put(report.getNodeId(), report);
   }
 
-  /** This node does not lead: what it knew as a leader is no longer true. */
-  void forget() {
-    watched.clear();
+  /**
+   * Discards all measurements. Called when this node is not the leader, because they are then out
+   * of date.
+   */
+  void reset() {
+    tracked.clear();
     progress.clear();
   }
 
-  /** Called every so often while this node leads. */
-  List<ReplicaStatus> look() {
-    List<String> others = replicator.others();
-    watched.keySet().retainAll(others);
-    return others.stream().map(this::look).toList();
+  /**
+   * Returns the current status of every other member. Called periodically while this node is the
+   * leader.
+   */
+  List<ReplicaStatus> poll() {
+    List<String> others = replicator.otherMemberIds();
+    tracked.keySet().retainAll(others);
+    return others.stream().map(this::poll).toList();
   }
 
-  /** What would be lost with this node's disk now; empty = nothing, or only it has data. */
+  /**
+   * Returns the acknowledged writes that would be lost if this node's disk failed now. Returns
+   * empty if there are none or if this node is the only data member.
+   */
   Optional<AtRisk> atRisk() {
-    long acknowledged = front.applied().getAsLong();
-    List<String> others = replicator.others().stream().filter(witness.negate()).toList();
-    List<String> inReach = others.stream().filter(this::isInReach).toList();
-    // What those that are away have was safe when they left.
-    List<String> holders = inReach.isEmpty() ? others : inReach;
-    long held = holders.stream().mapToLong(replicator::matchIndex).max().orElse(-1);
-    if (others.isEmpty() || held >= acknowledged) {
+    long acknowledged = leader.applied().getAsLong();
+    List<String> others = replicator.otherMemberIds().stream().filter(isWitness.negate()).toList();
+    List<String> reachable = others.stream().filter(this::isReachable).toList();
+    // If no replica is reachable, use the unreachable ones: the entries they stored were safe when
+    // contact was lost.
+    List<String> candidates = reachable.isEmpty() ? others : reachable;
+    long highestMatchIndex = candidates.stream().mapToLong(replicator::matchIndex).max().orElse(-1);
+    if (others.isEmpty() || highestMatchIndex >= acknowledged) {
       return Optional.empty();
     }
     AtRisk.Builder risk =
         AtRisk.newBuilder()
-            .setAgeMs(front.sinceNextCommitAfter().apply(held).map(Duration::toMillis).orElse(-1L));
+            .setAgeMs(
+                leader
+                    .sinceNextCommitAfter()
+                    .apply(highestMatchIndex)
+                    .map(Duration::toMillis)
+                    .orElse(-1L));
     OptionalLong replicated =
-        holders.stream()
+        candidates.stream()
             .map(progress::get)
             .filter(Objects::nonNull)
             .mapToLong(Progress::getOperations)
             .max(); // empty if no replica has reported to this leader yet
     if (replicated.isPresent()) {
-      long operations = front.operations().getAsLong() - replicated.getAsLong();
+      long operations = leader.operations().getAsLong() - replicated.getAsLong();
       if (operations <= 0) {
         return Optional.empty(); // the missing entries contain no client writes
       }
       risk.setOperations(operations);
     }
-    front.bytesAfter().apply(held).ifPresent(risk::setBytes);
+    leader.bytesAfter().apply(highestMatchIndex).ifPresent(risk::setBytes);
     return Optional.of(risk.build());
   }
 
-  private boolean isInReach(String id) {
+  private boolean isReachable(String id) {
     return replicator
         .sinceLastReply(id)
-        .filter(since -> since.compareTo(replicator.silence(IN_REACH)) < 0)
+        .filter(since -> since.compareTo(replicator.unresponsiveAfter(CONTACT_TIMEOUT)) < 0)
         .isPresent();
   }
 
-  private ReplicaStatus look(String id) {
+  private ReplicaStatus poll(String id) {
     long now = nanoTime.getAsLong();
-    Watched known = watched.computeIfAbsent(id, _ -> new Watched(now));
+    TrackedReplica entry = tracked.computeIfAbsent(id, _ -> new TrackedReplica(now));
     replicator
         .sinceLastReply(id)
         .ifPresent(
             since -> {
-              known.heardNanos = now - since.toNanos();
-              known.heard = true;
+              entry.lastContactNanos = now - since.toNanos();
+              entry.hasResponded = true;
             });
     ReplicaStatus.Builder replica =
         ReplicaStatus.newBuilder()
@@ -149,38 +167,42 @@ public final class ReplicaLagMonitor {
             .setId(replicator.membership().nameOf(id))
             .setLagMs(-1)
             .setCatchUpMs(-1)
-            .setLogBytesSent(front.bytesSent().applyAsLong(id));
-    Duration silence = Duration.ofNanos(now - known.heardNanos);
-    if (known.heard) {
-      replica.setLastHeardMs(System.currentTimeMillis() - silence.toMillis());
+            .setLogBytesSent(leader.bytesSent().applyAsLong(id));
+    Duration sinceContact = Duration.ofNanos(now - entry.lastContactNanos);
+    if (entry.hasResponded) {
+      replica.setLastHeardMs(System.currentTimeMillis() - sinceContact.toMillis());
     }
-    Progress news = progress.get(id);
+    Progress report = progress.get(id);
     Optional<Duration> lag =
-        news == null ? Optional.empty() : tellLag(replica, news, known.catchUp, now);
-    rules.judge(
+        report == null ? Optional.empty() : measureLag(replica, report, entry.catchUp, now);
+    classifier.classify(
         replica,
-        lag.orElseGet(() -> Duration.ofNanos(now - known.sinceNanos)),
-        silence.compareTo(replicator.minElectionTimeout()) > 0 ? silence : Duration.ZERO,
-        news != null && news.getSyncing());
+        lag.orElseGet(() -> Duration.ofNanos(now - entry.sinceNanos)),
+        sinceContact.compareTo(replicator.minElectionTimeout()) > 0 ? sinceContact : Duration.ZERO,
+        report != null && report.getSyncing());
     return replica.build();
   }
 
-  /** For how long it has lacked an entry; empty = for longer than this node knows. */
-  private Optional<Duration> tellLag(
-      ReplicaStatus.Builder replica, Progress news, CatchUpEstimator catchUp, long now) {
-    long applied = news.getAppliedIndex();
-    long goal = Math.max(applied, front.applied().getAsLong());
-    catchUp.look(now, applied, goal).ifPresent(replica::setCatchUpMs);
-    replica.setLagEntries(goal - applied);
-    if (goal == applied) {
+  /**
+   * Sets the replica's lag fields and returns how long it has been missing an entry, or empty if
+   * that is longer than this node has records for.
+   */
+  private Optional<Duration> measureLag(
+      ReplicaStatus.Builder replica, Progress report, CatchUpEstimator catchUp, long now) {
+    long applied = report.getAppliedIndex();
+    long target = Math.max(applied, leader.applied().getAsLong());
+    catchUp.update(now, applied, target).ifPresent(replica::setCatchUpMs);
+    replica.setLagEntries(target - applied);
+    if (target == applied) {
       replica.setLagMs(0).setLagOperations(0).setLagBytes(0);
       return Optional.of(Duration.ZERO);
     }
-    if (news.getOperations() > 0) {
-      replica.setLagOperations(Math.max(0, front.operations().getAsLong() - news.getOperations()));
+    if (report.getOperations() > 0) {
+      replica.setLagOperations(
+          Math.max(0, leader.operations().getAsLong() - report.getOperations()));
     }
-    front.bytesAfter().apply(applied).ifPresent(replica::setLagBytes);
-    Optional<Duration> lag = front.sinceNextCommitAfter().apply(applied);
+    leader.bytesAfter().apply(applied).ifPresent(replica::setLagBytes);
+    Optional<Duration> lag = leader.sinceNextCommitAfter().apply(applied);
     lag.ifPresent(time -> replica.setLagMs(time.toMillis()));
     return lag;
   }

@@ -21,88 +21,103 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the leader says of each replica, known on every node: the leader tells all members five
- * times a second. A replica that its word does not reach says how old its state may be.
+ * Makes the leader's view of every replica available on all nodes. The leader broadcasts the
+ * replica statuses to all members five times per second, from the ticker thread. A replica that
+ * stops receiving them estimates for itself how stale its data may be.
  */
 public final class ReplicaStatusPublisher implements PeriodicTask.Task {
-  /** In ticks. */
-  private static final int SELDOM = 20;
+  /** The number of ticks between broadcasts. */
+  private static final int BROADCAST_TICKS = 20;
 
-  /** A word of the leader holds for so long, at least. */
-  private static final Duration FRESH = Duration.ofSeconds(1);
+  /** The minimum time for which a broadcast from the leader is considered current. */
+  private static final Duration BROADCAST_VALIDITY = Duration.ofSeconds(1);
 
-  private record Word(List<ReplicaStatus> replicas, long nanos) {}
+  private record Broadcast(List<ReplicaStatus> replicas, long nanos) {}
 
   private final Replicator replicator;
-  private final ReplicaClassifier rules;
-  private final ReplicaLagMonitor watch;
-  private final PeerTransport links;
-  private final Supplier<CopiesWord> copies;
-  private final Predicate<String> witness;
+  private final ReplicaClassifier classifier;
+  private final ReplicaLagMonitor lagMonitor;
+  private final PeerTransport transport;
+  private final Supplier<CopiesWord> consistency;
+  private final Predicate<String> isWitness;
   private final LongSupplier nanoTime;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private volatile Word word;
-  private Set<String> unread = Set.of(); // this and below only touched by the ticker
-  private int looks;
+  private volatile Broadcast lastBroadcast;
+  private Set<String> notServingReads = Set.of(); // this field and below: ticker thread only
+  private int ticks;
 
   /**
-   * @param copies what the leader says of the members' data
-   * @param witness whether a member has no data to read
+   * Creates a publisher.
+   *
+   * @param consistency supplies the result of the leader's consistency check, which is included in
+   *     each broadcast
+   * @param isWitness tests whether a member is a witness and therefore cannot serve reads
    */
   public ReplicaStatusPublisher(
       Replicator replicator,
-      ReplicaClassifier rules,
-      ReplicaLagMonitor watch,
-      PeerTransport links,
-      Supplier<CopiesWord> copies,
-      Predicate<String> witness,
+      ReplicaClassifier classifier,
+      ReplicaLagMonitor lagMonitor,
+      PeerTransport transport,
+      Supplier<CopiesWord> consistency,
+      Predicate<String> isWitness,
       LongSupplier nanoTime) {
-    this.witness = witness;
+    this.isWitness = isWitness;
     this.replicator = replicator;
-    this.rules = rules;
-    this.watch = watch;
-    this.links = links;
-    this.copies = copies;
+    this.classifier = classifier;
+    this.lagMonitor = lagMonitor;
+    this.transport = transport;
+    this.consistency = consistency;
     this.nanoTime = nanoTime;
-    this.word = new Word(List.of(), nanoTime.getAsLong());
+    this.lastBroadcast = new Broadcast(List.of(), nanoTime.getAsLong());
   }
 
-  /** The leader's word. Any thread. */
-  public void told(List<ReplicaStatus> replicas) {
-    word = new Word(replicas, nanoTime.getAsLong());
+  /** Records the replica statuses that the leader has broadcast. Thread-safe. */
+  public void onBroadcast(List<ReplicaStatus> replicas) {
+    lastBroadcast = new Broadcast(replicas, nanoTime.getAsLong());
   }
 
-  /** Called when clients are to read elsewhere than before, on a thread that must not block. */
+  /**
+   * Registers a listener that is called when the set of replicas that serve reads changes. The
+   * listener runs on the ticker thread and must not block.
+   */
   public void onRotationChange(Runnable listener) {
     listeners.add(listener);
   }
 
-  /** Every replica, as far as this node knows; on a replica that is at least itself. Any thread. */
+  /**
+   * Returns the status of every replica that this node knows of. On a replica, the list always
+   * includes the replica itself. Thread-safe.
+   */
   public List<ReplicaStatus> all() {
-    boolean leads = replicator.leadership().leads();
+    boolean isLeader = replicator.leadership().isLeader();
     return Stream.concat(
             self().stream(),
-            word.replicas().stream()
-                .filter(each -> !each.getNodeId().equals(replicator.self()))
-                .map(each -> leads ? withConnection(each, each.getNodeId()) : each))
+            lastBroadcast.replicas().stream()
+                .filter(status -> !status.getNodeId().equals(replicator.self()))
+                .map(status -> isLeader ? withConnection(status, status.getNodeId()) : status))
         .map(
-            each ->
-                witness.test(each.getNodeId())
-                    ? each.toBuilder().setServesReads(false).build()
-                    : each)
+            status ->
+                isWitness.test(status.getNodeId())
+                    ? status.toBuilder().setServesReads(false).build()
+                    : status)
         .toList();
   }
 
-  /** This node as a replica; empty while it leads. Any thread. */
+  /** Returns this node's own status as a replica, or empty if it is the leader. Thread-safe. */
   public Optional<ReplicaStatus> self() {
     Leadership leadership = replicator.leadership();
     String leader = UnreachablePrimary.primaryOf(replicator).orElse(leadership.leader());
-    return leadership.leads() ? Optional.empty() : Optional.of(withConnection(own(word), leader));
+    return leadership.isLeader()
+        ? Optional.empty()
+        : Optional.of(withConnection(ownStatus(lastBroadcast), leader));
   }
 
-  /** A broken connection to the peer makes the replica disconnected without any timeout. */
+  /**
+   * Marks the replica as disconnected, without waiting for a timeout, if the connection to {@code
+   * peer} is broken.
+   */
   private ReplicaStatus withConnection(ReplicaStatus replica, String peer) {
-    return links.isBroken(peer)
+    return transport.isBroken(peer)
         ? replica.toBuilder()
             .setReplicaState(ReplicaClassifier.DISCONNECTED)
             .setCatchUpMs(-1)
@@ -110,35 +125,44 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
         : replica;
   }
 
-  /** On a replica itself, on the leader each of them. */
+  /**
+   * Returns the statuses to export as metrics: all replicas on the leader, and only its own on a
+   * replica.
+   */
   public List<ReplicaStatus> measured() {
     return self().map(List::of).orElseGet(this::all);
   }
 
-  /** What would be lost with this node's disk; empty = nothing, or it does not lead. Any thread. */
+  /**
+   * Returns the acknowledged writes that would be lost if this node's disk failed. Returns empty if
+   * there are none or if this node is not the leader. Thread-safe.
+   */
   public Optional<AtRisk> atRisk() {
-    return replicator.leadership().ready() ? watch.atRisk() : Optional.empty();
+    return replicator.leadership().ready() ? lagMonitor.atRisk() : Optional.empty();
   }
 
-  /** Whether clients are to read from this member. */
-  public boolean serveReads(String id) {
+  /** Returns whether clients should read from the given member. */
+  public boolean servesReads(String id) {
     return all().stream()
         .noneMatch(
-            each -> each.getNodeId().equals(id) && each.hasServesReads() && !each.getServesReads());
+            status ->
+                status.getNodeId().equals(id)
+                    && status.hasServesReads()
+                    && !status.getServesReads());
   }
 
-  private ReplicaStatus own(Word last) {
+  private ReplicaStatus ownStatus(Broadcast last) {
     String id = replicator.self();
-    Optional<ReplicaStatus> told =
-        last.replicas().stream().filter(each -> each.getNodeId().equals(id)).findFirst();
+    Optional<ReplicaStatus> reported =
+        last.replicas().stream().filter(status -> status.getNodeId().equals(id)).findFirst();
     Duration age = Duration.ofNanos(nanoTime.getAsLong() - last.nanos());
-    Duration silence = replicator.silence(FRESH);
+    Duration timeout = replicator.unresponsiveAfter(BROADCAST_VALIDITY);
     if (last.replicas().isEmpty()
         && replicator
-            .sinceLeaderHeard()
-            .filter(heard -> heard.compareTo(silence) < 0)
+            .sinceLeaderContact()
+            .filter(sinceContact -> sinceContact.compareTo(timeout) < 0)
             .isPresent()) {
-      // It follows a leader that says nothing of replicas: one of the version before.
+      // The leader is alive but broadcasts no statuses, so it runs the previous version.
       return ReplicaStatus.newBuilder()
           .setNodeId(id)
           .setId(replicator.membership().nameOf(id))
@@ -146,60 +170,66 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
           .setCatchUpMs(-1)
           .build();
     }
-    return told.isPresent() && age.compareTo(silence) <= 0
-        ? told.get()
-        : alone(told, age, last.replicas().isEmpty());
+    return reported.isPresent() && age.compareTo(timeout) <= 0
+        ? reported.get()
+        : estimateOwnStatus(reported, age, last.replicas().isEmpty());
   }
 
   /**
-   * What this node can say of itself when the leader has said nothing of it for so long.
+   * Estimates this node's status when no recent broadcast from the leader includes it.
    *
-   * @param unknown no leader has spoken since the start; else this node may have led
+   * @param unknown true if no broadcast has arrived since startup; otherwise this node may have
+   *     been the leader that sent the last one
    */
-  private ReplicaStatus alone(Optional<ReplicaStatus> told, Duration age, boolean unknown) {
+  private ReplicaStatus estimateOwnStatus(
+      Optional<ReplicaStatus> reported, Duration age, boolean unknown) {
     ReplicaStatus.Builder self =
-        told.map(ReplicaStatus::toBuilder)
+        reported
+            .map(ReplicaStatus::toBuilder)
             .orElseGet(
                 () ->
                     ReplicaStatus.newBuilder()
                         .setNodeId(replicator.self())
                         .setId(replicator.membership().nameOf(replicator.self())));
-    Duration oldest = age.plusMillis(Math.max(0, self.getLagMs()));
+    Duration maxStaleness = age.plusMillis(Math.max(0, self.getLagMs()));
     boolean syncing = unknown || self.getReplicaState().equals(ReplicaClassifier.SYNCING);
-    rules.judge(self, oldest, age, syncing);
+    classifier.classify(self, maxStaleness, age, syncing);
     return self.clearLagEntries()
         .clearLagOperations()
         .clearLagBytes()
-        .setLagMs(unknown ? -1 : oldest.toMillis())
+        .setLagMs(unknown ? -1 : maxStaleness.toMillis())
         .setCatchUpMs(-1)
         .build();
   }
 
   @Override
   public void run() {
-    if (looks++ % SELDOM != 0) {
+    if (ticks++ % BROADCAST_TICKS != 0) {
       return;
     }
-    if (replicator.leadership().leads()) {
-      told(watch.look().stream().map(each -> withConnection(each, each.getNodeId())).toList());
-      LinkFrame news =
+    if (replicator.leadership().isLeader()) {
+      onBroadcast(
+          lagMonitor.poll().stream()
+              .map(status -> withConnection(status, status.getNodeId()))
+              .toList());
+      LinkFrame frame =
           LinkFrame.newBuilder()
               .setReplicas(
                   io.quorate.proto.internal.v1.Replicas.newBuilder()
-                      .addAllReplicas(word.replicas())
-                      .setCopies(copies.get()))
+                      .addAllReplicas(lastBroadcast.replicas())
+                      .setCopies(consistency.get()))
               .build();
-      replicator.others().forEach(id -> links.tell(id, news));
+      replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
     } else {
-      watch.forget();
+      lagMonitor.reset();
     }
     Set<String> now =
         all().stream()
-            .filter(each -> each.hasServesReads() && !each.getServesReads())
+            .filter(status -> status.hasServesReads() && !status.getServesReads())
             .map(ReplicaStatus::getNodeId)
             .collect(Collectors.toSet());
-    if (!now.equals(unread)) {
-      unread = now;
+    if (!now.equals(notServingReads)) {
+      notServingReads = now;
       listeners.forEach(Runnable::run);
     }
   }

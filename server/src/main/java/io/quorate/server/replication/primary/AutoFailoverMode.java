@@ -21,11 +21,11 @@ import java.util.Set;
  * blocks.
  */
 public final class AutoFailoverMode implements SyncQuorum {
-  private static final Duration SILENCE = Duration.ofSeconds(1);
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
 
   private final Replicator replicator;
-  private final PeerTransport links;
-  private final MemberCache roster;
+  private final PeerTransport transport;
+  private final MemberCache memberCache;
   private final EffectiveMode mode;
   private final boolean enabled;
 
@@ -34,30 +34,32 @@ public final class AutoFailoverMode implements SyncQuorum {
 
   public AutoFailoverMode(
       Replicator replicator,
-      PeerTransport links,
-      MemberCache roster,
+      PeerTransport transport,
+      MemberCache memberCache,
       NodeConfig.Replication config) {
     GroupSpec epoch = replicator.origin();
     this.replicator = replicator;
-    this.links = links;
-    this.roster = roster;
+    this.transport = transport;
+    this.memberCache = memberCache;
     this.mode = EffectiveMode.elected(config, epoch);
     this.enabled = (config.autoFailover() || epoch.isElected()) && !mode.isConsensus();
     this.reduced = epoch.lineage() != null && epoch.lineage().founding().forced();
   }
 
-  private boolean isInForce() {
+  private boolean isInEffect() {
     return enabled && !replicator.hasPrimary();
   }
 
-  /** Returns whether the leader answers plain puts before a majority has them. */
+  /**
+   * Returns whether the leader acknowledges unconditional puts before a majority has stored them.
+   */
   public boolean answersTentatively() {
-    return mode.isAsync() && isInForce();
+    return mode.isAsync() && isInEffect();
   }
 
   @Override
   public int members() {
-    if (!mode.isSync() || !isInForce()) {
+    if (!mode.isSync() || !isInEffect()) {
       return 0;
     }
     if (!reduced) {
@@ -66,7 +68,7 @@ public final class AutoFailoverMode implements SyncQuorum {
     Membership membership = replicator.membership();
     long present =
         dataMembers().stream()
-            .filter(id -> !membership.learners().contains(id) || !roster.isToVote(id))
+            .filter(id -> !membership.learners().contains(id) || !memberCache.isIntendedVoter(id))
             .count();
     if (present >= mode.members()) {
       reduced = false;
@@ -79,7 +81,10 @@ public final class AutoFailoverMode implements SyncQuorum {
     return holders.stream().filter(this::hasData).count() >= members();
   }
 
-  /** Returns why a write could not reach the sync quorum now. Only the leader can tell. */
+  /**
+   * Returns why a write could not reach the sync quorum now, or empty if it could. The result is
+   * meaningful only on the leader.
+   */
   public Optional<String> obstacle() {
     int required = members();
     if (required == 0) {
@@ -99,25 +104,28 @@ public final class AutoFailoverMode implements SyncQuorum {
             .formatted(required, cause));
   }
 
-  /** Returns the mode for this node's status; empty in consensus mode and without elections. */
+  /**
+   * Returns the replication mode for this node's status, or empty in consensus mode or without
+   * automatic failover.
+   */
   public Optional<ReplicationRule> status() {
-    if (!isInForce()) {
+    if (!isInEffect()) {
       return Optional.empty();
     }
     int majority = replicator.membership().voters().size() / 2 + 1;
-    int otherwise = mode.isAsync() ? 1 : majority;
-    ReplicationRule.Builder rule =
+    int defaultQuorum = mode.isAsync() ? 1 : majority;
+    ReplicationRule.Builder status =
         ReplicationRule.newBuilder()
             .setAutoFailover(true)
-            .setMode(mode.word())
+            .setMode(mode.name())
             .setSyncQuorum(mode.syncQuorum())
-            .setMembers(mode.isSync() ? members() : otherwise)
-            .setWanted(mode.isSync() ? mode.members() : otherwise)
+            .setMembers(mode.isSync() ? members() : defaultQuorum)
+            .setWanted(mode.isSync() ? mode.members() : defaultQuorum)
             .addAllMemberIds(dataMembers());
-    if (replicator.leadership().leads()) {
-      obstacle().ifPresent(rule::setObstacle);
+    if (replicator.leadership().isLeader()) {
+      obstacle().ifPresent(status::setObstacle);
     }
-    return Optional.of(rule.build());
+    return Optional.of(status.build());
   }
 
   private List<String> dataMembers() {
@@ -128,15 +136,18 @@ public final class AutoFailoverMode implements SyncQuorum {
   }
 
   private boolean hasData(String id) {
-    return id.equals(replicator.self()) ? !roster.isWitness(id) : roster.hasData(id);
+    return id.equals(replicator.self()) ? !memberCache.isWitness(id) : memberCache.hasData(id);
   }
 
-  /** A new leader has no replies yet, so it goes by its peer connections until it is ready. */
+  /**
+   * Returns whether the member has responded recently. A new leader has no responses yet, so it
+   * uses the state of its peer connections until it is ready.
+   */
   private boolean isReachable(String id) {
     return id.equals(replicator.self())
         || replicator
             .sinceLastReply(id)
-            .map(since -> since.compareTo(replicator.silence(SILENCE)) < 0)
-            .orElseGet(() -> replicator.isTakingOver() && links.isUp(id));
+            .map(since -> since.compareTo(replicator.unresponsiveAfter(CONTACT_TIMEOUT)) < 0)
+            .orElseGet(() -> replicator.isBecomingLeader() && transport.isUp(id));
   }
 }

@@ -9,49 +9,54 @@ import io.quorate.server.raft.GroupSpec;
 import java.util.Optional;
 
 /**
- * The replication mode that this node enforces while it leads. No configuration overrides a mode
- * that the epoch records (design 038). In other epochs the leader's configuration decides, unless
- * the node was started as a replica, as a witness or without a mode.
+ * The replication mode that this node enforces while it is the leader. If the epoch records a mode,
+ * no configuration overrides it (design 038). In other epochs the leader's configuration decides,
+ * unless the node was started as a replica, as a witness or without a mode.
  *
- * @param word consensus, async, semi-sync or sync
- * @param syncQuorum replicas that mode sync waits for
+ * @param name the name of the mode: consensus, async, semi-sync or sync
+ * @param syncQuorum the number of replicas that a write waits for in sync mode
  */
-public record EffectiveMode(String word, int syncQuorum) {
+public record EffectiveMode(String name, int syncQuorum) {
   /**
-   * @param known what the cluster says; empty = nothing yet
+   * Determines the effective mode from the configuration and the cluster's state.
+   *
+   * @param recorded the in-sync set that the cluster has recorded, or empty if there is none yet
    */
   static EffectiveMode of(
-      NodeConfig.Replication config, GroupSpec epoch, Optional<ReplicaSet> known) {
-    boolean decides =
+      NodeConfig.Replication config, GroupSpec epoch, Optional<ReplicaSet> recorded) {
+    boolean configDecides =
         !epoch.recordsMode()
             && config.mode() != ReplicationMode.CONSENSUS
             && config.role() != ReplicationRole.REPLICA
             && config.role() != ReplicationRole.WITNESS;
-    return known
-        .filter(set -> !decides && !set.mode().equals(ReplicationMode.CONSENSUS.word()))
+    return recorded
+        .filter(set -> !configDecides && !set.mode().equals(ReplicationMode.CONSENSUS.configName()))
         .map(set -> new EffectiveMode(set.mode(), set.syncQuorum()))
-        .orElseGet(() -> new EffectiveMode(config.mode().word(), config.syncQuorum()));
+        .orElseGet(() -> new EffectiveMode(config.mode().configName(), config.syncQuorum()));
   }
 
-  /** Where the members elect their leader, the cluster has the mode that its epoch began with. */
+  /**
+   * Returns the mode of a cluster that elects its leader, which is the mode that the epoch started
+   * with.
+   */
   public static EffectiveMode elected(NodeConfig.Replication config, GroupSpec epoch) {
     return of(config, epoch, Optional.ofNullable(epoch.lineage()).map(EpochHistory::founding));
   }
 
   boolean isConsensus() {
-    return word.equals(ReplicationMode.CONSENSUS.word());
+    return name.equals(ReplicationMode.CONSENSUS.configName());
   }
 
   boolean isAsync() {
-    return word.equals(ReplicationMode.ASYNC.word());
+    return name.equals(ReplicationMode.ASYNC.configName());
   }
 
   boolean isSync() {
-    return word.equals(ReplicationMode.SYNC.word());
+    return name.equals(ReplicationMode.SYNC.configName());
   }
 
-  /** The leader included. */
+  /** Returns the size of the write quorum, including the leader. */
   int members() {
-    return ReplicaSet.wanted(word, syncQuorum, 1);
+    return ReplicaSet.desiredQuorum(name, syncQuorum, 1);
   }
 }

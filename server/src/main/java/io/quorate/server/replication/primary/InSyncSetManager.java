@@ -31,39 +31,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On a primary: sees to it that its group's replica set is what the configuration asks for. A
- * primary starts alone and waits for nobody. A replica counts once it has caught up, and with the
- * first ones the mode's rule comes into force. It never falls by itself: a replica that is gone
- * counts until another one has taken its place.
+ * Keeps the group's in-sync set and write quorum in line with the replication mode, on the primary.
+ * Runs on its own thread.
+ *
+ * <p>A primary starts alone with a write quorum of one. A replica joins the set once it has caught
+ * up, and the quorum grows to what the mode requires as the first replicas join. The quorum never
+ * shrinks automatically: a lost replica still counts until another replica has replaced it.
  */
 public final class InSyncSetManager implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(InSyncSetManager.class);
-  private static final Duration LOOK = Duration.ofMillis(200);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
-  private static final Duration SILENT = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
 
-  /** A replica that lacks fewer entries has them in a moment. */
-  private static final long CAUGHT_UP = 1000;
+  /**
+   * A replica that lags by at most this many entries counts as caught up, because it will receive
+   * them shortly.
+   */
+  private static final long MAX_CAUGHT_UP_LAG = 1000;
 
   private final Replicator replicator;
   private final NodeConfig.Replication config;
   private final IntSupplier entryVersion;
   private final Proposer proposer;
   private final LocalState state;
-  private final Executor flushing;
+  private final Executor flushExecutor;
   private final PeriodicTask thread;
 
-  /** What was proposed last, unless it surely is in no log; and when. */
-  private volatile @Nullable ReplicaSet asked;
+  /**
+   * The in-sync set that was last proposed, or null if that proposal definitely did not reach the
+   * log.
+   */
+  private volatile @Nullable ReplicaSet proposed;
 
-  private volatile long askedTerm;
-
-  /** On this node's disk, or about to be. Only touched by the thread. */
-  private @Nullable ReplicaSet kept;
+  private volatile long proposedTerm;
 
   /**
-   * @param entryVersion the newest that all members apply
-   * @param flushing may block
+   * The in-sync set that has been flushed to this node's disk or is being flushed. Accessed only by
+   * the polling thread.
+   */
+  private @Nullable ReplicaSet flushed;
+
+  /**
+   * Starts the polling thread.
+   *
+   * @param entryVersion supplies the newest log entry version that all members can apply
+   * @param flushExecutor an executor that may block, used to flush the state
    */
   public InSyncSetManager(
       Replicator replicator,
@@ -71,65 +84,68 @@ public final class InSyncSetManager implements AutoCloseable {
       IntSupplier entryVersion,
       Proposer proposer,
       LocalState state,
-      Executor flushing) {
+      Executor flushExecutor) {
     this.state = state;
-    this.flushing = flushing;
+    this.flushExecutor = flushExecutor;
     this.replicator = replicator;
     this.config = config;
     this.entryVersion = entryVersion;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-replicas", LOOK, this::look);
+    this.thread = new PeriodicTask("quorate-replicas", POLL_INTERVAL, this::poll);
     replicator.onLeadershipChange(thread::wake);
   }
 
-  private void look() {
-    Optional<ReplicaSet> now = replicator.replicas();
-    now.ifPresent(this::keep);
+  private void poll() {
+    Optional<ReplicaSet> current = replicator.replicas();
+    current.ifPresent(this::flushIfChanged);
     if (!replicator.leadership().ready()
         || !isPrimary()
         || entryVersion.getAsInt() < Entry.REPLICA_SETS) {
       return;
     }
-    Optional<ReplicaSet> next = next(now);
+    Optional<ReplicaSet> next = next(current);
     if (next.isEmpty()
-        || now.filter(next.get()::isLike).isPresent()
-        || (next.get().equals(asked) && replicator.leadership().term() == askedTerm)) {
+        || current.filter(next.get()::isEquivalentTo).isPresent()
+        || (next.get().equals(proposed) && replicator.leadership().term() == proposedTerm)) {
       return;
     }
     LOG.info(
-        "writes wait for {} of {}: mode {}",
+        "proposing a write quorum of {} among {} in mode {}",
         next.get().rule(),
         names(next.get().members().stream()),
         next.get().mode());
-    asked = next.get();
-    askedTerm = replicator.leadership().term();
+    proposed = next.get();
+    proposedTerm = replicator.leadership().term();
     NodeThreads.whenDone(
-        proposer.propose(new Command.SetReplicas(next.get()), Deadline.after(PATIENCE)),
-        (placed, failure) -> settled(failure));
+        proposer.propose(new Command.SetReplicas(next.get()), Deadline.after(PROPOSAL_TIMEOUT)),
+        (placed, failure) -> onProposalDone(failure));
   }
 
   /**
-   * After a crash each member must know it: a primary might wait for members that do not count, and
-   * replicas could not rule out a loss under an earlier rule.
+   * Flushes the state once it contains a new in-sync set. Every member must still know the set
+   * after a crash. Otherwise a primary might wait for members that no longer count, and replicas
+   * could not rule out data loss under an earlier write quorum.
    */
-  private void keep(ReplicaSet now) {
-    if (!now.equals(kept)
-        && state.ask(Engine::replicas).filter(Optional.of(now)::equals).isPresent()) {
-      kept = now;
-      flushing.execute(() -> state.ask(Engine::flush));
+  private void flushIfChanged(ReplicaSet current) {
+    if (!current.equals(flushed)
+        && state.query(Engine::replicas).filter(Optional.of(current)::equals).isPresent()) {
+      flushed = current;
+      flushExecutor.execute(() -> state.query(Engine::flush));
     }
   }
 
-  private void settled(@Nullable Throwable failure) {
-    if (failure instanceof RequestException refused
-        && refused.error().getOutcome() == Outcome.NOT_APPLIED) {
-      asked = null;
+  private void onProposalDone(@Nullable Throwable failure) {
+    if (failure instanceof RequestException e && e.error().getOutcome() == Outcome.NOT_APPLIED) {
+      proposed = null;
     } else {
       thread.wake();
     }
   }
 
-  /** Whether this node is the only voter, and is meant to be a primary or has been one. */
+  /**
+   * Returns whether this node is the only voter, and is either configured as a primary or has
+   * already been one.
+   */
   private boolean isPrimary() {
     Membership membership = replicator.membership();
     return !replicator.origin().isElected()
@@ -139,82 +155,92 @@ public final class InSyncSetManager implements AutoCloseable {
   }
 
   /**
-   * Whether one primary leads the group, which nobody elects. On the primary also before its log
-   * says so, which takes until all members can read that.
+   * Returns whether the group is led by an appointed primary rather than an elected leader. On the
+   * primary, this is true even before the log records it, which happens only once all members can
+   * read such an entry.
    */
   public boolean hasPrimary() {
     return replicator.hasPrimary() || isPrimary();
   }
 
-  /** Empty while others must join first, or must be reached for it. */
-  private Optional<ReplicaSet> next(Optional<ReplicaSet> now) {
+  /**
+   * Returns the in-sync set that should be in effect, or empty if more replicas must join or become
+   * reachable first.
+   */
+  private Optional<ReplicaSet> next(Optional<ReplicaSet> current) {
     Membership membership = replicator.membership();
-    Set<String> before = now.map(ReplicaSet::members).orElse(Set.of());
+    Set<String> before = current.map(ReplicaSet::members).orElse(Set.of());
     Set<String> members = new HashSet<>(Set.of(replicator.self()));
     for (String learner : membership.learners()) {
       if (before.contains(learner) || hasCaughtUp(learner)) {
         members.add(learner);
       }
     }
-    int rule = Math.min(wanted(now), Math.max(members.size(), now.map(ReplicaSet::rule).orElse(1)));
-    if (rule > members.size()) {
+    int quorum =
+        Math.min(
+            requiredQuorum(current),
+            Math.max(members.size(), current.map(ReplicaSet::rule).orElse(1)));
+    if (quorum > members.size()) {
       return Optional.empty();
     }
     ReplicaSet next =
         new ReplicaSet(
             replicator.self(),
             members,
-            rule,
-            mode(now).word(),
-            mode(now).syncQuorum(),
+            quorum,
+            mode(current).name(),
+            mode(current).syncQuorum(),
             !members.containsAll(before),
             replicator.epoch());
-    Set<String> reached =
-        members.stream().filter(member -> !isSilent(member)).collect(Collectors.toSet());
-    // A rule that fewer could meet than are in touch would stop all writes.
-    return Quorums.isInForce(next, now.orElse(null), reached) && Quorums.isHeld(next, reached)
+    Set<String> reachable =
+        members.stream().filter(member -> !isUnresponsive(member)).collect(Collectors.toSet());
+    // A write quorum that the reachable members cannot meet would block all writes.
+    return Quorums.isInEffect(next, current.orElse(null), reachable)
+            && Quorums.meetsWriteQuorum(next, reachable)
         ? Optional.of(next)
         : Optional.empty();
   }
 
-  private EffectiveMode mode(Optional<ReplicaSet> now) {
-    // Until an epoch's first entry is in force, the state tells of the epoch before.
+  private EffectiveMode mode(Optional<ReplicaSet> current) {
+    // Until the first entry of an epoch takes effect, the state still describes the previous
+    // epoch.
     return EffectiveMode.of(
         config,
         replicator.origin(),
-        now.filter(set -> set.epoch() == replicator.epoch())
+        current
+            .filter(set -> set.epoch() == replicator.epoch())
             .or(
                 () ->
                     Optional.ofNullable(replicator.origin().lineage())
                         .map(EpochHistory::founding)));
   }
 
-  /** Members that a write is to wait for. */
-  private int wanted(Optional<ReplicaSet> now) {
-    return mode(now).members();
+  /** Returns the write quorum that the mode requires, including the primary. */
+  private int requiredQuorum(Optional<ReplicaSet> current) {
+    return mode(current).members();
   }
 
   private boolean hasCaughtUp(String learner) {
-    return !isSilent(learner)
-        && replicator.matchIndex(learner) >= replicator.commitIndex() - CAUGHT_UP;
+    return !isUnresponsive(learner)
+        && replicator.matchIndex(learner) >= replicator.commitIndex() - MAX_CAUGHT_UP_LAG;
   }
 
-  private boolean isSilent(String member) {
+  private boolean isUnresponsive(String member) {
     return !member.equals(replicator.self())
         && replicator
             .sinceLastReply(member)
-            .filter(since -> since.compareTo(replicator.silence(SILENT)) < 0)
+            .filter(since -> since.compareTo(replicator.unresponsiveAfter(CONTACT_TIMEOUT)) < 0)
             .isEmpty();
   }
 
-  /** Why a write could not be held by as many members as the mode demands; empty = it could. */
+  /** Returns why a write could not reach the write quorum now, or empty if it could. */
   public Optional<String> obstacle() {
-    Optional<String> unconfirmed = replicator.unconfirmedBecause();
+    Optional<String> unconfirmed = replicator.unconfirmedReason();
     if (unconfirmed.isPresent()) {
       return unconfirmed;
     }
     Optional<ReplicaSet> known = replicator.replicas();
-    int replicas = known.map(now -> now.members().size() - 1).orElse(0);
+    int replicas = known.map(current -> current.members().size() - 1).orElse(0);
     EffectiveMode mode = mode(known);
     if (mode.isSync() && isPrimary() && replicas < mode.syncQuorum()) {
       return Optional.of(
@@ -224,50 +250,55 @@ public final class InSyncSetManager implements AutoCloseable {
                   replicas == 0 ? "none has joined" : "only " + replicas + " have joined",
                   mode.syncQuorum() - replicas));
     }
-    return known.flatMap(this::missing).or(() -> replicator.nextReplicas().flatMap(this::missing));
+    return known
+        .flatMap(this::quorumShortfall)
+        .or(() -> replicator.nextReplicas().flatMap(this::quorumShortfall));
   }
 
-  private Optional<String> missing(ReplicaSet now) {
-    if (replicator.isTakingOver()) {
-      return Optional.empty(); // it has not spoken with them yet, and writes wait for that
+  private Optional<String> quorumShortfall(ReplicaSet current) {
+    if (replicator.isBecomingLeader()) {
+      return Optional.empty(); // no contact yet; writes wait for it
     }
     Membership membership = replicator.membership();
     List<String> listed =
-        now.members().stream().filter(id -> membership.peer(id).isPresent()).toList();
-    List<String> silent = listed.stream().filter(this::isSilent).toList();
-    if (listed.size() - silent.size() >= now.rule()) {
+        current.members().stream().filter(id -> membership.peer(id).isPresent()).toList();
+    List<String> unresponsive = listed.stream().filter(this::isUnresponsive).toList();
+    if (listed.size() - unresponsive.size() >= current.rule()) {
       return Optional.empty();
     }
-    String why =
-        silent.isEmpty()
-            ? "too few are left since a replica was removed: start another one"
-            : names(silent.stream())
+    String reason =
+        unresponsive.isEmpty()
+            ? "too few are left after a replica was removed: start another replica"
+            : names(unresponsive.stream())
                 + " cannot be reached: restart it, or lower the requirement with `quorate"
                 + " replication mode`; if it is permanently lost, start another replica and then"
                 + " run `quorate node remove --force`";
     return Optional.of(
         "mode %s requires every write on %d members, and %s"
-            .formatted(now.mode(), now.rule(), why));
+            .formatted(current.mode(), current.rule(), reason));
   }
 
-  /** Empty where there is no primary. Any node. */
+  /**
+   * Returns the replication mode and write quorum for this node's status, or empty if the group has
+   * no primary. Works on any member.
+   */
   public Optional<ReplicationRule> status() {
-    Optional<ReplicaSet> now = replicator.replicas();
+    Optional<ReplicaSet> current = replicator.replicas();
     if (isPrimary()) {
       return Optional.of(
           ReplicationRule.newBuilder()
-              .setMode(mode(now).word())
-              .setSyncQuorum(mode(now).syncQuorum())
-              .setMembers(now.map(ReplicaSet::rule).orElse(1))
-              .setWanted(wanted(now))
+              .setMode(mode(current).name())
+              .setSyncQuorum(mode(current).syncQuorum())
+              .setMembers(current.map(ReplicaSet::rule).orElse(1))
+              .setWanted(requiredQuorum(current))
               .setObstacle(
-                  replicator.isTakingOver()
-                      ? "too few members follow the new primary yet"
+                  replicator.isBecomingLeader()
+                      ? "too few members are following the new primary so far"
                       : obstacle().orElse(""))
-              .addAllMemberIds(now.map(ReplicaSet::members).orElse(Set.of()))
+              .addAllMemberIds(current.map(ReplicaSet::members).orElse(Set.of()))
               .build());
     }
-    return now.map(
+    return current.map(
         known ->
             ReplicationRule.newBuilder()
                 .setMode(known.mode())

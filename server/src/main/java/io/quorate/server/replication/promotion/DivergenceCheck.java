@@ -7,18 +7,24 @@ import io.quorate.server.raft.GroupSpec;
 import java.util.Collection;
 import java.util.Objects;
 
-/** Finds members that have gone on without each other, so that an operator has to choose. */
+/**
+ * Detects members whose histories have diverged, so that an operator must choose which history to
+ * keep.
+ */
 final class DivergenceCheck {
-  static final String CHOOSE =
-      "Choose one, and stop all nodes. Start those of the other one alone, save what you need"
-          + " (quorate kv export), stop them and move their data directories aside: they hold the"
-          + " only copy of that history. Then start the nodes that you keep, followed by the"
-          + " others";
+  static final String RESOLUTION_ADVICE =
+      "Choose the history to keep, and stop all nodes. Start only the nodes of the other history,"
+          + " save the data that you need (quorate kv export), then stop them and move their data"
+          + " directories aside, because they contain the only copy of that history. Finally, start"
+          + " the nodes that you are keeping, followed by the others";
 
   private DivergenceCheck() {}
 
-  /** Whether neither epoch goes on from the other. */
-  static boolean haveParted(GroupSpec one, GroupSpec other) {
+  /**
+   * Returns whether the groups belong to the same cluster but neither epoch descends from the
+   * other.
+   */
+  static boolean haveDiverged(GroupSpec one, GroupSpec other) {
     return one.groupId().equals(other.groupId())
         && one.lineage() != null
         && other.lineage() != null
@@ -26,39 +32,42 @@ final class DivergenceCheck {
         && !other.lineage().includes(one.epochId());
   }
 
-  /** Throws RequestException on both sides alike, whichever is in the later epoch. */
+  /**
+   * Throws a {@code RequestException} if this node's history conflicts with that of another member.
+   * Both sides detect the conflict, regardless of which is in the later epoch.
+   */
   static void check(TakeOverReply own, Collection<TakeOverReply> others) {
     for (TakeOverReply other : others) {
       if (isConflict(own, other)) {
         throw RequestException.refused(
-            "the cluster has two histories after a promotion by force: %s, and %s. %s"
-                .formatted(describe(own), describe(other), CHOOSE));
+            "the cluster has two diverged histories after a forced promotion: %s, and %s. %s"
+                .formatted(describe(own), describe(other), RESOLUTION_ADVICE));
       }
     }
   }
 
   private static boolean isConflict(TakeOverReply own, TakeOverReply other) {
     if (own.hasError() || other.hasError()) {
-      return false; // busy: the next look will tell
+      return false; // a member is busy; the next poll will decide
     }
     GroupSpec mine = GroupSpec.of(own.getGroup());
     GroupSpec theirs = GroupSpec.of(other.getGroup());
-    return haveParted(mine, theirs)
+    return haveDiverged(mine, theirs)
         && MemberStates.hasEntries(own)
         && MemberStates.hasEntries(other)
         && Objects.requireNonNull(mine.lineage()).isConflict(theirs, MemberStates.end(other))
-        && !mine.lineage().hasOutbid(Objects.requireNonNull(theirs.lineage()));
+        && !mine.lineage().supersedes(Objects.requireNonNull(theirs.lineage()));
   }
 
   private static String describe(TakeOverReply member) {
     GroupSpec group = GroupSpec.of(member.getGroup());
-    EpochHistory lineage = Objects.requireNonNull(group.lineage());
-    String founder = lineage.founding().primary();
-    return "%s is in epoch %d (%s), which %s founded"
+    EpochHistory history = Objects.requireNonNull(group.lineage());
+    String firstPrimary = history.founding().primary();
+    return "%s is in epoch %d (%s), which %s started"
         .formatted(
             member.getName(),
             group.epoch(),
             group.epochId(),
-            group.peer(founder).map(GroupSpec.Member::name).orElse(founder));
+            group.peer(firstPrimary).map(GroupSpec.Member::name).orElse(firstPrimary));
   }
 }

@@ -15,12 +15,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** How an epoch begins, by what the members have answered. */
+/**
+ * Computes the ballot, members, write quorum and history of a new epoch from the states that the
+ * members reported.
+ */
 final class EpochPlanner {
   private EpochPlanner() {}
 
-  /** Higher than any that a member has promised itself to. */
-  static Ballot ballot(MemberStates before) {
+  /** Returns a new ballot that is higher than any ballot that the members have promised. */
+  static Ballot nextBallot(MemberStates before) {
     long last =
         before.byId().values().stream()
             .mapToLong(reply -> reply.getPromised().getEpoch())
@@ -29,12 +32,13 @@ final class EpochPlanner {
     return new Ballot(last + 1, UUID.randomUUID().toString());
   }
 
-  /** The epoch that begins with the backup, where as many as now must have each entry. */
-  static GroupSpec onBackup(MemberStates answers, Ballot ballot, String founder, TermIndex begins) {
-    ReplicaSet known = answers.lastInModeOf(founder);
-    ReplicaSet founding =
+  /** Returns a new epoch that starts from a backup and keeps the current write quorum. */
+  static GroupSpec fromBackup(
+      MemberStates states, Ballot ballot, String firstPrimary, TermIndex start) {
+    ReplicaSet known = states.latestInSyncSetInModeOf(firstPrimary);
+    ReplicaSet initialSet =
         new ReplicaSet(
-            founder,
+            firstPrimary,
             known.members(),
             known.rule(),
             known.mode(),
@@ -42,88 +46,100 @@ final class EpochPlanner {
             false,
             ballot.epoch(),
             known.elected());
-    return next(answers, ballot, founding, begins, true, answers.notUpgraded().isEmpty());
+    return buildGroup(states, ballot, initialSet, start, true, states.notUpgraded().isEmpty());
   }
 
   /**
-   * The epoch that goes on from all that the sealed members have.
+   * Returns a new epoch that starts from the most up-to-date log among the sealed members.
    *
-   * @param elected its members elect their leader; else the founder is their primary
-   * @param change the mode of the new epoch; null keeps the current one
-   * @param upgraded whether all members are known to obey a recorded mode
+   * @param elected whether the members will elect their leader; if false, {@code firstPrimary} is
+   *     the primary
+   * @param change the mode of the new epoch, or null to keep the current mode
+   * @param upgraded whether all members are known to honor a mode that is recorded in the epoch
    */
-  static GroupSpec onLongestLog(
+  static GroupSpec fromBestLog(
       MemberStates sealed,
       Ballot ballot,
-      String founder,
+      String firstPrimary,
       boolean elected,
       @Nullable ModeChange change,
       boolean upgraded) {
-    ReplicaSet founding = founding(sealed, ballot, founder, elected, change);
-    return next(sealed, ballot, founding, MemberStates.end(sealed.best()), false, upgraded);
+    ReplicaSet initialSet = initialInSyncSet(sealed, ballot, firstPrimary, elected, change);
+    return buildGroup(sealed, ballot, initialSet, MemberStates.end(sealed.best()), false, upgraded);
   }
 
-  private static ReplicaSet founding(
+  private static ReplicaSet initialInSyncSet(
       MemberStates sealed,
       Ballot ballot,
-      String founder,
+      String firstPrimary,
       boolean elected,
       @Nullable ModeChange change) {
     GroupSpec best = GroupSpec.of(sealed.best().getGroup());
     boolean forced = !sealed.loss().isNone();
-    ReplicaSet known = sealed.lastInModeOf(founder);
+    ReplicaSet known = sealed.latestInSyncSetInModeOf(firstPrimary);
     if (change != null) {
-      known = known.inMode(change.mode(), change.syncQuorum());
+      known = known.withMode(change.mode(), change.syncQuorum());
     }
     Set<String> members = new HashSet<>(known.members());
-    members.add(founder);
+    members.add(firstPrimary);
     if (elected) {
-      if (forced) { // those that are given up get their votes back when they are
+      if (forced) { // dropped members regain their votes when they return
         members.retainAll(sealed.byId().keySet());
       }
-      return ReplicaSet.electing(founder, members, forced, ballot.epoch())
-          .inMode(known.mode(), known.syncQuorum());
+      return ReplicaSet.ofVoters(firstPrimary, members, forced, ballot.epoch())
+          .withMode(known.mode(), known.syncQuorum());
     }
-    int rule =
+    int availableMembers =
         (int)
             sealed.byId().values().stream()
                 .filter(reply -> members.contains(reply.getNodeId()) && isPrefix(reply, best))
                 .count();
     return new ReplicaSet(
-        founder,
+        firstPrimary,
         members,
-        Math.min(change == null ? MemberStates.rule(known) : known.wanted(), Math.max(1, rule)),
+        Math.min(
+            change == null ? MemberStates.writeQuorum(known) : known.desiredQuorum(),
+            Math.max(1, availableMembers)),
         known.mode().equals("consensus") ? "semi-sync" : known.mode(),
         Math.max(1, known.syncQuorum()),
         forced,
         ballot.epoch());
   }
 
-  /** Else it must copy a state first, which the founder has once its rule is met. */
+  /**
+   * Returns whether the member's applied entries are a prefix of the new epoch's log. If not, the
+   * member must first copy a checkpoint, which the first primary can provide only after its write
+   * quorum is met.
+   */
   private static boolean isPrefix(TakeOverReply member, GroupSpec best) {
     GroupSpec group = GroupSpec.of(member.getGroup());
-    TermIndex held = new TermIndex(member.getHeldTerm(), member.getHeldIndex());
+    TermIndex highWatermark = new TermIndex(member.getHeldTerm(), member.getHeldIndex());
     return best.lineage() == null
         || group.epochId().equals(best.epochId())
-        || best.lineage().split(group).filter(split -> held.compareTo(split) <= 0).isPresent();
+        || best.lineage()
+            .forkPoint(group)
+            .filter(forkPoint -> highWatermark.compareTo(forkPoint) <= 0)
+            .isPresent();
   }
 
   /**
-   * @param begins the last entry of what it goes on from
-   * @param restored that is a backup
+   * Builds the group for the new epoch.
+   *
+   * @param start the last entry of the log or backup that the epoch starts from
+   * @param restored whether the epoch starts from a backup
    */
-  private static GroupSpec next(
+  private static GroupSpec buildGroup(
       MemberStates sealed,
       Ballot ballot,
-      ReplicaSet founding,
-      TermIndex begins,
+      ReplicaSet initialSet,
+      TermIndex start,
       boolean restored,
       boolean modeRecorded) {
     GroupSpec last = GroupSpec.of(sealed.best().getGroup());
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
-    for (GroupSpec group : List.of(last, sealed.group())) { // who closed its group knows less
+    for (GroupSpec group : List.of(last, sealed.group())) { // a closed group may omit members
       for (GroupSpec.Member peer : group.peers()) {
-        boolean votes = founding.hasVote(peer.id());
+        boolean votes = initialSet.hasVote(peer.id());
         if (votes || sealed.byId().containsKey(peer.id()) || !isReplaced(peer, last)) {
           peers.put(peer.id(), GroupSpec.Member.of(peer.address(), votes));
         }
@@ -135,25 +151,28 @@ final class EpochPlanner {
         List.copyOf(peers.values()),
         new EpochHistory(
             ballot.id(),
-            ancestors(begins, last),
-            founding,
+            ancestors(start, last),
+            initialSet,
             sealed.inDoubt(),
             restored,
             modeRecorded));
   }
 
-  /** Whether the longest log has another member in its place: it was wiped. */
+  /**
+   * Returns whether the most up-to-date log lists a different member with this peer's name or
+   * address, which means that the peer was wiped and replaced.
+   */
   private static boolean isReplaced(GroupSpec.Member peer, GroupSpec last) {
     return last.peer(peer.id()).isEmpty()
-        && last.peers().stream().anyMatch(other -> other.address().hasPlaceOf(peer.address()));
+        && last.peers().stream().anyMatch(other -> other.address().conflictsWith(peer.address()));
   }
 
-  private static List<EpochHistory.Ancestor> ancestors(TermIndex begins, GroupSpec last) {
-    return EpochHistory.upTo(begins, last)
+  private static List<EpochHistory.Ancestor> ancestors(TermIndex start, GroupSpec last) {
+    return EpochHistory.ancestorsUpTo(start, last)
         .orElseThrow(
             () ->
                 RequestException.refused(
-                    "this cluster does not know the history that the backup is of: restore it into"
-                        + " new folders"));
+                    "the backup belongs to a history that this cluster does not know; restore it"
+                        + " into new data directories"));
   }
 }

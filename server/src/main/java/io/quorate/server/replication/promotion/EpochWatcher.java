@@ -12,93 +12,102 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that this node does not stay behind: it follows its cluster into an epoch that began
- * while it was away, opens its group when that has failed, and when a take-over that it was sealed
- * for comes to nothing, it makes one itself.
+ * Keeps this node in the cluster's latest epoch. A background thread periodically enters any epoch
+ * that started while the node was offline, retries opening the group after a failure, and starts a
+ * promotion itself if the one that sealed this node never completes.
  */
 public final class EpochWatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EpochWatcher.class);
-  private static final Duration LOOK = Duration.ofSeconds(1);
-
-  /** Whoever has sealed this node has founded an epoch by then, or is gone. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
-
-  private final PromotionAcceptor seat;
-  private final PromotionCoordinator takeOver;
-  private final Consumer<String> conflict;
-  private final BooleanSupplier over;
-  private final PeriodicTask thread;
-  private volatile String said = "";
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * @param conflict told why, when the cluster has gone on in a way that this node cannot follow
-   * @param over whether this node is to open nothing any more
+   * How long a sealed node waits for the new epoch before it assumes that the promotion coordinator
+   * has failed.
+   */
+  private static final Duration SEALED_TIMEOUT = Duration.ofSeconds(5);
+
+  private final PromotionAcceptor acceptor;
+  private final PromotionCoordinator coordinator;
+  private final Consumer<String> onConflict;
+  private final BooleanSupplier stopped;
+  private final PeriodicTask task;
+  private volatile String lastFailure = "";
+
+  /**
+   * Starts the background thread.
+   *
+   * @param onConflict a callback that receives the reason if this node cannot follow the cluster
+   *     into its latest epoch
+   * @param stopped a supplier of whether this node must no longer open its group
    */
   public EpochWatcher(
-      PromotionAcceptor seat,
-      PromotionCoordinator takeOver,
-      Consumer<String> conflict,
-      BooleanSupplier over) {
-    this.seat = seat;
-    this.takeOver = takeOver;
-    this.conflict = conflict;
-    this.over = over;
-    this.thread = new PeriodicTask("quorate-lookout", LOOK, this::look);
+      PromotionAcceptor acceptor,
+      PromotionCoordinator coordinator,
+      Consumer<String> onConflict,
+      BooleanSupplier stopped) {
+    this.acceptor = acceptor;
+    this.coordinator = coordinator;
+    this.onConflict = onConflict;
+    this.stopped = stopped;
+    this.task = new PeriodicTask("quorate-epoch-watcher", POLL_INTERVAL, this::poll);
   }
 
-  private void look() {
-    if (over.getAsBoolean()) {
+  private void poll() {
+    if (stopped.getAsBoolean()) {
       return;
     }
     try {
-      seat.remember();
-      if (!takeOver.followLatest()) {
-        seat.open();
+      acceptor.persistMembers();
+      if (!coordinator.followLatest()) {
+        acceptor.open();
       }
     } catch (RequestException refusal) {
       if (refusal.error().getCode() == ErrorCode.REFUSED) {
-        conflict.accept(refusal.error().getMessage());
+        onConflict.accept(refusal.error().getMessage());
       } else {
-        say(refusal.error().getMessage());
+        recordFailure(refusal.error().getMessage());
       }
       return;
     } catch (IOException | RuntimeException failure) {
-      say(failure.toString());
+      recordFailure(failure.toString());
       return;
     }
-    if (seat.waits().isZero()) {
-      said = "";
+    if (acceptor.waitingTime().isZero()) {
+      lastFailure = "";
     }
-    // Not all at the same time: each would outbid the others.
-    Duration patience = PATIENCE.plusMillis(ThreadLocalRandom.current().nextLong(3000));
-    if (seat.waits().compareTo(patience) > 0) {
+    // Add jitter, or the members would keep preempting each other's ballots.
+    Duration timeout = SEALED_TIMEOUT.plusMillis(ThreadLocalRandom.current().nextLong(3000));
+    if (acceptor.waitingTime().compareTo(timeout) > 0) {
       try {
-        String present = takeOver.present(); // waits while somebody is founding an epoch
-        if (!takeOver.followLatest()) {
-          takeOver.resume(present);
+        String leader = coordinator.reachableLeader(); // blocks while an epoch is starting
+        if (!coordinator.followLatest()) {
+          coordinator.resume(leader);
         }
-      } catch (RequestException trouble) {
-        say(trouble.error().getMessage());
+      } catch (RequestException e) {
+        recordFailure(e.error().getMessage());
       } catch (IOException failure) {
-        say(failure.toString());
+        recordFailure(failure.toString());
       }
     }
   }
 
-  /** What keeps this node from going on, as far as it was tried; empty = nothing is known. */
-  public String obstacle() {
-    return said;
+  /**
+   * Returns why the last attempt to enter the latest epoch failed, or an empty string if no failure
+   * is known.
+   */
+  public String failureReason() {
+    return lastFailure;
   }
 
-  private void say(String message) {
-    if (!message.equals(said)) {
-      said = message;
-      LOG.info("this node waits for the cluster's latest epoch: {}", message);
+  private void recordFailure(String message) {
+    if (!message.equals(lastFailure)) {
+      lastFailure = message;
+      LOG.info("waiting to enter the cluster's latest epoch: {}", message);
     }
   }
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

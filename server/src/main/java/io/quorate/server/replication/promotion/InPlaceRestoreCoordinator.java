@@ -18,109 +18,131 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has a running cluster go on from a backup that its members have copied.
+ * Restores a running cluster from a backup that its members have already copied, by starting a new
+ * epoch from that backup.
  *
- * <p>Until a member enters the new epoch it has its old log, and afterwards all of the backup, and
- * an entry that outranks old logs. So whoever dies, and whenever: as long as a majority answers,
- * the next take-over finds either all that was acknowledged before, or the backup.
+ * <p>Each member switches atomically: it has its old log until it enters the new epoch, and
+ * afterward the complete backup plus an entry that outranks all old logs. Therefore, whichever
+ * nodes crash and whenever they do, the next promotion that reaches a majority finds either all
+ * previously acknowledged writes or the backup.
  */
 final class InPlaceRestoreCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(InPlaceRestoreCoordinator.class);
 
-  /** Members write down all that is lost, and open the copy. */
-  private static final Duration GO_BACK = Duration.ofMinutes(5);
-
-  /** Somebody leads by then, as a rule. */
-  private static final Duration ELECTION = Duration.ofSeconds(10);
-
-  private final PromotionRpc steps;
-  private final Consumer<PromotionRequest> again;
+  /**
+   * How long the members may take to export the rolled-back writes and open their copy of the
+   * backup.
+   */
+  private static final Duration RESTORE_TIMEOUT = Duration.ofMinutes(5);
 
   /**
-   * @param again has the members go on as before, when they were sealed for nothing
+   * How long to wait for a leader before the restore is rejected. An election normally finishes
+   * sooner.
    */
-  InPlaceRestoreCoordinator(PromotionRpc steps, Consumer<PromotionRequest> again) {
-    this.steps = steps;
-    this.again = again;
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(10);
+
+  private final PromotionRpc rpc;
+  private final Consumer<PromotionRequest> resume;
+
+  /**
+   * Creates a coordinator.
+   *
+   * @param resume a callback that returns the members to service with their existing data if the
+   *     restore is aborted after they were sealed
+   */
+  InPlaceRestoreCoordinator(PromotionRpc rpc, Consumer<PromotionRequest> resume) {
+    this.rpc = rpc;
+    this.resume = resume;
   }
 
-  /** What was written after the backup is given up by all. */
+  /**
+   * Performs or plans the restore. All members discard the writes that were made after the backup.
+   */
   PromotionReply run(PromotionRequest request) {
-    TermIndex begins = new TermIndex(request.getBackupTerm(), request.getBackupIndex());
-    MemberStates now = steps.look(PromotionRpc.BUSY);
-    Deadline patience = Deadline.after(ELECTION);
-    while (!now.serves(now.leader()) && !patience.isPast()) {
+    TermIndex backupEnd = new TermIndex(request.getBackupTerm(), request.getBackupIndex());
+    MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+    Deadline deadline = Deadline.after(ELECTION_TIMEOUT);
+    while (!states.acceptsWrites(states.leader()) && !deadline.isPast()) {
       PromotionRpc.pause(20);
-      now = steps.look(PromotionRpc.BUSY);
+      states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
     }
-    String leader = now.leader();
-    if (!now.serves(leader)) {
-      throw RequestException.unavailable("nobody leads at this moment: try again");
+    String leader = states.leader();
+    if (!states.acceptsWrites(leader)) {
+      throw RequestException.unavailable("the cluster has no leader at the moment; try again");
     }
-    now.checkConflicts();
-    Ballot ballot = EpochPlanner.ballot(now);
-    long kept =
-        Objects.requireNonNull(EpochPlanner.onBackup(now, ballot, leader, begins).lineage())
-            .split(GroupSpec.of(now.best().getGroup()))
+    states.checkConflicts();
+    Ballot ballot = EpochPlanner.nextBallot(states);
+    long keptIndex =
+        Objects.requireNonNull(EpochPlanner.fromBackup(states, ballot, leader, backupEnd).lineage())
+            .forkPoint(GroupSpec.of(states.best().getGroup()))
             .orElseThrow()
             .index();
     PromotionReply.Builder reply =
-        PromotionReply.newBuilder().setFrom(now.name(leader)).setKeptIndex(kept);
-    String lost = "%,d entries of the log are lost".formatted(now.best().getLastIndex() - kept);
+        PromotionReply.newBuilder().setFrom(states.name(leader)).setKeptIndex(keptIndex);
+    String lost =
+        "%,d log entries will be lost".formatted(states.best().getLastIndex() - keptIndex);
     if (request.getPlan()) {
-      return reply.setEpoch(now.group().epoch()).setMessage(lost).build();
+      return reply.setEpoch(states.group().epoch()).setMessage(lost).build();
     }
     if (!request.getAcceptLoss()) {
-      throw RequestException.refused(lost + ". Accept that with --accept-loss (accept_loss)");
+      throw RequestException.refused(
+          lost + ". To accept the loss, repeat with --accept-loss (accept_loss)");
     }
-    now.checkCopied(begins);
-    long began = System.nanoTime();
-    MemberStates sealed = steps.seal(now, ballot, leader, true);
+    states.checkBackupCopied(backupEnd);
+    long startNanos = System.nanoTime();
+    MemberStates sealed = rpc.seal(states, ballot, leader, true);
     try {
-      sealed.checkCopied(begins);
-    } catch (RequestException refusal) {
+      sealed.checkBackupCopied(backupEnd);
+    } catch (RequestException rejection) {
       try {
-        again.accept(PromotionRequest.newBuilder().setNode(leader).build()); // as it was before
-      } catch (RequestException later) { // they do it themselves once enough of them are there
-        LOG.info("nobody leads until more members answer: {}", later.error().getMessage());
+        resume.accept(PromotionRequest.newBuilder().setNode(leader).build()); // undo the seals
+      } catch (RequestException resumeFailure) { // members retry once a quorum is up
+        LOG.info(
+            "the cluster has no leader until more members respond: {}",
+            resumeFailure.error().getMessage());
         if (!sealed.byId().isEmpty()) {
-          throw PromotionFailure.of(steps, "", 0, "", refusal);
+          throw PromotionFailure.of(rpc, "", 0, "", rejection);
         }
       }
-      throw refusal;
+      throw rejection;
     }
-    GroupSpec next = EpochPlanner.onBackup(sealed, ballot, leader, begins);
-    Set<String> copied = sealed.copied(begins);
+    GroupSpec next = EpochPlanner.fromBackup(sealed, ballot, leader, backupEnd);
+    Set<String> copied = sealed.membersWithBackup(backupEnd);
     LOG.info(
-        "{} go back to entry {} in epoch {}", sealed.names(copied), begins.index(), next.epoch());
+        "restoring {} to log index {} in epoch {}",
+        sealed.names(copied),
+        backupEnd.index(),
+        next.epoch());
     MemberStates after;
     try {
-      // All at once: any of them will do. Who has no copy needs one of theirs.
-      steps.awaitServing(
+      // Send to all members concurrently, since any of them can become the leader. A member
+      // without the backup must copy it from one of them.
+      rpc.awaitServing(
           next,
           sealed,
-          Deadline.after(GO_BACK),
+          Deadline.after(RESTORE_TIMEOUT),
           next.peers().stream()
               .filter(peer -> copied.contains(peer.id()))
-              .map(member -> steps.enter(member, next))
+              .map(member -> rpc.enter(member, next))
               .toList(),
-          /* needsFounder= */ false);
-      after = steps.look(PromotionRpc.ENTER);
-    } catch (RequestException trouble) {
-      throw undecided();
+          /* needsFirstPrimary= */ false);
+      after = rpc.queryStates(PromotionRpc.ENTER_TIMEOUT);
+    } catch (RequestException e) {
+      throw unknownOutcome();
     }
-    EpochHistory lineage = after.group().lineage();
-    if (!after.serves(after.leader()) || lineage == null || !lineage.includes(ballot.id())) {
-      throw undecided();
+    EpochHistory history = after.group().lineage();
+    if (!after.acceptsWrites(after.leader()) || history == null || !history.includes(ballot.id())) {
+      throw unknownOutcome();
     }
     return PromotionCoordinator.done(
-        reply, after, Duration.ofNanos(System.nanoTime() - began), true);
+        reply, after, Duration.ofNanos(System.nanoTime() - startNanos), true);
   }
 
-  private static RequestException undecided() {
+  private static RequestException unknownOutcome() {
     return RequestException.of(
         ErrorCode.UNAVAILABLE,
         Outcome.UNKNOWN,
-        "the cluster may go on from the backup, or with all that it had: see quorate status");
+        "the outcome of the restore is unknown: the cluster may continue from the backup or with"
+            + " its previous data; check `quorate status`");
   }
 }

@@ -23,13 +23,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the members that answered say of themselves, and what follows from it.
+ * The states that the responding members reported during a promotion, and the conclusions that
+ * follow from them.
  *
- * @param group with all members
- * @param byId not empty
+ * @param group the group, including members that did not respond
+ * @param byId the replies by peer id; most methods require at least one
  */
 record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
-  /** With the longest log. */
+  /** Returns the reply of the member with the most up-to-date log. */
   TakeOverReply best() {
     return byId.values().stream()
         .max(
@@ -39,8 +40,8 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
   }
 
   /**
-   * Without the members that the longest log has removed, and that a shorter one still lists. One
-   * that answers stays as long as a quorum may need it.
+   * Returns a copy without the members that the most up-to-date log has removed but that an older
+   * log still lists. A removed member that responded is kept as long as a quorum may need it.
    */
   MemberStates withoutRemoved() {
     TakeOverReply best = best();
@@ -50,21 +51,22 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
     }
     Set<String> counted = new HashSet<>(Set.of(best.getNodeId()));
     inDoubt().forEach(set -> counted.addAll(set.members()));
-    Map<String, TakeOverReply> left = new TreeMap<>(byId);
-    left.keySet().removeIf(id -> newest.peer(id).isEmpty() && !counted.contains(id));
+    Map<String, TakeOverReply> remaining = new TreeMap<>(byId);
+    remaining.keySet().removeIf(id -> newest.peer(id).isEmpty() && !counted.contains(id));
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
     Stream.concat(
-            group.peers().stream().filter(peer -> left.containsKey(peer.id())),
+            group.peers().stream().filter(peer -> remaining.containsKey(peer.id())),
             newest.peers().stream())
         .forEach(peer -> peers.putIfAbsent(peer.id(), peer));
-    return new MemberStates(group.with(List.copyOf(peers.values())), left);
+    return new MemberStates(group.with(List.copyOf(peers.values())), remaining);
   }
 
   /**
-   * Id of a member with the longest log, on which the next epoch can begin: one with data if there
-   * is any, and of these the target, else one that could take writes, the last primary first.
+   * Returns the id of the member that should start the next epoch, which must have the most
+   * up-to-date log. Ties are broken in favor of a member with data, then the target, then a member
+   * that can accept writes, then the previous primary.
    */
-  String founder(String target) {
+  String firstPrimary(String target) {
     TakeOverReply best = best();
     Set<String> witnesses = witnesses();
     return byId.values().stream()
@@ -74,42 +76,48 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
             Comparator.comparing((String id) -> !witnesses.contains(id))
                 .thenComparing(target::equals)
                 .thenComparing(id -> Objects.requireNonNull(byId.get(id)).getUnfit().isEmpty())
-                .thenComparing(last().primary()::equals)
+                .thenComparing(latestInSyncSet().primary()::equals)
                 .thenComparing(best.getNodeId()::equals))
         .orElseThrow();
   }
 
-  /** Whether the next epoch may begin with an election, if that member founds it. */
-  boolean mayElect(String founder) {
-    Set<String> voters = new HashSet<>(last().members());
-    voters.add(founder);
-    return Quorums.mayElect(voters, inDoubt());
+  /** Returns whether the next epoch may start with an election if the given member starts it. */
+  boolean canStartWithElection(String firstPrimary) {
+    Set<String> voters = new HashSet<>(latestInSyncSet().members());
+    voters.add(firstPrimary);
+    return Quorums.canStartWithElection(voters, inDoubt());
   }
 
-  /** Whether all that is known of who belongs to the group is the same. */
-  private boolean isSettled() {
+  /** Returns whether all in-sync sets that may be in effect have the same members. */
+  private boolean isMembershipStable() {
     return inDoubt().stream().map(ReplicaSet::members).distinct().count() == 1;
   }
 
   /**
-   * Whether nobody can found an epoch without loss: a primary must come first, and a witness cannot
-   * be one.
+   * Returns whether no member can start an epoch without data loss. This happens if the epoch needs
+   * a fixed primary first, but only a witness, which cannot be a primary, has the most up-to-date
+   * log.
    */
   boolean isStuck(String target) {
-    String founder = founder(target);
-    return !mayElect(founder) && loss().isNone() && witnesses().contains(founder);
+    String firstPrimary = firstPrimary(target);
+    return !canStartWithElection(firstPrimary)
+        && loss().isNone()
+        && witnesses().contains(firstPrimary);
   }
 
   static TermIndex end(TakeOverReply reply) {
     return new TermIndex(reply.getLastTerm(), reply.getLastIndex());
   }
 
-  /** Whether its log has entries of the epoch that it is in. */
+  /** Returns whether the member's log contains entries of its current epoch. */
   static boolean hasEntries(TakeOverReply reply) {
     return TermHistory.epochOf(reply.getLastTerm()) >= reply.getGroup().getEpoch();
   }
 
-  /** As the longest log has it, and later epochs that other members have entered. */
+  /**
+   * Returns the in-sync sets that may be in effect: those in the most up-to-date log, followed by
+   * those of later epochs that other members have entered.
+   */
   List<ReplicaSet> inDoubt() {
     List<ReplicaSet> known = new ArrayList<>(decoded(best()).toList());
     long last = known.getLast().epoch();
@@ -126,32 +134,41 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
     return reply.getInDoubtList().stream().map(ClusterCodec::decode);
   }
 
-  /** Who belongs to the group, as known last. */
-  ReplicaSet last() {
+  /** Returns the most recent known in-sync set. */
+  ReplicaSet latestInSyncSet() {
     return inDoubt().getLast();
   }
 
-  /** {@link #last}; with elections in the mode that this member has, or another one with data. */
-  ReplicaSet lastInModeOf(String id) {
-    ReplicaSet last = last();
+  /**
+   * Returns the most recent in-sync set. If leaders are elected, the result has the replication
+   * mode of the given member or, failing that, of another member with data.
+   */
+  ReplicaSet latestInSyncSetInModeOf(String id) {
+    ReplicaSet last = latestInSyncSet();
     Set<String> witnesses = witnesses();
     return byId.values().stream()
         .filter(reply -> last.elected() && !witnesses.contains(reply.getNodeId()))
         .filter(reply -> reply.getGroup().getEpoch() == last.epoch())
         .max(Comparator.comparing(reply -> reply.getNodeId().equals(id)))
         .map(reply -> decoded(reply).toList().getLast())
-        .map(own -> last.inMode(own.mode(), own.syncQuorum()))
+        .map(own -> last.withMode(own.mode(), own.syncQuorum()))
         .orElse(last);
   }
 
-  /** Members that a write waits for: with elections the mode may want more than the majority. */
-  static int rule(ReplicaSet set) {
-    return set.elected() ? Math.max(set.rule(), set.wanted()) : set.rule();
+  /**
+   * Returns the number of members that a write waits for. If leaders are elected, the replication
+   * mode may require more than a majority.
+   */
+  static int writeQuorum(ReplicaSet set) {
+    return set.elected() ? Math.max(set.rule(), set.desiredQuorum()) : set.rule();
   }
 
-  /** The primary, or who was elected; empty = nobody that answers. */
+  /**
+   * Returns the id of the primary or the elected leader, or an empty string if leaders are elected
+   * and no responding member is serving as one.
+   */
   String leader() {
-    ReplicaSet last = last();
+    ReplicaSet last = latestInSyncSet();
     return last.elected()
         ? byId.values().stream()
             .filter(TakeOverReply::getServes)
@@ -161,46 +178,50 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
         : last.primary();
   }
 
-  /** Ids of members that vote and keep no data. */
+  /** Returns the ids of the witnesses, which vote but store no data. */
   Set<String> witnesses() {
     return byId.values().stream()
         .flatMap(reply -> reply.getWitnessesList().stream())
         .collect(Collectors.toSet());
   }
 
-  /** Ids of members that count, and have copied the backup that ends so. */
-  Set<String> copied(TermIndex backup) {
+  /**
+   * Returns the ids of the in-sync members that have copied the backup that ends at the given
+   * position.
+   */
+  Set<String> membersWithBackup(TermIndex backup) {
     return byId.values().stream()
         .filter(
             reply -> backup.equals(new TermIndex(reply.getCopiedTerm(), reply.getCopiedIndex())))
         .map(TakeOverReply::getNodeId)
-        .filter(last().members()::contains)
+        .filter(latestInSyncSet().members()::contains)
         .collect(Collectors.toSet());
   }
 
   /**
-   * Throws RequestException unless so many have copied the backup that a write would be safe with
-   * them, and the others cannot go on without them.
+   * Throws a {@code RequestException} unless a write quorum has copied the backup and the remaining
+   * members cannot continue without that quorum.
    */
-  void checkCopied(TermIndex backup) {
-    if (byId.isEmpty() || !loss().isNone() || !isSettled()) {
+  void checkBackupCopied(TermIndex backup) {
+    if (byId.isEmpty() || !loss().isNone() || !isMembershipStable()) {
       throw RequestException.unavailable(
-          "too few members answer, or members are changing: try again when all are well");
+          "too few members are reachable, or a membership change is in progress; try again when all"
+              + " members are healthy");
     }
-    ReplicaSet known = last();
-    Set<String> copied = copied(backup);
+    ReplicaSet known = latestInSyncSet();
+    Set<String> copied = membersWithBackup(backup);
     if (copied.size() < known.rule() || !(known.elected() || copied.contains(known.primary()))) {
       throw RequestException.refused(
-          "only %d of %s have copied the backup; needed are %d%s"
+          "only %d of %s have copied the backup, but the restore requires %d%s"
               .formatted(
                   copied.size(),
                   names(known.members()),
                   known.rule(),
-                  known.elected() ? "" : ", the primary among them"));
+                  known.elected() ? "" : ", including the primary"));
     }
   }
 
-  boolean serves(String id) {
+  boolean acceptsWrites(String id) {
     TakeOverReply reply = byId.get(id);
     return reply != null && reply.getServes();
   }
@@ -209,7 +230,9 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
     return byId.values().stream().anyMatch(TakeOverReply::getSealed);
   }
 
-  /** Throws RequestException where one history would be thrown away for another. */
+  /**
+   * Throws a {@code RequestException} if the promotion would discard one of two diverged histories.
+   */
   void checkConflicts() {
     GroupSpec chosen = GroupSpec.of(best().getGroup());
     for (TakeOverReply reply : byId.values()) {
@@ -219,51 +242,54 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
               ? hasEntries(reply)
               : chosen.lineage().isConflict(member, end(reply)))) {
         throw RequestException.refused(
-            "%s and %s have two histories: epochs %d and %d, one of which began by force. %s"
+            "%s and %s have two diverged histories: epochs %d and %d, one of which started with a forced promotion. %s"
                 .formatted(
                     best().getName(),
                     reply.getName(),
                     chosen.epoch(),
                     member.epoch(),
-                    DivergenceCheck.CHOOSE));
+                    DivergenceCheck.RESOLUTION_ADVICE));
       }
     }
   }
 
-  /** Throws RequestException where only witnesses could go on: nobody would have data for good. */
-  void checkData() {
+  /**
+   * Throws a {@code RequestException} if only witnesses responded, because continuing with them
+   * would permanently lose all data.
+   */
+  void checkHasData() {
     Set<String> witnesses = witnesses();
     if (witnesses.containsAll(byId.keySet())) {
       throw RequestException.refused(
-          "only %s answers, and it has no data: start %s, or restore a backup"
+          "only the witness %s is reachable, and it has no data; start %s, or restore a backup"
               .formatted(
                   names(byId.keySet()),
-                  names(silent().stream().filter(id -> !witnesses.contains(id)).toList())));
+                  names(unresponsive().stream().filter(id -> !witnesses.contains(id)).toList())));
     }
   }
 
   Loss loss() {
-    TermIndex heard =
+    TermIndex highWatermark =
         byId.values().stream()
             .map(reply -> new TermIndex(reply.getHeldTerm(), reply.getHeldIndex()))
             .max(Comparator.naturalOrder())
             .orElseThrow();
     Set<String> complete = new HashSet<>(byId.keySet());
     complete.removeAll(damaged());
-    return Quorums.lossOf(inDoubt(), complete, end(best()), heard);
+    return Quorums.lossOf(inDoubt(), complete, end(best()), highWatermark);
   }
 
   /**
-   * Returns the members whose damaged logs may have held entries that the longest log lacks. They
-   * cannot confirm that nothing is lost.
+   * Returns the members whose damaged logs may have contained entries that the most up-to-date log
+   * lacks. These members cannot confirm that nothing is lost.
    */
   Set<String> damaged() {
-    TermIndex longest = end(best());
+    TermIndex bestEnd = end(best());
     return byId.values().stream()
         .filter(reply -> reply.getFloorTerm() > 0)
         .filter(
             reply ->
-                new TermIndex(reply.getFloorTerm(), reply.getFloorIndex()).compareTo(longest) > 0)
+                new TermIndex(reply.getFloorTerm(), reply.getFloorIndex()).compareTo(bestEnd) > 0)
         .map(TakeOverReply::getNodeId)
         .collect(Collectors.toSet());
   }
@@ -287,7 +313,7 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
                 reply ->
                     reply.getUsableEntryVersion() >= Entry.RECORDED_MODE
                         || reply.getGroup().getLineage().getModeRecorded());
-    Set<String> members = new HashSet<>(last().members());
+    Set<String> members = new HashSet<>(latestInSyncSet().members());
     group.peers().forEach(peer -> members.add(peer.id()));
     members.removeIf(
         id -> {
@@ -297,93 +323,112 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
     return members;
   }
 
-  Set<String> silent() {
-    Set<String> silent = new HashSet<>(last().members());
-    silent.removeAll(byId.keySet());
-    return silent;
+  Set<String> unresponsive() {
+    Set<String> unresponsive = new HashSet<>(latestInSyncSet().members());
+    unresponsive.removeAll(byId.keySet());
+    return unresponsive;
   }
 
   /**
-   * What would happen, and what would be lost.
+   * Describes for the operator what the promotion would do and what would be lost.
    *
-   * @param target who would be the primary
+   * @param target the id of the member that would become the primary
    * @param elected whether the members would elect their leader instead
    */
-  String statement(String target, boolean elected) {
-    return plan(target, elected, names(silent()))
-        + (loss().isNone() ? ". Nothing acknowledged is lost" + butTentative() : lost())
-        + lowered(target, elected);
+  String describePlan(String target, boolean elected) {
+    return describeAction(target, elected, names(unresponsive()))
+        + (loss().isNone()
+            ? ". No acknowledged writes will be lost" + tentativePutCaveat()
+            : describeLoss())
+        + describeLoweredQuorum(target, elected);
   }
 
-  private String butTentative() {
-    return last().elected() && last().mode().equals("async") && !silent().isEmpty()
-        ? ", but for tentative puts"
+  private String tentativePutCaveat() {
+    return latestInSyncSet().elected()
+            && latestInSyncSet().mode().equals("async")
+            && !unresponsive().isEmpty()
+        ? ", except for tentative puts, which are acknowledged before they commit"
         : "";
   }
 
-  /** A further sentence on what is lost if these members go on; empty = nothing. */
-  String lost() {
+  /**
+   * Returns sentences to append to a message that describe the data loss of continuing with these
+   * members, or an empty string if nothing is lost.
+   */
+  String describeLoss() {
     Loss loss = loss();
     if (loss.isNone()) {
       return "";
     }
-    String silent = names(silent());
+    String unresponsive = names(unresponsive());
     if (!damaged().isEmpty()) {
-      return ". Acknowledged writes may be lost: the log is damaged on %s, and no member that answers has the missing entries%s"
+      return ". Acknowledged writes may be lost: the log is damaged on %s, and no reachable member has the missing entries%s"
           .formatted(
-              names(damaged()), silent.isEmpty() ? "" : ". Start " + silent + " first if you can");
+              names(damaged()),
+              unresponsive.isEmpty() ? "" : ". Start " + unresponsive + " first if you can");
     }
-    String leader = name(last().primary());
-    if (!last().elected() && byId.containsKey(last().primary())) {
+    String leader = name(latestInSyncSet().primary());
+    if (!latestInSyncSet().elected() && byId.containsKey(latestInSyncSet().primary())) {
       return ". No write on %s is lost, but %s %s may have been promoted. If so, writes accepted since that promotion may be lost"
           .formatted(
               leader,
-              silent,
-              silent().size() == 1 ? "is unreachable and" : "are unreachable, and one of them");
+              unresponsive,
+              unresponsive().size() == 1
+                  ? "is unreachable and"
+                  : "are unreachable, and one of them");
     }
     String lost =
         loss.known() == 0
             ? "Acknowledged writes may be lost"
             : "%s%d acknowledged writes are lost"
                 .formatted(loss.exact() ? "" : "At least ", loss.known());
-    return last().elected()
-        ? ". %s: %s cannot be asked, may have acknowledged others, and may still do so. Stop them if you can"
-            .formatted(lost, silent)
-        : ". %s: %s cannot be asked, and %s may have acknowledged others, and may still do so. Stop it if you can"
-            .formatted(lost, silent, leader);
+    String unreachable =
+        unresponsive + (unresponsive().size() == 1 ? " is unreachable" : " are unreachable");
+    return latestInSyncSet().elected()
+        ? ". %s: %s. Unreachable members may have acknowledged other writes and may still be accepting them. Make sure that they are stopped"
+            .formatted(lost, unreachable)
+        : ". %s: %s. The old primary may have acknowledged other writes and may still be accepting them. Make sure that it is stopped"
+            .formatted(lost, unreachable);
   }
 
-  private String plan(String target, boolean elected, String silent) {
-    boolean electedNow = last().elected();
-    if (elected && electedNow && silent.isEmpty()) {
+  private String describeAction(String target, boolean elected, String unresponsive) {
+    boolean electedNow = latestInSyncSet().elected();
+    if (elected && electedNow && unresponsive.isEmpty()) {
       return "The cluster continues from the log of " + best().getName();
     }
     if (elected && electedNow) {
-      return "%s %s on without %s"
-          .formatted(names(byId.keySet()), byId.size() == 1 ? "goes" : "go", silent);
+      return "%s will continue without %s".formatted(names(byId.keySet()), unresponsive);
     }
     if (elected) {
-      return "%s elect their leader from now on".formatted(names(last().members()));
+      return "%s will elect their leader from now on".formatted(names(latestInSyncSet().members()));
     }
-    if (!electedNow && target.equals(last().primary())) {
+    if (!electedNow && target.equals(latestInSyncSet().primary())) {
       return name(target) + " remains the primary";
     }
     return electedNow
-        ? name(target) + " is the primary from now on, and the others are its replicas"
-        : "%s takes over from %s".formatted(name(target), name(last().primary()));
+        ? name(target) + " will become the primary, and the other members its replicas"
+        : "%s will replace %s as the primary"
+            .formatted(name(target), name(latestInSyncSet().primary()));
   }
 
-  /** A further sentence where writes would wait for fewer members than now; else empty. */
-  String lowered(String target, boolean elected) {
-    ReplicaSet known = lastInModeOf(target);
-    Set<String> silent = silent();
-    int left = Math.max(1, known.members().size() - silent.size());
-    boolean falls = !elected || (!loss().isNone() && known.mode().equals("sync"));
-    int rule = elected ? known.wanted() : rule(known);
-    return falls && left < rule && !silent.isEmpty()
+  /**
+   * Returns a sentence to append to a message if the promotion lowers the write quorum, or an empty
+   * string if it does not.
+   */
+  String describeLoweredQuorum(String target, boolean elected) {
+    ReplicaSet known = latestInSyncSetInModeOf(target);
+    Set<String> unresponsive = unresponsive();
+    int remaining = Math.max(1, known.members().size() - unresponsive.size());
+    boolean isLowered = !elected || (!loss().isNone() && known.mode().equals("sync"));
+    int writeQuorum = elected ? known.desiredQuorum() : writeQuorum(known);
+    return isLowered && remaining < writeQuorum && !unresponsive.isEmpty()
         ? ". Writes will wait for %d member%s instead of %d until %s %s back"
             .formatted(
-                left, left == 1 ? "" : "s", rule, names(silent), silent.size() == 1 ? "is" : "are")
+                remaining,
+                remaining == 1 ? "" : "s",
+                writeQuorum,
+                names(unresponsive),
+                unresponsive.size() == 1 ? "is" : "are")
         : "";
   }
 }

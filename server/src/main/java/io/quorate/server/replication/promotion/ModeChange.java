@@ -11,41 +11,42 @@ import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
- * A change of the replication mode. It is a promotion of the current leader into a new epoch that
- * records the mode, so it needs no protocol and no log entry of its own (design 038).
+ * A change of the replication mode. It is implemented as a promotion of the current leader into a
+ * new epoch that records the mode, so it needs no protocol or log entry of its own (design 038).
  *
  * @param mode async, semi-sync or sync
- * @param syncQuorum the replicas that mode sync waits for; 1 in the other modes
+ * @param syncQuorum the number of replicas that sync mode waits for; 1 in the other modes
  */
 record ModeChange(String mode, int syncQuorum) {
   private static final List<String> MODES = List.of("async", "semi-sync", "sync");
 
   /**
-   * Checks the request against the members' answers and carries it out. Blocks.
+   * Validates the request against the members' states and changes the mode. Blocks until the change
+   * is complete.
    *
-   * @param promotion promotes the node that its request names, into the given mode
-   * @throws RequestException as {@link PromotionCoordinator#promote} does
+   * @param promotion a function that promotes the node named in a request, using the given mode
+   * @throws RequestException under the same conditions as {@link PromotionCoordinator#promote}
    */
   static PromotionReply run(
       PromotionRequest request,
-      MemberStates now,
+      MemberStates states,
       BiFunction<PromotionRequest, ModeChange, PromotionReply> promotion) {
-    String leader = now.leader();
-    ReplicaSet before = now.lastInModeOf(leader);
+    String leader = states.leader();
+    ReplicaSet before = states.latestInSyncSetInModeOf(leader);
     ModeChange change = parse(request, before);
-    checkLeader(now, before);
-    checkVersions(now);
-    if (change.isRecordedIn(now) && !now.isAnySealed()) {
+    checkLeader(states, before);
+    checkVersions(states);
+    if (change.isRecordedIn(states) && !states.isAnySealed()) {
       return PromotionReply.newBuilder()
-          .setFrom(now.name(leader))
-          .setTo(now.name(leader))
+          .setFrom(states.name(leader))
+          .setTo(states.name(leader))
           .setDone(true)
-          .setEpoch(now.group().epoch())
+          .setEpoch(states.group().epoch())
           .setMessage("The replication mode is already " + change.describe())
           .build();
     }
-    change.checkReplicas(now);
-    checkLoss(now, request.getAcceptLoss());
+    change.checkReplicas(states);
+    checkLoss(states, request.getAcceptLoss());
     PromotionReply reply =
         promotion.apply(
             PromotionRequest.newBuilder()
@@ -79,41 +80,43 @@ record ModeChange(String mode, int syncQuorum) {
     return new ModeChange(mode, keepsQuorum ? before.syncQuorum() : Math.max(1, quorum));
   }
 
-  private static void checkLeader(MemberStates now, ReplicaSet before) {
+  private static void checkLeader(MemberStates states, ReplicaSet before) {
     if (before.mode().equals("consensus")) {
       throw RequestException.refused(
           "this cluster runs in consensus mode, where every write waits for a majority; to switch"
               + " to primary-replica mode, run `quorate replication auto-failover off` first");
     }
-    if (!now.byId().containsKey(now.leader())) {
+    if (!states.byId().containsKey(states.leader())) {
       throw RequestException.refused(
           before.elected()
               ? "the mode cannot be changed without a leader; see `quorate status`"
               : "the mode cannot be changed while the primary %s is unreachable; restart it, or run `quorate replication promote --plan`"
-                  .formatted(now.name(now.leader())));
+                  .formatted(states.name(states.leader())));
     }
   }
 
-  private static void checkVersions(MemberStates now) {
-    Set<String> older = now.notUpgraded();
+  private static void checkVersions(MemberStates states) {
+    Set<String> older = states.notUpgraded();
     if (!older.isEmpty()) {
       throw RequestException.refused(
           "the mode cannot be changed until all members are known to apply entry version %d, because an older version would use its configured mode; upgrade or start %s"
-              .formatted(Entry.RECORDED_MODE, now.names(older)));
+              .formatted(Entry.RECORDED_MODE, states.names(older)));
     }
   }
 
-  /** Refuses a mode in which the cluster could not accept writes. */
-  private void checkReplicas(MemberStates now) {
-    boolean elected = now.last().elected();
-    int required = elected && !mode.equals("sync") ? 0 : ReplicaSet.wanted(mode, syncQuorum, 1) - 1;
+  /** Rejects a mode in which the cluster could not accept writes. */
+  private void checkReplicas(MemberStates states) {
+    boolean elected = states.latestInSyncSet().elected();
+    int required =
+        elected && !mode.equals("sync") ? 0 : ReplicaSet.desiredQuorum(mode, syncQuorum, 1) - 1;
     long available =
-        now.byId().values().stream()
+        states.byId().values().stream()
             .filter(
                 reply ->
-                    now.best().getLastIndex() - reply.getLastIndex() <= PromotionCoordinator.LATE)
+                    states.best().getLastIndex() - reply.getLastIndex()
+                        <= PromotionCoordinator.MAX_LAG)
             .map(TakeOverReply::getNodeId)
-            .filter(id -> !id.equals(now.leader()) && !now.witnesses().contains(id))
+            .filter(id -> !id.equals(states.leader()) && !states.witnesses().contains(id))
             .count();
     if (available < required) {
       throw RequestException.refused(
@@ -122,26 +125,27 @@ record ModeChange(String mode, int syncQuorum) {
     }
   }
 
-  private static void checkLoss(MemberStates now, boolean accepted) {
-    if (now.loss().isNone()) {
+  private static void checkLoss(MemberStates states, boolean accepted) {
+    if (states.loss().isNone()) {
       return;
     }
-    String silent = now.names(now.silent());
-    if (now.last().elected()) {
+    String unresponsive = states.names(states.unresponsive());
+    if (states.latestInSyncSet().elected()) {
       throw RequestException.refused(
-          "the mode cannot be changed without a majority: %s cannot be reached".formatted(silent));
+          "the mode cannot be changed without a majority: %s cannot be reached"
+              .formatted(unresponsive));
     }
     if (!accepted) {
       throw RequestException.refused(
           "%s cannot be reached and may have been promoted; writes accepted there would be lost. Make sure that it is stopped, then repeat with --accept-loss (accept_loss)"
-              .formatted(silent));
+              .formatted(unresponsive));
     }
   }
 
   /** Returns whether the current epoch records this mode. */
-  boolean isRecordedIn(MemberStates now) {
-    ReplicaSet current = now.lastInModeOf(now.leader());
-    return now.group().recordsMode()
+  boolean isRecordedIn(MemberStates states) {
+    ReplicaSet current = states.latestInSyncSetInModeOf(states.leader());
+    return states.group().recordsMode()
         && current.mode().equals(mode)
         && (!mode.equals("sync") || current.syncQuorum() == syncQuorum);
   }

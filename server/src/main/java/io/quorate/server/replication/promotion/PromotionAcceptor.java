@@ -25,59 +25,88 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This node's part in take-overs, one step at a time. Any thread; blocks. */
+/**
+ * Executes the steps of a promotion on this node, like an acceptor in Paxos: it reports the node's
+ * state, seals the node for a ballot, and enters a new epoch. Thread-safe. Steps run one at a time,
+ * and methods may block.
+ */
 public final class PromotionAcceptor {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionAcceptor.class);
 
-  /** For the last writes of a primary that is replaced. */
-  private static final Duration LAST_WRITES = Duration.ofSeconds(3);
+  /** How long a primary that is being replaced may take to finish in-flight writes. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
-  /** How long a question waits for a step that is under way: opening a state can take minutes. */
-  private static final Duration QUESTION = Duration.ofMillis(300);
+  /**
+   * How long a state query waits for a running step before it reports the node as busy. A step that
+   * opens the state store can take minutes.
+   */
+  private static final Duration QUERY_LOCK_TIMEOUT = Duration.ofMillis(300);
 
   private final String name;
   private final DataDirectory directory;
-  private final PromotionParticipant place;
+  private final PromotionParticipant participant;
   private final ReentrantLock step = new ReentrantLock();
 
-  /** When this node was sealed, or entered an epoch, by {@link System#nanoTime}. */
-  private volatile long waitsSince = System.nanoTime();
-
-  /** Until when this node tells others that it drives a take-over. */
-  private volatile Deadline promoting = Deadline.after(Duration.ZERO);
+  /** The {@link System#nanoTime} at which this node was last sealed or entered an epoch. */
+  private volatile long waitingSinceNanos = System.nanoTime();
 
   /**
-   * @param name of this node
+   * The deadline until which this node reports to other members that it is coordinating a
+   * promotion.
    */
-  public PromotionAcceptor(String name, DataDirectory directory, PromotionParticipant place) {
+  private volatile Deadline promotingUntil = Deadline.after(Duration.ZERO);
+
+  /**
+   * Creates the acceptor for this node.
+   *
+   * @param name the name of this node
+   */
+  public PromotionAcceptor(String name, DataDirectory directory, PromotionParticipant participant) {
     this.name = name;
     this.directory = directory;
-    this.place = place;
+    this.participant = participant;
   }
 
-  /** Others begin no take-over on request for so long, if they can ask this node. */
-  void promotesFor(Duration limit) {
-    promoting = Deadline.after(limit);
+  /**
+   * Announces that this node is coordinating a promotion. For the given duration, members that can
+   * reach this node reject promotion requests.
+   */
+  void announcePromotion(Duration limit) {
+    promotingUntil = Deadline.after(limit);
   }
 
-  /** With the members as far as they are known; throws RequestException when it is in none. */
+  /**
+   * Returns this node's group with its latest known members. Throws a {@code RequestException} if
+   * the node belongs to no group.
+   */
   GroupSpec group() {
-    return place.group().or(directory::formed).orElseThrow(PromotionAcceptor::noMember);
+    return participant
+        .group()
+        .or(directory::enteredGroup)
+        .orElseThrow(PromotionAcceptor::notAMember);
   }
 
-  /** With all members that may know of a later epoch; throws RequestException as above. */
-  GroupSpec remembered() throws IOException {
-    Optional<GroupSpec> now = place.group();
-    return (now.isPresent() ? now : place.remembered()).orElseThrow(PromotionAcceptor::noMember);
+  /**
+   * Returns this node's group with all members that may know of a later epoch. Throws a {@code
+   * RequestException} if the node belongs to no group.
+   */
+  GroupSpec lastKnownGroup() throws IOException {
+    Optional<GroupSpec> current = participant.group();
+    return (current.isPresent() ? current : participant.storedGroup())
+        .orElseThrow(PromotionAcceptor::notAMember);
   }
 
-  /** Writes down who the members are, so that the next start can ask them for a later epoch. */
-  void remember() {
-    Optional<GroupSpec> now = place.group();
-    if (step.tryLock()) { // nobody enters an epoch meanwhile
+  /**
+   * Persists the current members, so that the node can query them for a later epoch after a
+   * restart.
+   */
+  void persistMembers() {
+    Optional<GroupSpec> current = participant.group();
+    if (step.tryLock()) { // prevents a concurrent epoch change
       try {
-        now.filter(group -> group.peer(directory.nodeId()).isPresent())
-            .filter(group -> directory.formed().filter(group::isLike).isEmpty())
+        current
+            .filter(group -> group.peer(directory.nodeId()).isPresent())
+            .filter(group -> directory.enteredGroup().filter(group::isEquivalentTo).isEmpty())
             .ifPresent(directory::enter);
       } finally {
         step.unlock();
@@ -85,232 +114,257 @@ public final class PromotionAcceptor {
     }
   }
 
-  /** Whether this node may follow, or has not promised itself to a later epoch already. */
+  /**
+   * Returns whether this node may enter the given epoch, which it may not if it has promised a
+   * later ballot.
+   */
   boolean accepts(GroupSpec next) {
-    return directory.promised().filter(promised -> promised.accepts(Ballot.of(next))).isPresent();
+    return directory
+        .promisedBallot()
+        .filter(promised -> promised.accepts(Ballot.of(next)))
+        .isPresent();
   }
 
-  /** Takes the step. A refusal is in the answer, with where this node stands. */
-  public TakeOverReply answer(TakeOverRequest request) {
+  /**
+   * Executes the requested step and returns this node's state. A rejection is returned as an error
+   * in the reply rather than thrown.
+   */
+  public TakeOverReply handle(TakeOverRequest request) {
     TakeOverReply.Builder reply =
         TakeOverReply.newBuilder().setNodeId(directory.nodeId()).setName(name);
     if (request.getLook().getBriefly()) {
-      directory.formed().ifPresent(formed -> reply.setGroup(group().toProto()));
+      directory.enteredGroup().ifPresent(formed -> reply.setGroup(group().toProto()));
       return reply.build();
     }
-    if (!acquired(request)) {
+    if (!acquireStepLock(request)) {
       return busy(directory, name + " is entering an epoch");
     }
     try {
-      take(request);
+      executeStep(request);
       describe(reply);
       if (request.getLook().hasPendingAfter()) {
         UncommittedTail tail = new UncommittedTail();
-        place.entriesAfter(request.getLook().getPendingAfter(), tail::add);
+        participant.entriesAfter(request.getLook().getPendingAfter(), tail::add);
         reply.setPending(tail.toProto());
       }
     } catch (RequestException refusal) {
       reply.setError(refusal.error());
-    } catch (IOException | RuntimeException failure) {
-      LOG.error("a step of a take-over failed: {}", request.getStepCase(), failure);
+    } catch (IOException | RuntimeException e) {
+      LOG.error("a promotion step failed: {}", request.getStepCase(), e);
       reply.setError(
-          RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, failure.toString()).error());
+          RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, e.toString()).error());
     } finally {
       step.unlock();
     }
     return reply.build();
   }
 
-  /** What a node says that cannot say more now: others must know of its epoch at any time. */
-  public static TakeOverReply busy(DataDirectory directory, String why) {
+  /**
+   * Returns the reply of a node that is too busy to report its full state. The reply still includes
+   * the node's epoch, which other members must be able to learn at any time.
+   */
+  public static TakeOverReply busy(DataDirectory directory, String reason) {
     TakeOverReply.Builder reply =
         TakeOverReply.newBuilder()
             .setNodeId(directory.nodeId())
             .setBusy(true)
-            .setError(RequestException.unavailable(why).error());
-    directory.formed().ifPresent(group -> reply.setGroup(group.toProto()));
+            .setError(RequestException.unavailable(reason).error());
+    directory.enteredGroup().ifPresent(group -> reply.setGroup(group.toProto()));
     return reply.build();
   }
 
-  private boolean acquired(TakeOverRequest request) {
+  private boolean acquireStepLock(TakeOverRequest request) {
     if (!request.hasLook()) {
       if (!step.tryLock()) {
-        if (isLater(request)) {
-          place.stopCopying(); // of a state for an epoch that is over
+        if (isForLaterEpoch(request)) {
+          participant.stopCopying(); // the checkpoint is for a superseded epoch
         }
         step.lock();
       }
       return true;
     }
     try {
-      return step.tryLock(QUESTION.toMillis(), TimeUnit.MILLISECONDS);
+      return step.tryLock(QUERY_LOCK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
   }
 
-  /** Than any that this node has promised itself to. */
-  private boolean isLater(TakeOverRequest request) {
-    long asked =
+  /** Returns whether the request is for a later epoch than the one that this node has promised. */
+  private boolean isForLaterEpoch(TakeOverRequest request) {
+    long requestedEpoch =
         request.hasSeal()
             ? request.getSeal().getBallot().getEpoch()
             : request.getEnter().getEpoch();
-    return directory.promised().filter(promised -> promised.epoch() < asked).isPresent();
+    return directory
+        .promisedBallot()
+        .filter(promised -> promised.epoch() < requestedEpoch)
+        .isPresent();
   }
 
   @GuardedBy("step")
-  private void take(TakeOverRequest request) throws IOException {
-    GroupSpec mine = directory.formed().orElseThrow(PromotionAcceptor::noMember);
-    if (!mine.groupId().equals(request.getClusterId())) {
-      throw noMember();
+  private void executeStep(TakeOverRequest request) throws IOException {
+    GroupSpec current = directory.enteredGroup().orElseThrow(PromotionAcceptor::notAMember);
+    if (!current.groupId().equals(request.getClusterId())) {
+      throw notAMember();
     }
     switch (request.getStepCase()) {
       case LOOK -> {}
       case SEAL -> seal(request.getSeal());
       case ENTER -> enter(GroupSpec.of(request.getEnter()));
-      case STEP_NOT_SET -> throw RequestException.invalid("no step of a take-over is named");
+      case STEP_NOT_SET ->
+          throw RequestException.invalid("the promotion request does not specify a step");
     }
   }
 
-  private static RequestException noMember() {
+  private static RequestException notAMember() {
     return RequestException.of(
-        ErrorCode.WRONG_CLUSTER, Outcome.NOT_APPLIED, "this node is no member of that cluster");
+        ErrorCode.WRONG_CLUSTER, Outcome.NOT_APPLIED, "this node is not a member of that cluster");
   }
 
   /**
-   * The promise is on disk before the log ends, and that before its end is told. A primary takes
-   * writes until then.
+   * Seals this node for a ballot. The order matters: the promise is persisted, then the log is
+   * frozen, and only then is its last position reported. A primary accepts writes until the promise
+   * is persisted.
    */
   @GuardedBy("step")
   private void seal(Seal seal) {
     Ballot ballot = new Ballot(seal.getBallot().getEpoch(), seal.getBallot().getId());
     checkAccepted(ballot);
-    waitsSince = System.nanoTime();
+    waitingSinceNanos = System.nanoTime();
     try {
       directory.promise(ballot);
     } catch (UncheckedIOException e) {
-      LOG.error("a step of a take-over failed: {}", TakeOverRequest.StepCase.SEAL, e);
+      LOG.error("a promotion step failed: {}", TakeOverRequest.StepCase.SEAL, e);
       throw RequestException.refused(
-          "%s cannot write its promise (%s): mend its disk, or stop it and ask again"
+          "%s cannot persist the promotion ballot (%s); fix its disk, or stop the node and try again"
               .formatted(name, e.getCause()));
     }
     try {
       if (!seal.getSuccessor().isEmpty()) {
-        place.yieldTo(seal.getSuccessor(), LAST_WRITES);
+        participant.yieldTo(seal.getSuccessor(), DRAIN_TIMEOUT);
       }
     } finally {
-      place.seal();
+      participant.seal();
     }
-    waitsSince = System.nanoTime();
+    waitingSinceNanos = System.nanoTime();
     LOG.info("{} is sealed for epoch {}", name, ballot.epoch());
   }
 
   private void checkAccepted(Ballot ballot) {
-    Ballot promised = directory.promised().orElseThrow();
+    Ballot promised = directory.promisedBallot().orElseThrow();
     if (!promised.accepts(ballot)) {
       throw RequestException.unavailable(
-          "%s has promised itself to epoch %d already".formatted(name, promised.epoch()));
+          "%s has already promised a ballot for epoch %d".formatted(name, promised.epoch()));
     }
   }
 
-  /** The node goes on in this epoch, as its founder or as a replica. */
+  /** Enters the given epoch, either as its first primary or as a replica. */
   @GuardedBy("step")
   private void enter(GroupSpec described) throws IOException {
-    GroupSpec next = described.withFirstVoters();
+    GroupSpec next = described.withInitialVoters();
     if (next.peer(directory.nodeId()).isEmpty()) {
-      throw RequestException.unavailable( // only the leader knows whether it was removed
-          "epoch %d does not list %s".formatted(next.epoch(), name));
+      throw RequestException.unavailable( // only the leader knows if it was removed
+          "epoch %d does not list %s as a member".formatted(next.epoch(), name));
     }
-    GroupSpec mine = directory.formed().orElseThrow();
+    GroupSpec current = directory.enteredGroup().orElseThrow();
     checkAccepted(Ballot.of(next));
-    if (!mine.epochId().equals(next.epochId())) {
-      if (isConflict(mine, next)) {
-        throw RequestException.refused(conflict(mine, next));
+    if (!current.epochId().equals(next.epochId())) {
+      if (isConflict(current, next)) {
+        throw RequestException.refused(conflictMessage(current, next));
       }
-      place.seal(); // whoever could be spared was not asked before
+      participant.seal(); // members outside the quorum may not be sealed yet
       boolean restored = Objects.requireNonNull(next.lineage()).restored();
       if (!restored) {
-        checkBegins(next);
+        checkStartPosition(next);
       }
-      if (restored || !place.canGoOn(next)) {
-        place.leave();
+      if (restored || !participant.canContinueIn(next)) {
+        participant.leave();
       }
-      directory.succeed(next);
-      waitsSince = System.nanoTime();
-      LOG.info("{} goes on in epoch {}", name, next.epoch());
+      directory.enterEpoch(next);
+      waitingSinceNanos = System.nanoTime();
+      LOG.info("{} is entering epoch {}", name, next.epoch());
     }
-    place.enter(next);
+    participant.enter(next);
   }
 
-  /** On the founder's log, which must end where it was said to. */
+  /**
+   * Verifies, if this node is the epoch's first primary, that its log ends exactly where the epoch
+   * starts.
+   */
   @GuardedBy("step")
-  private void checkBegins(GroupSpec next) throws IOException {
-    EpochHistory lineage = Objects.requireNonNull(next.lineage());
-    if (lineage.founding().primary().equals(directory.nodeId())
-        && !place
-            .standing()
-            .orElseThrow(PromotionAcceptor::noMember)
+  private void checkStartPosition(GroupSpec next) throws IOException {
+    EpochHistory history = Objects.requireNonNull(next.lineage());
+    if (history.founding().primary().equals(directory.nodeId())
+        && !participant
+            .participantState()
+            .orElseThrow(PromotionAcceptor::notAMember)
             .end()
-            .equals(lineage.begins())) {
-      directory.promise(Ballot.of(next)); // else it would stay sealed for ever
+            .equals(history.startPosition())) {
+      directory.promise(Ballot.of(next)); // otherwise it would stay sealed indefinitely
       throw RequestException.unavailable(
-          "the log of %s does not end where epoch %d begins".formatted(name, next.epoch()));
+          "the log of %s does not end where epoch %d starts".formatted(name, next.epoch()));
     }
   }
 
   @GuardedBy("step")
-  private boolean isConflict(GroupSpec mine, GroupSpec next) throws IOException {
-    EpochHistory lineage = next.lineage();
-    return lineage == null
-        || lineage.split(mine).isEmpty()
-        || lineage.isConflict(
-            mine, place.standing().orElseThrow(PromotionAcceptor::noMember).end());
+  private boolean isConflict(GroupSpec current, GroupSpec next) throws IOException {
+    EpochHistory history = next.lineage();
+    return history == null
+        || history.forkPoint(current).isEmpty()
+        || history.isConflict(
+            current,
+            participant.participantState().orElseThrow(PromotionAcceptor::notAMember).end());
   }
 
-  private String conflict(GroupSpec mine, GroupSpec next) {
-    return "%s is in epoch %d (%s), which epoch %d (%s) does not go on from: two histories exist. %s"
+  private String conflictMessage(GroupSpec current, GroupSpec next) {
+    return "%s is in epoch %d (%s), which is not an ancestor of epoch %d (%s), so the cluster has two diverged histories. %s"
         .formatted(
             name,
-            mine.epoch(),
-            mine.epochId(),
+            current.epoch(),
+            current.epochId(),
             next.epoch(),
             next.epochId(),
-            DivergenceCheck.CHOOSE);
+            DivergenceCheck.RESOLUTION_ADVICE);
   }
 
-  /** How long this node has been waiting for an epoch to begin; zero = it is not. */
-  Duration waits() {
-    return isSealed() || !place.hasLeader()
-        ? Duration.ofNanos(System.nanoTime() - waitsSince)
+  /**
+   * Returns how long this node has been waiting for an epoch to start, or zero if it is not
+   * waiting.
+   */
+  Duration waitingTime() {
+    return isSealed() || !participant.hasLeader()
+        ? Duration.ofNanos(System.nanoTime() - waitingSinceNanos)
         : Duration.ZERO;
   }
 
   private boolean isSealed() {
-    GroupSpec mine = directory.formed().orElse(null);
-    return mine != null && !directory.promised().filter(Ballot.of(mine)::equals).isPresent();
+    GroupSpec current = directory.enteredGroup().orElse(null);
+    return current != null
+        && !directory.promisedBallot().filter(Ballot.of(current)::equals).isPresent();
   }
 
   /**
-   * Opens the node's group, unless it is open or the node has promised itself to a later one. After
-   * a failure it can be called again.
+   * Opens this node's group, unless it is already open or the node is sealed for a later epoch. May
+   * be called again after a failure.
    */
   public void open() throws IOException {
     step.lock();
     try {
       if (!isSealed()) {
-        place.enter(directory.formed().orElseThrow());
+        participant.enter(directory.enteredGroup().orElseThrow());
       }
     } finally {
       step.unlock();
     }
   }
 
-  /** Closes the node's group and opens it anew, on whatever is on its disk then. */
+  /** Closes this node's group and reopens it from the files that are then on disk. */
   public void reopen() throws IOException {
     step.lock();
     try {
-      place.leave();
+      participant.leave();
     } finally {
       step.unlock();
     }
@@ -319,34 +373,34 @@ public final class PromotionAcceptor {
 
   @GuardedBy("step")
   private void describe(TakeOverReply.Builder reply) throws IOException {
-    Ballot promised = directory.promised().orElseThrow();
-    PromotionParticipant.Standing standing =
-        place.standing().orElseThrow(PromotionAcceptor::noMember);
-    TermIndex end = standing.end();
-    TermIndex applied = standing.applied();
+    Ballot promised = directory.promisedBallot().orElseThrow();
+    PromotionParticipant.ParticipantState state =
+        participant.participantState().orElseThrow(PromotionAcceptor::notAMember);
+    TermIndex end = state.end();
+    TermIndex applied = state.applied();
     reply
         .setSealed(isSealed())
-        .setPromoting(!promoting.isPast())
-        .setGroup(standing.group().toProto())
+        .setPromoting(!promotingUntil.isPast())
+        .setGroup(state.group().toProto())
         .setLastTerm(end.term())
         .setLastIndex(Math.max(0, end.index()))
         .setHeldTerm(applied.term())
         .setHeldIndex(Math.max(0, applied.index()))
-        .setServes(standing.serves())
-        .setUnfit(standing.unfit())
-        .addAllWitnesses(standing.witnesses())
-        .setUsableEntryVersion(standing.entryVersion())
+        .setServes(state.acceptsWrites())
+        .setUnfit(state.unfitReason())
+        .addAllWitnesses(state.witnesses())
+        .setUsableEntryVersion(state.entryVersion())
         .getPromisedBuilder()
         .setEpoch(promised.epoch())
         .setId(promised.id());
     directory
-        .folder(standing.group().groupId())
-        .restoredEnd()
+        .groupDirectory(state.group().groupId())
+        .restoredPosition()
         .ifPresent(copied -> reply.setCopiedTerm(copied.term()).setCopiedIndex(copied.index()));
-    VoteFloor.read(directory.folder(standing.group().groupId()).log())
-        .filter(floor -> floor.isAbove(end, standing.group()))
-        .map(floor -> floor.requiredIn(standing.group()))
+    VoteFloor.read(directory.groupDirectory(state.group().groupId()).log())
+        .filter(floor -> floor.isAbove(end, state.group()))
+        .map(floor -> floor.requiredIn(state.group()))
         .ifPresent(floor -> reply.setFloorTerm(floor.term()).setFloorIndex(floor.index()));
-    standing.inDoubt().forEach(set -> reply.addInDoubt(ClusterCodec.encode(set)));
+    state.inDoubt().forEach(set -> reply.addInDoubt(ClusterCodec.encode(set)));
   }
 }

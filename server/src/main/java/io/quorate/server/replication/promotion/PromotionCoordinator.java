@@ -32,436 +32,523 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes another member the primary, from any node. The steps are those of the package's note; each
- * is safe to be the last one. One at a time. Blocks.
+ * Coordinates the promotion of a member to primary. Any node can act as the coordinator, and it is
+ * safe for the coordinator to crash after any of the steps, which the package documentation
+ * describes. Thread-safe. A node runs one promotion at a time, and methods block.
  */
 public final class PromotionCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionCoordinator.class);
 
-  /** What is left to do where nobody with data can get what a witness has. */
-  public static final String WITHOUT_WITNESS =
-      "If no node with data can get the log of the witness any more, stop the witness, then quorate"
-          + " recover apply --accept-loss: the writes that only its log has are lost";
+  /**
+   * The advice for an operator when no data-bearing member can obtain the entries that only a
+   * witness has.
+   */
+  public static final String WITNESS_ADVICE =
+      "If no node with data can still fetch the witness's log, stop the witness and run `quorate"
+          + " recover apply --accept-loss`; writes that exist only in its log will be lost";
 
-  /** A target that lacks fewer entries has them in some milliseconds. */
-  private static final long CLOSE = 100;
+  /**
+   * The lag, in entries, at which the target counts as caught up. It can fetch that many within
+   * milliseconds.
+   */
+  private static final long CAUGHT_UP_LAG = 100;
 
-  /** As long as it takes a target to get what it lacks now, nobody takes writes. */
-  static final long LATE = 1000;
+  /**
+   * The maximum lag, in entries, at which a replica may be promoted. Writes are unavailable while
+   * the target fetches the missing entries.
+   */
+  static final long MAX_LAG = 1000;
 
-  private static final Duration CATCH_UP = Duration.ofSeconds(10);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
 
-  /** A take-over that lasts longer may be stuck, and keeps no other node from making one. */
-  private static final Duration CLAIM = CATCH_UP.plusSeconds(5);
+  /**
+   * How long a running promotion blocks promotions through other nodes. A promotion that takes
+   * longer may be stuck.
+   */
+  private static final Duration CLAIM_TIMEOUT = CATCH_UP_TIMEOUT.plusSeconds(5);
 
-  /** For a node that was asked at the same moment, and sees this one. */
-  private static final Duration GIVE_WAY = Duration.ofMillis(500);
+  /**
+   * How long to wait for a node that received a promotion request at the same time to notice this
+   * node and back off.
+   */
+  private static final Duration RIVAL_BACKOFF_TIMEOUT = Duration.ofMillis(500);
 
-  /** Once more where another member had the longest log, once where somebody else was quicker. */
-  private static final int ATTEMPTS = 4;
+  /**
+   * The maximum number of attempts. One retry is needed if another member had the most up-to-date
+   * log, and one if another coordinator was faster.
+   */
+  private static final int MAX_ATTEMPTS = 4;
 
-  private final PromotionAcceptor seat;
+  private final PromotionAcceptor acceptor;
   private final String self;
   private final UnaryOperator<GroupSpec> rejoin;
-  private final PromotionRpc steps;
+  private final PromotionRpc rpc;
   private final InPlaceRestoreCoordinator restore;
-  private final ReentrantLock busy = new ReentrantLock();
-  private final AtomicBoolean asked = new AtomicBoolean();
+  private final ReentrantLock promotionLock = new ReentrantLock();
+  private final AtomicBoolean requestInProgress = new AtomicBoolean();
 
   /** Whether this node has left an older epoch on its own and has yet to notify the leader. */
   private volatile boolean rejoined;
 
   /**
-   * @param self this node, which is asked without the network
-   * @param rejoin an epoch that does not list this node → the group to which its leader admits the
-   *     node; throws RequestException
+   * Creates the coordinator for this node.
+   *
+   * @param self this node, whose acceptor is called directly rather than over the network
+   * @param rejoin a function that asks the leader of an epoch that does not list this node to admit
+   *     it, and returns the resulting group or throws a {@code RequestException}
    */
   public PromotionCoordinator(
-      PromotionAcceptor seat,
+      PromotionAcceptor acceptor,
       PeerAddress self,
-      PromotionTransport members,
+      PromotionTransport transport,
       UnaryOperator<GroupSpec> rejoin) {
-    this.seat = seat;
+    this.acceptor = acceptor;
     this.self = self.id();
     this.rejoin = rejoin;
-    this.steps = new PromotionRpc(seat, self, members);
-    this.restore = new InPlaceRestoreCoordinator(steps, this::attempt);
+    this.rpc = new PromotionRpc(acceptor, self, transport);
+    this.restore = new InPlaceRestoreCoordinator(rpc, this::attempt);
   }
 
   /**
-   * Makes the node that the request names the primary, or has all go back to a backup; or says what
-   * that would cost.
+   * Promotes the node named in the request, or restores all members from a backup. If the request
+   * asks only for a plan, returns the expected data loss and changes nothing.
    *
-   * @throws RequestException with nothing changed, unless its outcome is unknown, or it is
-   *     ABANDONED: then another member than the one that was wanted is the primary
+   * @throws RequestException if the promotion fails. Nothing has changed unless the outcome is
+   *     {@code UNKNOWN} or the code is {@code ABANDONED}, which means that a member other than the
+   *     requested one is now the primary
    */
   public PromotionReply promote(PromotionRequest request) {
     if (request.getPlan()) {
       PromotionReply plan = run(request);
-      return request.getRecovery() ? plan.toBuilder().setPending(steps.pending()).build() : plan;
+      return request.getRecovery()
+          ? plan.toBuilder().setPending(rpc.uncommittedWrites()).build()
+          : plan;
     }
-    if (!asked.compareAndSet(false, true)) {
-      throw underWay(seat.group().peer(self).map(GroupSpec.Member::name).orElse(self));
+    if (!requestInProgress.compareAndSet(false, true)) {
+      throw promotionInProgress(
+          acceptor.group().peer(self).map(GroupSpec.Member::name).orElse(self));
     }
-    seat.promotesFor(CLAIM);
+    acceptor.announcePromotion(CLAIM_TIMEOUT);
     try {
-      return alone(
-          PromotionRpc.BUSY, () -> run(request)); // an attempt of its own is short, as a rule
+      return runExclusively(
+          PromotionRpc.BUSY_TIMEOUT, () -> run(request)); // an automatic attempt is usually short
     } finally {
-      seat.promotesFor(Duration.ZERO);
-      asked.set(false);
+      acceptor.announcePromotion(Duration.ZERO);
+      requestInProgress.set(false);
     }
   }
 
-  /** For a member that has waited too long: it outbids whoever is at it. */
+  /**
+   * Restarts a stalled promotion on behalf of a member that has waited too long. The new ballot
+   * preempts any other coordinator.
+   */
   void resume(String leader) {
-    alone(Duration.ZERO, () -> attempt(PromotionRequest.newBuilder().setNode(leader).build()));
+    runExclusively(
+        Duration.ZERO, () -> attempt(PromotionRequest.newBuilder().setNode(leader).build()));
   }
 
-  private PromotionReply alone(Duration limit, Supplier<PromotionReply> takeOver) {
-    Deadline patience = Deadline.after(limit);
-    while (!busy.tryLock()) {
-      if (patience.isPast()) {
-        throw RequestException.refused("this node is making a member the primary already");
+  private PromotionReply runExclusively(Duration limit, Supplier<PromotionReply> action) {
+    Deadline deadline = Deadline.after(limit);
+    while (!promotionLock.tryLock()) {
+      if (deadline.isPast()) {
+        throw RequestException.refused("this node is already coordinating a promotion");
       }
       PromotionRpc.pause(5);
     }
     try {
-      return takeOver.get();
+      return action.get();
     } finally {
-      busy.unlock();
+      promotionLock.unlock();
     }
   }
 
   private PromotionReply run(PromotionRequest request) {
-    Deed deed = new Deed();
-    steps.redial();
-    MemberStates now = lookWithoutRival(request);
+    Progress progress = new Progress();
+    rpc.redial();
+    MemberStates states = queryUnlessContended(request);
     if (!request.getMode().isEmpty()) {
       return ModeChange.run(
           request,
-          now,
+          states,
           (promotion, change) -> {
-            deed.modeChange = change;
-            return attempt(promotion, now, deed);
+            progress.modeChange = change;
+            return attempt(promotion, states, progress);
           });
     }
-    return request.getBackupIndex() > 0 ? restore.run(request) : attempt(request, now, deed);
+    return request.getBackupIndex() > 0 ? restore.run(request) : attempt(request, states, progress);
   }
 
-  /** Whether a replica has not answered that is the one that is named, or whose silence costs. */
-  private static boolean lacksReplica(MemberStates now, PromotionRequest request) {
-    return (now.loss().isNone() ? named(now, request.getNode()) : now.group().peers())
+  /**
+   * Returns whether a needed replica has not responded: either the requested target, or any replica
+   * if the promotion would otherwise risk data loss.
+   */
+  private static boolean lacksReplica(MemberStates states, PromotionRequest request) {
+    return (states.loss().isNone()
+            ? findMembers(states, request.getNode())
+            : states.group().peers())
         .stream()
             .map(GroupSpec.Member::id)
-            .anyMatch(id -> !now.byId().containsKey(id) && !id.equals(now.leader()));
+            .anyMatch(id -> !states.byId().containsKey(id) && !id.equals(states.leader()));
   }
 
-  private static List<GroupSpec.Member> named(MemberStates now, String node) {
-    return now.group().peers().stream()
+  private static List<GroupSpec.Member> findMembers(MemberStates states, String node) {
+    return states.group().peers().stream()
         .filter(
             peer -> peer.id().equals(node) || peer.name().equals(node) || peer.grpc().equals(node))
         .toList();
   }
 
   /**
-   * Each node says that it promotes before it looks, so of two at least one sees the other. If both
-   * do, the one with the higher id gives way. Safety does not rest on this, but on the ballots.
+   * Queries the members and throws if another node is coordinating a promotion. Each coordinator
+   * announces itself before it queries, so of two concurrent coordinators at least one sees the
+   * other. If both do, the one with the higher id backs off. Safety depends only on the ballots,
+   * not on this check.
    */
-  private MemberStates lookWithoutRival(PromotionRequest request) {
+  private MemberStates queryUnlessContended(PromotionRequest request) {
     boolean isPlan = request.getPlan();
-    MemberStates now = steps.look(PromotionRpc.BUSY);
-    now = lacksReplica(now, request) ? steps.lookLonger() : now;
-    Deadline patience = Deadline.after(GIVE_WAY);
-    long epoch = now.group().epoch();
+    MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+    states = lacksReplica(states, request) ? rpc.queryStatesWithLongTimeout() : states;
+    Deadline deadline = Deadline.after(RIVAL_BACKOFF_TIMEOUT);
+    long epoch = states.group().epoch();
     while (true) {
       String rival =
-          now.byId().values().stream()
+          states.byId().values().stream()
               .filter(TakeOverReply::getPromoting)
               .map(TakeOverReply::getNodeId)
               .filter(id -> isPlan || !id.equals(self))
               .min(Comparator.naturalOrder())
               .orElse(null);
       if (rival == null) {
-        return now;
+        return states;
       }
-      if (isPlan || rival.compareTo(self) < 0 || now.isAnySealed() || patience.isPast()) {
-        throw underWay(now.name(rival));
+      if (isPlan || rival.compareTo(self) < 0 || states.isAnySealed() || deadline.isPast()) {
+        throw promotionInProgress(states.name(rival));
       }
       PromotionRpc.pause(20);
-      now = steps.look(PromotionRpc.BUSY);
-      if (now.group().epoch() != epoch) {
-        throw underWay(now.name(rival));
+      states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+      if (states.group().epoch() != epoch) {
+        throw promotionInProgress(states.name(rival));
       }
     }
   }
 
-  private static RequestException underWay(String driver) {
+  private static RequestException promotionInProgress(String coordinator) {
     return RequestException.refused(
-        "another promotion is under way, through %s: see quorate status when it has ended"
-            .formatted(driver));
+        "another promotion is in progress, coordinated by %s; check `quorate status` when it has finished"
+            .formatted(coordinator));
   }
 
-  /** What a take-over has done so far. */
-  private static final class Deed {
-    /** Members may have been sealed: no failure may say that nothing has changed. */
+  /** The progress of one promotion across all of its attempts. */
+  private static final class Progress {
+    /**
+     * Whether members may have been sealed. From then on, an error must not claim that nothing has
+     * changed.
+     */
     boolean begun;
 
-    /** Name of the member that is to be the primary; empty = the members are to elect. */
-    String wanted = "";
+    /** The name of the requested primary, or an empty string if the members will elect a leader. */
+    String requestedPrimary = "";
 
-    /** The last epoch that a member was told to found; 0 = none. */
-    long founded;
+    /** The last epoch that a member was asked to start, or 0 if there is none. */
+    long startedEpoch;
 
-    /** Id of the target, if the last epoch was founded without it. */
-    String unsealed = "";
+    /**
+     * The target's id if the last epoch was started without sealing the target; otherwise an empty
+     * string.
+     */
+    String unsealedTarget = "";
 
-    /** Why that target was not sealed; completes a sentence that starts with its name. */
-    String unsealedBecause = "";
+    /**
+     * The reason why the target was not sealed, phrased to follow the target's name in a message.
+     */
+    String unsealedReason = "";
 
-    /** Further sentences on what was accepted, and on the rule. */
-    String lost = "";
+    /** The description of the accepted data loss, to be appended to the result message. */
+    String lossNote = "";
 
-    String lowered = "";
+    /** The description of a lowered write quorum, to be appended to the result message. */
+    String loweredQuorumNote = "";
 
-    /** The mode of the next epoch; null keeps the current one. */
+    /** The mode of the next epoch, or null to keep the current mode. */
     @Nullable ModeChange modeChange;
 
-    /** Whether a member took writes until it began. */
+    /**
+     * Whether this is a planned switchover, in which a leader was accepting writes until the
+     * promotion began.
+     */
     boolean planned;
 
-    /** Of the request; of the first seal where it is planned. By {@link System#nanoTime}. */
-    long since = System.nanoTime();
+    /**
+     * The {@link System#nanoTime} of the request or, in a planned switchover, of the first seal.
+     */
+    long startNanos = System.nanoTime();
 
-    PromotionReply done(PromotionReply.Builder reply, MemberStates now, String remark) {
+    PromotionReply done(PromotionReply.Builder reply, MemberStates states, String remark) {
       PromotionReply done =
           PromotionCoordinator.done(
-              reply, now, Duration.ofNanos(System.nanoTime() - since), planned);
-      return done.toBuilder().setMessage(done.getMessage() + remark + lost + lowered).build();
+              reply, states, Duration.ofNanos(System.nanoTime() - startNanos), planned);
+      return done.toBuilder()
+          .setMessage(done.getMessage() + remark + lossNote + loweredQuorumNote)
+          .build();
     }
   }
 
   private PromotionReply attempt(PromotionRequest request) {
-    return attempt(request, steps.look(PromotionRpc.BUSY), new Deed());
+    return attempt(request, rpc.queryStates(PromotionRpc.BUSY_TIMEOUT), new Progress());
   }
 
-  private PromotionReply attempt(PromotionRequest request, MemberStates first, Deed deed) {
+  private PromotionReply attempt(PromotionRequest request, MemberStates first, Progress progress) {
     try {
-      return attempts(request, first, deed);
-    } catch (RequestException trouble) {
-      throw deed.begun
-          ? PromotionFailure.of(steps, deed.wanted, deed.founded, deed.lost + deed.lowered, trouble)
-          : trouble;
+      return attemptWithRetries(request, first, progress);
+    } catch (RequestException e) {
+      throw progress.begun
+          ? PromotionFailure.of(
+              rpc,
+              progress.requestedPrimary,
+              progress.startedEpoch,
+              progress.lossNote + progress.loweredQuorumNote,
+              e)
+          : e;
     }
   }
 
-  private PromotionReply attempts(PromotionRequest request, MemberStates first, Deed deed) {
-    String former = "";
+  private PromotionReply attemptWithRetries(
+      PromotionRequest request, MemberStates first, Progress progress) {
+    String formerLeader = "";
     String target = "";
-    String hindrance = "";
-    Set<String> stated = Set.of();
-    Deadline patience = Deadline.after(CATCH_UP);
-    if (request.getTimeoutMs() > 0) { // the refusal is to reach the caller
-      patience = patience.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
+    String lastRejection = "";
+    Set<String> initialResponders = Set.of();
+    Deadline deadline = Deadline.after(CATCH_UP_TIMEOUT);
+    if (request.getTimeoutMs() > 0) { // leave time for a rejection to reach the caller
+      deadline = deadline.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
     }
     for (int attempt = 1; ; attempt++) {
-      MemberStates now = attempt == 1 ? first : steps.look(PromotionRpc.BUSY);
-      if (attempt == 1 && request.getRecovery() && !now.last().elected()) {
+      MemberStates states = attempt == 1 ? first : rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+      if (attempt == 1 && request.getRecovery() && !states.latestInSyncSet().elected()) {
         throw RequestException.refused(
-            "recovery is for members that elect their leader, and this cluster has one primary, %s: quorate replication promote makes a member the primary"
-                .formatted(now.name(now.leader())));
+            "recovery applies only to clusters that elect their leader, but this cluster has a fixed primary, %s; use `quorate replication promote` instead"
+                .formatted(states.name(states.leader())));
       }
-      boolean elected = isElected(request, now);
-      target = attempt == 1 ? target(now, request, elected) : target;
-      stated = attempt == 1 ? Set.copyOf(now.byId().keySet()) : stated;
-      while (!request.getPlan() && !elected && lacks(now, target) > CLOSE && !patience.isPast()) {
-        PromotionRpc.pause(20); // writes go on meanwhile
-        now = steps.look(PromotionRpc.BUSY);
+      boolean elected = isElected(request, states);
+      target = attempt == 1 ? chooseTarget(states, request, elected) : target;
+      initialResponders = attempt == 1 ? Set.copyOf(states.byId().keySet()) : initialResponders;
+      while (!request.getPlan()
+          && !elected
+          && lagOf(states, target) > CAUGHT_UP_LAG
+          && !deadline.isPast()) {
+        PromotionRpc.pause(20); // writes continue meanwhile
+        states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
       }
-      if (attempt == 1 && !now.byId().keySet().containsAll(stated)) {
+      if (attempt == 1 && !states.byId().keySet().containsAll(initialResponders)) {
         throw RequestException.refused(
-            "a member has stopped answering while %s caught up: ask again"
-                .formatted(now.name(target)));
+            "a member stopped responding while %s was catching up; try again"
+                .formatted(states.name(target)));
       }
-      if (!elected && !now.witnesses().isEmpty()) {
+      if (!elected && !states.witnesses().isEmpty()) {
         throw RequestException.refused(
-            "%s votes and keeps no data, so it cannot follow a primary: quorate node remove first"
-                .formatted(now.names(now.witnesses())));
+            "%s is a witness and stores no data, so it cannot be a replica; remove it first with `quorate node remove`"
+                .formatted(states.names(states.witnesses())));
       }
-      now.checkData();
-      Loss loss = now.loss();
-      now.checkConflicts();
-      former = attempt == 1 ? now.name(now.leader()) : former;
-      deed.wanted = attempt == 1 && !elected ? now.name(target) : deed.wanted;
+      states.checkHasData();
+      Loss loss = states.loss();
+      states.checkConflicts();
+      formerLeader = attempt == 1 ? states.name(states.leader()) : formerLeader;
+      progress.requestedPrimary =
+          attempt == 1 && !elected ? states.name(target) : progress.requestedPrimary;
       PromotionReply.Builder reply =
-          PromotionReply.newBuilder().setFrom(former).setTo(now.name(target));
-      if (isDone(now, target, elected)
-          && (deed.modeChange == null || deed.modeChange.isRecordedIn(now))) {
+          PromotionReply.newBuilder().setFrom(formerLeader).setTo(states.name(target));
+      if (isDone(states, target, elected)
+          && (progress.modeChange == null || progress.modeChange.isRecordedIn(states))) {
         if (attempt > 1) {
           if (!elected
-              && !now.name(target).equals(deed.wanted)
-              && !isAnyWelcome(request, now, former)) {
-            throw RequestException.unavailable(hindrance);
+              && !states.name(target).equals(progress.requestedPrimary)
+              && !isAcceptableLeader(request, states, formerLeader)) {
+            throw RequestException.unavailable(lastRejection);
           }
-          return deed.done(reply, now, "");
+          return progress.done(reply, states, "");
         }
-        // A member that was left sealed comes back with a new epoch only.
-        if (!now.isAnySealed()) {
+        // A member that was left sealed can return to service only in a new epoch.
+        if (!states.isAnySealed()) {
           throw RequestException.refused(
               elected
-                  ? "this cluster elects its leader, and has one: quorate leader transfer names"
-                      + " another"
-                  : now.name(target) + " is the primary already");
+                  ? "this cluster elects its leader and already has one; use `quorate leader"
+                        + " transfer` to change it"
+                  : states.name(target) + " is already the primary");
         }
       }
-      if (attempt == 1 && now.isStuck(target)) {
+      if (attempt == 1 && states.isStuck(target)) {
         throw RequestException.refused(
-            "members are changing, and only %s has the newest log, so the others must elect a leader first. %s"
-                .formatted(now.name(now.founder(target)), WITHOUT_WITNESS));
+            "a membership change is in progress and only %s has the newest log, so the other members must elect a leader first. %s"
+                .formatted(states.name(states.firstPrimary(target)), WITNESS_ADVICE));
       }
-      Optional<String> obstacle =
-          elected ? Optional.empty() : obstacle(now, target, request.getPlan());
-      if (obstacle.isEmpty() && !elected && deed.unsealed.equals(target)) {
-        obstacle = Optional.of(now.name(target) + deed.unsealedBecause);
+      Optional<String> rejectionReason =
+          elected ? Optional.empty() : rejectionReason(states, target, request.getPlan());
+      if (rejectionReason.isEmpty() && !elected && progress.unsealedTarget.equals(target)) {
+        rejectionReason = Optional.of(states.name(target) + progress.unsealedReason);
       }
-      if (obstacle.isPresent()) {
+      if (rejectionReason.isPresent()) {
         if (attempt == 1) {
-          throw RequestException.refused(obstacle.get());
+          throw RequestException.refused(rejectionReason.get());
         }
-        hindrance = obstacle.get();
-        if (now.serves(now.leader())) { // it had the longest log
-          if (!isAnyWelcome(request, now, former)) {
-            throw RequestException.unavailable(hindrance);
+        lastRejection = rejectionReason.get();
+        if (states.acceptsWrites(states.leader())) { // this leader had the most up-to-date log
+          if (!isAcceptableLeader(request, states, formerLeader)) {
+            throw RequestException.unavailable(lastRejection);
           }
-          return deed.done(reply, now, ". " + hindrance);
+          return progress.done(reply, states, ". " + lastRejection);
         }
-        target = now.founder(""); // any is better than none
+        target = states.firstPrimary(""); // any primary is better than none
       }
       if (request.getPlan()) {
         return reply
-            .setEpoch(now.group().epoch())
-            .setMessage(now.statement(target, elected))
+            .setEpoch(states.group().epoch())
+            .setMessage(states.describePlan(target, elected))
             .build();
       }
-      // What was accepted is what the first look has said.
-      if (!loss.isNone() && !(request.getAcceptLoss() && now.byId().keySet().containsAll(stated))) {
+      // The operator accepted only the loss that was computed from the first query.
+      if (!loss.isNone()
+          && !(request.getAcceptLoss() && states.byId().keySet().containsAll(initialResponders))) {
         throw RequestException.refused(
             attempt == 1
-                ? now.statement(target, elected) + ". Accept that with --accept-loss (accept_loss)"
-                : "too few members answer to go on without a loss");
+                ? states.describePlan(target, elected)
+                    + ". To accept the loss, repeat with --accept-loss (accept_loss)"
+                : "too few members are reachable to continue without data loss");
       }
-      if (attempt > ATTEMPTS) {
+      if (attempt > MAX_ATTEMPTS) {
         throw RequestException.of(
             ErrorCode.UNAVAILABLE,
             Outcome.UNKNOWN,
             "%d attempts have failed%s"
                 .formatted(
-                    ATTEMPTS,
-                    now.witnesses().contains(now.founder(target)) ? ". " + WITHOUT_WITNESS : ""));
+                    MAX_ATTEMPTS,
+                    states.witnesses().contains(states.firstPrimary(target))
+                        ? ". " + WITNESS_ADVICE
+                        : ""));
       }
-      if (attempt == 1 && now.serves(now.leader())) {
-        deed.planned = true;
-        deed.since = System.nanoTime();
+      if (attempt == 1 && states.acceptsWrites(states.leader())) {
+        progress.planned = true;
+        progress.startNanos = System.nanoTime();
       }
-      begin(now, target, elected, request.getAcceptLoss(), deed);
-      if (attempt > 1) { // two that do this at once would outbid each other for ever
+      startEpoch(states, target, elected, request.getAcceptLoss(), progress);
+      if (attempt > 1) { // random backoff, so that two coordinators do not livelock
         PromotionRpc.pause(ThreadLocalRandom.current().nextLong(50, 500));
       }
     }
   }
 
-  /** Whether the member that leads is as good as the one that was to: nobody was named. */
-  private static boolean isAnyWelcome(PromotionRequest request, MemberStates now, String former) {
+  /**
+   * Returns whether the current leader is an acceptable result of a request that named no target.
+   */
+  private static boolean isAcceptableLeader(
+      PromotionRequest request, MemberStates states, String formerLeader) {
     return request.getNode().isEmpty()
-        && !now.last().elected()
-        && (request.getReign() == Reign.APPOINTED || !now.name(now.leader()).equals(former));
+        && !states.latestInSyncSet().elected()
+        && (request.getReign() == Reign.APPOINTED
+            || !states.name(states.leader()).equals(formerLeader));
   }
 
-  /** Who is late has caught up by the time of the deed, as a rule. */
-  private static Optional<String> obstacle(MemberStates now, String target, boolean isPlan) {
-    return unfit(now, target).or(() -> isPlan ? Optional.empty() : late(now, target));
+  /**
+   * Returns why the target cannot be promoted, if there is a reason. A plan ignores replication
+   * lag, because the target usually catches up before the actual promotion.
+   */
+  private static Optional<String> rejectionReason(
+      MemberStates states, String target, boolean isPlan) {
+    return unfitReason(states, target)
+        .or(() -> isPlan ? Optional.empty() : lagReason(states, target));
   }
 
-  /** Why the target could take no writes, while another member could, or does. */
-  private static Optional<String> unfit(MemberStates now, String target) {
-    return Optional.ofNullable(now.byId().get(target))
+  /** Returns why the target cannot accept writes, if it cannot and another member can. */
+  private static Optional<String> unfitReason(MemberStates states, String target) {
+    return Optional.ofNullable(states.byId().get(target))
         .filter(successor -> !successor.getUnfit().isEmpty())
-        .filter(successor -> !target.equals(now.leader())) // which may be all that is left to do
+        .filter(successor -> !target.equals(states.leader())) // may be the only option left
         .filter(
-            successor -> now.byId().values().stream().anyMatch(other -> other.getUnfit().isEmpty()))
+            successor ->
+                states.byId().values().stream().anyMatch(other -> other.getUnfit().isEmpty()))
         .map(
             successor ->
                 "%s cannot be the primary: %s"
                     .formatted(successor.getName(), successor.getUnfit()));
   }
 
-  /** Why nobody would take writes for a while if the target took over from a primary. */
-  private static Optional<String> late(MemberStates now, String target) {
-    if (now.serves(now.leader()) && !now.byId().containsKey(target)) {
-      return Optional.of(now.name(target) + " does not answer any more");
+  /**
+   * Returns why replacing a running primary with the target would interrupt writes for too long, if
+   * it would.
+   */
+  private static Optional<String> lagReason(MemberStates states, String target) {
+    if (states.acceptsWrites(states.leader()) && !states.byId().containsKey(target)) {
+      return Optional.of(states.name(target) + " is no longer responding");
     }
-    long missing = lacks(now, target);
-    return missing <= LATE
+    long missing = lagOf(states, target);
+    return missing <= MAX_LAG
         ? Optional.empty()
         : Optional.of(
-            "%s lacks %,d entries that %s has. Promote it once it has caught up (quorate replication status shows it), or name another node"
-                .formatted(now.name(target), missing, now.best().getName()));
+            "%s is %,d entries behind %s; promote it after it has caught up (see `quorate replication status`), or choose another node"
+                .formatted(states.name(target), missing, states.best().getName()));
   }
 
-  /** Entries that a primary has, and the target has not; 0 = there is none, or it is the target. */
-  private static long lacks(MemberStates now, String target) {
-    TakeOverReply successor = now.byId().get(target);
-    return successor == null || !now.serves(now.leader())
+  /**
+   * Returns how many entries the target is behind the running primary, or 0 if no primary is
+   * running or the target did not respond.
+   */
+  private static long lagOf(MemberStates states, String target) {
+    TakeOverReply successor = states.byId().get(target);
+    return successor == null || !states.acceptsWrites(states.leader())
         ? 0
-        : now.best().getLastIndex() - successor.getLastIndex();
+        : states.best().getLastIndex() - successor.getLastIndex();
   }
 
-  /** Whether the members are to elect their leader afterwards. */
-  private static boolean isElected(PromotionRequest request, MemberStates now) {
+  /** Returns whether the members will elect their leader after this promotion. */
+  private static boolean isElected(PromotionRequest request, MemberStates states) {
     return switch (request.getReign()) {
       case ELECTED -> true;
       case APPOINTED -> false;
-      case SAME, UNRECOGNIZED -> now.last().elected();
+      case SAME, UNRECOGNIZED -> states.latestInSyncSet().elected();
     };
   }
 
-  private static boolean isDone(MemberStates now, String target, boolean elected) {
-    return now.last().elected() == elected
-        && (elected ? !now.leader().isEmpty() : now.leader().equals(target) && now.serves(target));
+  private static boolean isDone(MemberStates states, String target, boolean elected) {
+    return states.latestInSyncSet().elected() == elected
+        && (elected
+            ? !states.leader().isEmpty()
+            : states.leader().equals(target) && states.acceptsWrites(target));
   }
 
   static PromotionReply done(
-      PromotionReply.Builder reply, MemberStates now, Duration unavailable, boolean planned) {
+      PromotionReply.Builder reply, MemberStates states, Duration unavailable, boolean planned) {
     return reply
         .setDone(true)
-        .setTo(now.name(now.leader()))
-        .setEpoch(now.group().epoch())
+        .setTo(states.name(states.leader()))
+        .setEpoch(states.group().epoch())
         .setUnavailableMs(unavailable.toMillis())
         .setMessage(
-            "%s %s now, in epoch %d. %s"
+            "%s %s, in epoch %d. %s"
                 .formatted(
-                    now.name(now.leader()),
-                    now.last().elected() ? "was elected and leads" : "is the primary",
-                    now.group().epoch(),
+                    states.name(states.leader()),
+                    states.latestInSyncSet().elected()
+                        ? "is now the elected leader"
+                        : "is now the primary",
+                    states.group().epoch(),
                     planned
-                        ? "Nobody took writes for %d ms at most".formatted(unavailable.toMillis())
-                        : "That took %d ms from the request on, not counting the time without writes before it"
+                        ? "Writes were unavailable for at most %d ms"
+                            .formatted(unavailable.toMillis())
+                        : "The promotion took %d ms, not counting the write outage before the request"
                             .formatted(unavailable.toMillis())))
         .build();
   }
 
   /**
-   * Goes on in the cluster's latest epoch, if this node is in an earlier one.
+   * Enters the cluster's latest epoch if this node is in an earlier one.
    *
-   * @return whether it was
-   * @throws RequestException when a member has another history, or the leader of that epoch does
-   *     not admit this node
+   * @return whether this node was in an earlier epoch
+   * @throws RequestException if a member has a diverged history, or if the leader of the latest
+   *     epoch does not admit this node
    */
   public boolean followLatest() throws IOException {
-    GroupSpec mine = seat.remembered();
+    GroupSpec mine = acceptor.lastKnownGroup();
     Collection<TakeOverReply> replies =
-        steps.others(mine, Look.newBuilder().setBriefly(true).setRejoined(rejoined).build());
-    if (replies.stream().anyMatch(reply -> mayLead(mine, reply.getNodeId()))) {
+        rpc.queryOthers(mine, Look.newBuilder().setBriefly(true).setRejoined(rejoined).build());
+    if (replies.stream().anyMatch(reply -> isVoter(mine, reply.getNodeId()))) {
       rejoined = false;
     }
     List<GroupSpec> others =
@@ -469,18 +556,19 @@ public final class PromotionCoordinator {
             .map(reply -> GroupSpec.of(reply.getGroup()))
             .filter(group -> group.groupId().equals(mine.groupId()))
             .toList();
-    if (others.stream().anyMatch(other -> DivergenceCheck.haveParted(mine, other))) {
-      Look fully = Look.getDefaultInstance();
-      DivergenceCheck.check(seat.answer(steps.request(fully)), steps.others(mine, fully));
+    if (others.stream().anyMatch(other -> DivergenceCheck.haveDiverged(mine, other))) {
+      Look fullQuery = Look.getDefaultInstance();
+      DivergenceCheck.check(
+          acceptor.handle(rpc.request(fullQuery)), rpc.queryOthers(mine, fullQuery));
     }
     Optional<GroupSpec> latest =
         others.stream()
-            .filter(group -> group.epoch() > mine.epoch() && seat.accepts(group))
+            .filter(group -> group.epoch() > mine.epoch() && acceptor.accepts(group))
             .max(Comparator.comparingLong(GroupSpec::epoch))
             .map(group -> group.peer(self).isPresent() ? group : rejoin.apply(group));
     if (latest.isPresent()) {
-      TakeOverReply reply = seat.answer(steps.request(latest.get()));
-      rejoined = seat.group().epoch() > mine.epoch();
+      TakeOverReply reply = acceptor.handle(rpc.request(latest.get()));
+      rejoined = acceptor.group().epoch() > mine.epoch();
       if (reply.hasError()) {
         throw new RequestException(reply.getError());
       }
@@ -488,98 +576,115 @@ public final class PromotionCoordinator {
     return latest.isPresent();
   }
 
-  private static boolean mayLead(GroupSpec group, String member) {
+  private static boolean isVoter(GroupSpec group, String member) {
     return group.peer(member).filter(GroupSpec.Member::voter).isPresent();
   }
 
-  /** Id of who led last, if it answers, else empty. */
-  String present() {
-    MemberStates now = steps.look(PromotionRpc.ENTER);
-    return now.byId().containsKey(now.leader()) ? now.leader() : "";
+  /** Returns the id of the most recent leader if it responds, or an empty string otherwise. */
+  String reachableLeader() {
+    MemberStates states = rpc.queryStates(PromotionRpc.ENTER_TIMEOUT);
+    return states.byId().containsKey(states.leader()) ? states.leader() : "";
   }
 
-  private static String target(MemberStates now, PromotionRequest request, boolean elected) {
+  private static String chooseTarget(
+      MemberStates states, PromotionRequest request, boolean elected) {
     String node = request.getNode();
     if (node.isEmpty()) {
-      String leader = now.leader();
-      if (elected || now.last().elected()) { // who leads stays
-        return now.byId().containsKey(leader) ? leader : now.best().getNodeId();
+      String leader = states.leader();
+      if (elected || states.latestInSyncSet().elected()) { // keep the current leader
+        return states.byId().containsKey(leader) ? leader : states.best().getNodeId();
       }
-      return now.byId().values().stream()
+      return states.byId().values().stream()
           .filter(reply -> !reply.getNodeId().equals(leader))
           .max(
               Comparator.comparing((TakeOverReply reply) -> reply.getUnfit().isEmpty())
                   .thenComparing(MemberStates::end))
           .orElseThrow(
-              () -> RequestException.refused("no replica answers" + PromotionFailure.wayOut(now)))
+              () ->
+                  RequestException.refused(
+                      "no replica is reachable" + PromotionFailure.recoveryAdvice(states)))
           .getNodeId();
     }
-    List<GroupSpec.Member> named = named(now, node);
+    List<GroupSpec.Member> named = findMembers(states, node);
     if (named.size() != 1) {
       throw RequestException.invalid(
-          (named.isEmpty() ? "no member is called " + node : "several members are called " + node)
-              + "; there are "
-              + now.names(now.group().peers().stream().map(GroupSpec.Member::id).toList()));
+          (named.isEmpty() ? "no member is named " + node : "several members are named " + node)
+              + "; the members are "
+              + states.names(states.group().peers().stream().map(GroupSpec.Member::id).toList()));
     }
     String id = named.getFirst().id();
-    if (!now.byId().containsKey(id)) {
+    if (!states.byId().containsKey(id)) {
       throw RequestException.refused(
           node
-              + " does not answer; start it, or name another replica"
-              + PromotionFailure.wayOut(now));
+              + " is unreachable; start it, or choose another replica"
+              + PromotionFailure.recoveryAdvice(states));
     }
     return id;
   }
 
-  /** Seals, founds, and has the others follow. What came of it, the next look will tell. */
-  private void begin(
-      MemberStates before, String target, boolean elected, boolean acceptLoss, Deed deed) {
-    Ballot ballot = EpochPlanner.ballot(before);
+  /**
+   * Makes one attempt: seals the members, starts the new epoch on its first primary, and has the
+   * other members enter it. The caller must query the members to learn the outcome.
+   */
+  private void startEpoch(
+      MemberStates before, String target, boolean elected, boolean acceptLoss, Progress progress) {
+    Ballot ballot = EpochPlanner.nextBallot(before);
     long epoch = ballot.epoch();
-    MemberStates sealed = steps.seal(before, ballot, target, elected);
-    deed.begun = true;
+    MemberStates sealed = rpc.seal(before, ballot, target, elected);
+    progress.begun = true;
     if (sealed.byId().isEmpty()) {
       return;
     }
     Loss loss = sealed.loss();
-    // With fewer members than were asked, what was said of the loss does not hold any more.
-    boolean stated = sealed.byId().keySet().containsAll(before.byId().keySet());
-    if (!loss.isNone() && !(acceptLoss && stated)) {
-      LOG.info("too few members could be sealed for epoch {}: somebody else may be at it", epoch);
+    // If fewer members were sealed than responded earlier, the loss estimate is no longer valid.
+    boolean allSealed = sealed.byId().keySet().containsAll(before.byId().keySet());
+    if (!loss.isNone() && !(acceptLoss && allSealed)) {
+      LOG.info(
+          "too few members could be sealed for epoch {}: another node may be running a promotion",
+          epoch);
       return;
     }
     sealed.checkConflicts();
-    sealed.checkData();
+    sealed.checkHasData();
     if (sealed.isStuck(target)) {
-      return; // somebody has stopped answering since the first look
+      return; // a member stopped responding after the first query
     }
-    String founder = sealed.founder(target);
-    // Else a primary is first, and the next attempt has them elect.
-    boolean mayElect = elected && (sealed.mayElect(founder) || !loss.isNone());
-    boolean upgraded = deed.modeChange != null || before.notUpgraded().isEmpty();
+    String firstPrimary = sealed.firstPrimary(target);
+    // If an election is not safe yet, start with a fixed primary; the next attempt switches to
+    // elections.
+    boolean startsWithElection =
+        elected && (sealed.canStartWithElection(firstPrimary) || !loss.isNone());
+    boolean upgraded = progress.modeChange != null || before.notUpgraded().isEmpty();
     GroupSpec next =
-        EpochPlanner.onLongestLog(sealed, ballot, founder, mayElect, deed.modeChange, upgraded);
-    LOG.info("{} founds epoch {}", sealed.name(founder), epoch);
-    deed.lost = deed.lost.isEmpty() && !loss.isNone() ? before.lost() : deed.lost;
-    deed.lowered = deed.lowered.isEmpty() ? before.lowered(founder, mayElect) : deed.lowered;
-    deed.unsealed = sealed.byId().containsKey(target) ? "" : target;
-    deed.unsealedBecause =
+        EpochPlanner.fromBestLog(
+            sealed, ballot, firstPrimary, startsWithElection, progress.modeChange, upgraded);
+    LOG.info("{} is starting epoch {}", sealed.name(firstPrimary), epoch);
+    progress.lossNote =
+        progress.lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : progress.lossNote;
+    progress.loweredQuorumNote =
+        progress.loweredQuorumNote.isEmpty()
+            ? before.describeLoweredQuorum(firstPrimary, startsWithElection)
+            : progress.loweredQuorumNote;
+    progress.unsealedTarget = sealed.byId().containsKey(target) ? "" : target;
+    progress.unsealedReason =
         before.byId().containsKey(target)
-            ? " could not be sealed: it refused or did not respond in time; see its log"
+            ? " could not be sealed: it rejected the request or did not respond in time; see its"
+                  + " log"
             : " stopped responding during the promotion";
-    deed.founded = epoch;
-    GroupSpec.Member member = next.peer(founder).orElseThrow();
-    if (PromotionRpc.answer(steps.enter(member, next)).isEmpty()) {
-      return; // nobody knows whether it has: the next attempt outbids it
+    progress.startedEpoch = epoch;
+    GroupSpec.Member member = next.peer(firstPrimary).orElseThrow();
+    if (PromotionRpc.awaitReply(rpc.enter(member, next)).isEmpty()) {
+      return; // the outcome is unknown; the next attempt uses a higher ballot
     }
-    // They follow at once, or when they look around: the founder needs some of them to serve.
+    // The other members enter the epoch now, or when their EpochWatcher next polls. The first
+    // primary needs some of them before it can accept writes.
     List<CompletableFuture<TakeOverReply>> following = new ArrayList<>();
     for (GroupSpec.Member other : next.peers()) {
-      if (!other.id().equals(founder)) {
-        following.add(steps.enter(other, next));
+      if (!other.id().equals(firstPrimary)) {
+        following.add(rpc.enter(other, next));
       }
     }
-    steps.awaitServing(
-        next, sealed, Deadline.after(PromotionRpc.ENTER), following, !next.isElected());
+    rpc.awaitServing(
+        next, sealed, Deadline.after(PromotionRpc.ENTER_TIMEOUT), following, !next.isElected());
   }
 }

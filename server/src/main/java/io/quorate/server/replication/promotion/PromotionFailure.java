@@ -4,66 +4,81 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 
-/** Tells how the cluster stands when a take-over has failed after members were sealed for it. */
+/**
+ * Builds the error for a promotion that failed after members were sealed. The error describes the
+ * state that the cluster was left in.
+ */
 final class PromotionFailure {
   private PromotionFailure() {}
 
   /**
-   * Blocks for a look at the members.
+   * Queries the members and returns the error to report. Blocks.
    *
-   * @param wanted name of the member that was to be the primary; empty = none
-   * @param founded the last epoch that a member was told to found; 0 = none
-   * @param cost further sentences on what an epoch that was founded has cost
+   * @param requestedPrimary the name of the requested primary, or an empty string if there is none
+   * @param startedEpoch the last epoch that a member was asked to start, or 0 if there is none
+   * @param consequences sentences to append about any data loss or lowered write quorum in the new
+   *     epoch
    */
   static RequestException of(
-      PromotionRpc steps, String wanted, long founded, String cost, RequestException trouble) {
-    String why = trouble.error().getMessage();
+      PromotionRpc rpc,
+      String requestedPrimary,
+      long startedEpoch,
+      String consequences,
+      RequestException cause) {
+    String reason = cause.error().getMessage();
     if (Thread.currentThread().isInterrupted()) {
-      return unknown("the take-over stopped half-way: " + why);
+      return unknown("the promotion did not complete: " + reason);
     }
-    MemberStates now;
+    MemberStates states;
     try {
-      now = steps.look(PromotionRpc.BUSY);
-    } catch (RequestException blind) {
-      return unknown("the take-over stopped half-way: " + why);
+      states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+    } catch (RequestException e) {
+      return unknown("the promotion did not complete: " + reason);
     }
-    if (!now.serves(now.leader())) {
+    if (!states.acceptsWrites(states.leader())) {
       return unknown(
-          "the take-over stopped half-way, and no member that answers takes writes: "
-              + why
-              + wayOut(now));
+          "the promotion did not complete, and no reachable member is accepting writes: "
+              + reason
+              + recoveryAdvice(states));
     }
-    String leader = now.name(now.leader());
-    if (now.group().epoch() < founded) {
+    String leader = states.name(states.leader());
+    if (states.group().epoch() < startedEpoch) {
       return unknown(
-          "the take-over stopped half-way: %s. %s takes writes, and so may a member that does not answer and was to found epoch %d: stop one of them"
-              .formatted(why, leader, founded));
+          "the promotion did not complete: %s. %s is accepting writes, and the unreachable member that was asked to start epoch %d may be too; stop one of them"
+              .formatted(reason, leader, startedEpoch));
     }
-    if (wanted.isEmpty() || wanted.equals(leader) || now.last().elected()) {
+    if (requestedPrimary.isEmpty()
+        || requestedPrimary.equals(leader)
+        || states.latestInSyncSet().elected()) {
       return unknown(
-          "the take-over stopped half-way: %s. %s leads now%s".formatted(why, leader, cost));
+          "the promotion did not complete: %s. %s is now the leader%s"
+              .formatted(reason, leader, consequences));
     }
     return RequestException.of(
         ErrorCode.ABANDONED,
         Outcome.NOT_APPLIED,
-        "%s has not become the primary: %s. %s is the primary now, in epoch %d%s"
-            .formatted(wanted, why, leader, now.group().epoch(), cost));
+        "%s was not promoted: %s. %s is now the primary, in epoch %d%s"
+            .formatted(requestedPrimary, reason, leader, states.group().epoch(), consequences));
   }
 
-  /** A further sentence on what gets sealed members going; empty where none waits. */
-  static String wayOut(MemberStates now) {
-    if (!now.isAnySealed() || now.serves(now.leader())) {
+  /**
+   * Returns sentences to append that explain how sealed members return to service, or an empty
+   * string if no member is waiting.
+   */
+  static String recoveryAdvice(MemberStates states) {
+    if (!states.isAnySealed() || states.acceptsWrites(states.leader())) {
       return "";
     }
-    if (now.loss().isNone()) {
-      return ". The members go on by themselves after some seconds; if not, their logs say why";
+    if (states.loss().isNone()) {
+      return ". The members should resume automatically within a few seconds; if they do not, check"
+                 + " their logs";
     }
-    return ". The members go on by themselves once %s can be asked. Else stop what is missing for good, then quorate %s --accept-loss"
+    return ". The members will resume automatically once %s can be reached. Otherwise, stop the unreachable members permanently and run `quorate %s --accept-loss`"
         .formatted(
-            now.names(now.silent()),
-            now.last().elected()
+            states.names(states.unresponsive()),
+            states.latestInSyncSet().elected()
                 ? "recover apply"
-                : "replication promote --node " + now.best().getName());
+                : "replication promote --node " + states.best().getName());
   }
 
   private static RequestException unknown(String message) {

@@ -11,71 +11,90 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** What a node does in its group, as a take-over sees it. Calls come one at a time. */
+/**
+ * The operations that a promotion performs on a node's Raft group. Calls are serialized unless a
+ * method says otherwise.
+ */
 public interface PromotionParticipant {
   /**
-   * Where the node stands.
+   * The replication state of a node, as reported to the promotion coordinator.
    *
-   * @param group with the members that it has now
-   * @param end of the log
-   * @param applied the last entry that the node was told to apply
-   * @param inDoubt who may belong to the group: as known last, and what the log says after that
-   * @param serves it leads and takes writes
-   * @param unfit why it could take no writes; empty = it could
-   * @param witnesses members that keep no data
+   * @param group the group with its current members
+   * @param end the position of the last log entry
+   * @param applied the last entry that the node was allowed to apply
+   * @param inDoubt the in-sync sets that may be in effect: the last applied one and any later ones
+   *     in the log
+   * @param acceptsWrites whether the node is the leader and accepts writes
+   * @param unfitReason the reason why the node could not accept writes, or an empty string if it
+   *     could
+   * @param witnesses the ids of the members that store no data
    * @param entryVersion the newest entry version that all members are known to apply
    */
-  record Standing(
+  record ParticipantState(
       GroupSpec group,
       TermIndex end,
       TermIndex applied,
       List<ReplicaSet> inDoubt,
-      boolean serves,
-      String unfit,
+      boolean acceptsWrites,
+      String unfitReason,
       Set<String> witnesses,
       int entryVersion) {
-    public Standing {
+    public ParticipantState {
       witnesses = Set.copyOf(witnesses);
       inDoubt = List.copyOf(inDoubt);
     }
   }
 
-  /** With the members of now; empty while the group is not open. */
+  /** Returns the group with its current members, or empty if the group is not open. */
   Optional<GroupSpec> group();
 
-  /** While the group is not open, with the members that the node's files name. */
-  Optional<GroupSpec> remembered() throws IOException;
-
-  /** Empty when the node belongs to no group. */
-  Optional<Standing> standing() throws IOException;
-
-  /** Gives the entries of the log above that index, oldest first. */
-  void entriesAfter(long index, Consumer<Entry> taker) throws IOException;
-
   /**
-   * A primary takes no more writes, and waits until the replica has its whole log, at most this
-   * long. Nothing happens on any other node.
+   * Returns the group with the members that are recorded on disk, for use while the group is not
+   * open.
    */
-  void yieldTo(String replica, Duration limit);
+  Optional<GroupSpec> storedGroup() throws IOException;
+
+  /** Returns this node's replication state, or empty if the node belongs to no group. */
+  Optional<ParticipantState> participantState() throws IOException;
+
+  /** Passes each log entry above the index to the consumer, oldest first. */
+  void entriesAfter(long index, Consumer<Entry> consumer) throws IOException;
 
   /**
-   * From now on the log stays as it is, and the node neither leads nor follows, until {@link
-   * #enter}.
+   * Stops accepting writes and waits up to {@code timeout} for the replica to receive the entire
+   * log. Does nothing unless this node is the primary.
+   */
+  void yieldTo(String replica, Duration timeout);
+
+  /**
+   * Freezes the log. The node acts as neither leader nor follower until {@link #enter} is called.
    */
   void seal();
 
-  /** Whether {@link #enter} takes a moment: the node has all that the epoch begins with. */
-  boolean canGoOn(GroupSpec next);
+  /**
+   * Returns whether the node already has all data that the given epoch starts from, so that {@link
+   * #enter} will be fast.
+   */
+  boolean canContinueIn(GroupSpec next);
 
-  /** Closes the group and serves nothing, until {@link #enter}. */
+  /** Closes the group. The node serves no requests until {@link #enter} is called. */
   void leave();
 
-  /** Whether the epoch has begun, as far as this node can tell: it has heard of its leader. */
+  /**
+   * Returns whether this node knows of a leader in its current epoch, which shows that the epoch
+   * has started.
+   */
   boolean hasLeader();
 
-  /** An {@link #enter} that copies a state from another member fails soon. Any thread. */
+  /**
+   * Aborts an {@link #enter} call that is copying a checkpoint from another member. May be called
+   * from any thread.
+   */
   void stopCopying();
 
-  /** Goes on in that epoch, or opens its group, and serves it. */
+  /**
+   * Moves the open group into the given epoch, or opens the group in that epoch, and starts serving
+   * requests.
+   */
   void enter(GroupSpec group) throws IOException;
 }

@@ -32,22 +32,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the members take the steps of a take-over, from any node: look, seal, enter. Each is safe to
- * be the last one. Blocks.
+ * Sends the requests of a promotion to the members: query state, seal, and enter the new epoch.
+ * Runs on the coordinator, which may be any node and may safely crash after any request. Methods
+ * block unless they return a future.
  */
 final class PromotionRpc {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionRpc.class);
 
-  private static final Duration LOOK = Duration.ofSeconds(1);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
 
-  /** Members close their group for it, and a primary waits for its last writes. */
-  private static final Duration SEAL = Duration.ofSeconds(20);
+  /**
+   * The timeout for a seal request, during which members close their group and a primary finishes
+   * in-flight writes.
+   */
+  private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(20);
 
-  /** A founder opens its state and its log. */
-  static final Duration ENTER = Duration.ofSeconds(60);
+  /**
+   * The timeout for a request to enter an epoch, during which the first primary opens its state
+   * store and log.
+   */
+  static final Duration ENTER_TIMEOUT = Duration.ofSeconds(60);
 
-  /** For members that are in the middle of a step. */
-  static final Duration BUSY = Duration.ofSeconds(3);
+  /** How long to wait for members that are busy with another promotion step. */
+  static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
 
   /** A member that does not respond to a liveness probe for this long is considered failed. */
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
@@ -55,40 +62,48 @@ final class PromotionRpc {
   private static final Executor AFTER_PROBE_INTERVAL =
       CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS);
 
-  private static final Duration POLL = Duration.ofMillis(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
-  /** Members that have not entered the epoch yet open their state for an answer. */
-  private static final Duration POLL_ALL = Duration.ofMillis(100);
+  /**
+   * The interval for polling all members. It is longer because a member that has not entered the
+   * epoch must open its state store to respond.
+   */
+  private static final Duration POLL_ALL_INTERVAL = Duration.ofMillis(100);
 
-  private final PromotionAcceptor seat;
+  private final PromotionAcceptor acceptor;
   private final PeerAddress self;
-  private final PromotionTransport members;
+  private final PromotionTransport transport;
 
-  PromotionRpc(PromotionAcceptor seat, PeerAddress self, PromotionTransport members) {
-    this.seat = seat;
+  PromotionRpc(PromotionAcceptor acceptor, PeerAddress self, PromotionTransport transport) {
+    this.acceptor = acceptor;
     this.self = self;
-    this.members = members;
+    this.transport = transport;
   }
 
   /**
-   * All members, by what the one in the latest epoch says.
+   * Queries the state of all members, using the member list of the latest epoch that any of them
+   * reports.
    *
-   * @param patience with members that are just entering an epoch, which may have to copy a state
+   * @param busyTimeout how long to wait for members that are busy entering an epoch, which may
+   *     involve copying a checkpoint
    */
-  MemberStates look(Duration patience) {
-    return look(patience, LOOK);
+  MemberStates queryStates(Duration busyTimeout) {
+    return queryStates(busyTimeout, QUERY_TIMEOUT);
   }
 
-  /** For a member that has just started: it reads all of its log that it has not applied yet. */
-  MemberStates lookLonger() {
-    return look(BUSY, BUSY);
+  /**
+   * Queries all members with a longer timeout. A member that has just started must read all of its
+   * unapplied log entries before it can respond.
+   */
+  MemberStates queryStatesWithLongTimeout() {
+    return queryStates(BUSY_TIMEOUT, BUSY_TIMEOUT);
   }
 
-  private MemberStates look(Duration patience, Duration answer) {
-    Deadline deadline = Deadline.after(patience);
-    TakeOverReply own = seat.answer(request(Look.getDefaultInstance()));
+  private MemberStates queryStates(Duration busyTimeout, Duration replyTimeout) {
+    Deadline deadline = Deadline.after(busyTimeout);
+    TakeOverReply own = acceptor.handle(request(Look.getDefaultInstance()));
     while (own.getBusy() && !deadline.isPast()) {
-      own = seat.answer(request(Look.getDefaultInstance()));
+      own = acceptor.handle(request(Look.getDefaultInstance()));
     }
     if (own.hasError()) {
       throw new RequestException(own.getError());
@@ -96,7 +111,7 @@ final class PromotionRpc {
     GroupSpec group = GroupSpec.of(own.getGroup());
     while (true) {
       Map<String, TakeOverReply> replies =
-          ask(group, Set.of(), request(Look.getDefaultInstance()), answer);
+          send(group, Set.of(), request(Look.getDefaultInstance()), replyTimeout);
       if (replies.values().stream().anyMatch(TakeOverReply::getBusy) && !deadline.isPast()) {
         pause(20);
         continue;
@@ -108,47 +123,56 @@ final class PromotionRpc {
               .max(Comparator.comparingLong(GroupSpec::epoch))
               .orElse(group);
       if (latest.epoch() <= group.epoch()) {
-        MemberStates answers = new MemberStates(latest, replies);
+        MemberStates states = new MemberStates(latest, replies);
         if (replies.isEmpty()) {
           throw RequestException.unavailable("this node is busy: try again in a moment");
         }
-        return answers.withoutRemoved();
+        return states.withoutRemoved();
       }
       group = latest;
     }
   }
 
-  /** So that the next look misses nobody who has just come back. */
+  /**
+   * Reconnects to all members, so that the next query reaches any member that has just restarted.
+   */
   void redial() {
-    seat.group().peers().forEach(member -> members.redial(member.grpc()));
+    acceptor.group().peers().forEach(member -> transport.redial(member.grpc()));
   }
 
-  /** What the other members of the group say to that, which may be brief. */
-  Collection<TakeOverReply> others(GroupSpec group, Look look) {
-    return ask(group, Set.of(self.id()), request(look), LOOK).values();
+  /**
+   * Sends the query, which may be a brief one, to all other members of the group and returns their
+   * replies.
+   */
+  Collection<TakeOverReply> queryOthers(GroupSpec group, Look query) {
+    return send(group, Set.of(self.id()), request(query), QUERY_TIMEOUT).values();
   }
 
-  /** What the longest log has beyond all that any member knows to be committed. */
-  PendingWrites pending() {
-    MemberStates now = look(BUSY);
-    long held = now.byId().values().stream().mapToLong(TakeOverReply::getHeldIndex).max().orElse(0);
-    TakeOverRequest request = request(Look.newBuilder().setPendingAfter(held).build());
-    return now.group()
-        .peer(now.best().getNodeId())
-        .flatMap(best -> answer(ask(best, request, SEAL)))
+  /** Returns the writes in the most up-to-date log that no member knows to be committed. */
+  PendingWrites uncommittedWrites() {
+    MemberStates states = queryStates(BUSY_TIMEOUT);
+    long highWatermark =
+        states.byId().values().stream().mapToLong(TakeOverReply::getHeldIndex).max().orElse(0);
+    TakeOverRequest request = request(Look.newBuilder().setPendingAfter(highWatermark).build());
+    return states
+        .group()
+        .peer(states.best().getNodeId())
+        .flatMap(best -> awaitReply(send(best, request, SEAL_TIMEOUT)))
         .filter(TakeOverReply::hasPending)
         .orElseThrow(
             () ->
                 RequestException.unavailable(
-                    now.best().getName() + " does not tell its last writes: ask again"))
+                    states.best().getName() + " did not report its uncommitted writes; try again"))
         .getPending();
   }
 
   /**
-   * Who leads first, so that its last writes reach the target. If it is not sealed, the others are
-   * only where they are enough without it.
+   * Seals the members and returns their states. The leader is sealed first, so that its last writes
+   * reach the target. If sealing the leader fails, the other members are sealed only if they form a
+   * quorum without it.
    *
-   * @throws RequestException with nobody sealed, when it refuses and they are not
+   * @throws RequestException if the leader rejects the seal and the other members are not a quorum;
+   *     no member is sealed in that case
    */
   MemberStates seal(MemberStates before, Ballot ballot, String target, boolean elected) {
     Seal.Builder seal = Seal.newBuilder();
@@ -158,41 +182,42 @@ final class PromotionRpc {
     if (before.byId().containsKey(leader)) {
       GroupSpec.Member member = before.group().peer(leader).orElseThrow();
       Seal last = seal.clone().setSuccessor(target).build();
-      CompletableFuture<TakeOverReply> pending = ask(member, request(last), SEAL);
-      Optional<TakeOverReply> reply = answer(pending);
-      if (reply.isEmpty() && !sufficesWithout(before, leader)) {
+      CompletableFuture<TakeOverReply> pending = send(member, request(last), SEAL_TIMEOUT);
+      Optional<TakeOverReply> reply = awaitReply(pending);
+      if (reply.isEmpty() && !isQuorumWithout(before, leader)) {
         if (pending.state() == Future.State.SUCCESS
             && pending.resultNow().getError().getCode() == ErrorCode.REFUSED) {
           throw new RequestException(pending.resultNow().getError());
         }
         return new MemberStates(before.group(), replies);
       }
-      reply.ifPresent(given -> replies.put(leader, given));
-      if (reply.isPresent() && !elected && sufficesWith(before, leader, target)) {
+      reply.ifPresent(received -> replies.put(leader, received));
+      if (reply.isPresent() && !elected && isQuorumWithSuccessor(before, leader, target)) {
         replies.put(target, reply.get().toBuilder().setNodeId(target).setServes(false).build());
         return new MemberStates(before.group(), replies);
       }
     }
-    Set<String> asked = new HashSet<>(Set.of(leader));
+    Set<String> skipped = new HashSet<>(Set.of(leader));
     before.group().peers().stream()
         .map(GroupSpec.Member::id)
         .filter(id -> !before.byId().containsKey(id))
-        .forEach(asked::add);
-    replies.putAll(ask(before.group(), asked, request(seal.build()), SEAL));
+        .forEach(skipped::add);
+    replies.putAll(send(before.group(), skipped, request(seal.build()), SEAL_TIMEOUT));
     return new MemberStates(before.group(), replies);
   }
 
-  private static boolean sufficesWithout(MemberStates before, String leader) {
+  private static boolean isQuorumWithout(MemberStates before, String leader) {
     Set<String> others = new HashSet<>(before.byId().keySet());
     others.remove(leader);
-    return Quorums.mayFound(before.inDoubt(), others);
+    return Quorums.canStartEpoch(before.inDoubt(), others);
   }
 
   /**
-   * Whether the primary and its successor are enough. The successor is sealed by founding the
-   * epoch, which it refuses if it has not the whole log of the primary.
+   * Returns whether the primary and its successor alone form a quorum. The successor then needs no
+   * seal request: starting the epoch seals it, and it rejects that step unless it has the primary's
+   * entire log.
    */
-  private static boolean sufficesWith(MemberStates before, String leader, String target) {
+  private static boolean isQuorumWithSuccessor(MemberStates before, String leader, String target) {
     TakeOverReply successor = before.byId().get(target);
     if (leader.equals(target) || successor == null) {
       return false;
@@ -201,98 +226,114 @@ final class PromotionRpc {
     return !before.isAnySealed()
         && before.byId().values().stream().allMatch(reply -> reply.getFloorTerm() == 0)
         && GroupSpec.of(successor.getGroup()).epochId().equals(before.group().epochId())
-        && !before.last().elected()
-        && Quorums.isHeld(before.last(), both)
-        && Quorums.mayFound(before.inDoubt(), both);
-  }
-
-  /** The answer is the member's, once it has entered the epoch. */
-  CompletableFuture<TakeOverReply> enter(GroupSpec.Member member, GroupSpec next) {
-    return ask(member, request(next), ENTER);
+        && !before.latestInSyncSet().elected()
+        && Quorums.meetsWriteQuorum(before.latestInSyncSet(), both)
+        && Quorums.canStartEpoch(before.inDoubt(), both);
   }
 
   /**
-   * Waits until a member takes writes in the epoch, or in a later one. As a rule that is the
-   * founder. The others are asked once that takes long, or where the founder cannot lead: if it has
-   * died another one is elected.
+   * Asks a member to enter the epoch. The future completes with the member's reply once it has done
+   * so.
+   */
+  CompletableFuture<TakeOverReply> enter(GroupSpec.Member member, GroupSpec next) {
+    return send(member, request(next), ENTER_TIMEOUT);
+  }
+
+  /**
+   * Waits until a member accepts writes in the given epoch or a later one. That member is normally
+   * the epoch's first primary. The other members are polled too if this takes long or if the first
+   * primary cannot be the leader, because another member may be elected instead.
    *
-   * @param entering the answers of those that were told to enter
-   * @param needsFounder whether to return early if the founder stops responding, so that the caller
-   *     can start another attempt
+   * @param entering the pending replies of the members that were asked to enter the epoch
+   * @param needsFirstPrimary whether to return early if the first primary stops responding, so that
+   *     the caller can start another attempt
    */
   void awaitServing(
       GroupSpec next,
       MemberStates sealed,
       Deadline deadline,
       List<CompletableFuture<TakeOverReply>> entering,
-      boolean needsFounder) {
-    String founder = Objects.requireNonNull(next.lineage()).founding().primary();
-    Deadline patience = Deadline.after(sealed.witnesses().contains(founder) ? Duration.ZERO : LOOK);
+      boolean needsFirstPrimary) {
+    String firstPrimary = Objects.requireNonNull(next.lineage()).founding().primary();
+    Deadline pollAllAfter =
+        Deadline.after(sealed.witnesses().contains(firstPrimary) ? Duration.ZERO : QUERY_TIMEOUT);
     while (!deadline.isPast()) {
-      boolean all = patience.isPast();
+      boolean all = pollAllAfter.isPast();
       if (next.peers().stream()
-          .filter(member -> all || member.id().equals(founder))
-          .map(member -> answer(ask(member, request(Look.getDefaultInstance()), LOOK)))
+          .filter(member -> all || member.id().equals(firstPrimary))
+          .map(
+              member -> awaitReply(send(member, request(Look.getDefaultInstance()), QUERY_TIMEOUT)))
           .flatMap(Optional::stream)
           .filter(reply -> GroupSpec.of(reply.getGroup()).epoch() >= next.epoch())
-          .anyMatch(TakeOverReply::getServes)) { // not while it is busy
+          .anyMatch(TakeOverReply::getServes)) { // false while a member is busy
         return;
       }
-      if (all && needsFounder && !responds(next.peer(founder).orElseThrow())) {
+      if (all && needsFirstPrimary && !responds(next.peer(firstPrimary).orElseThrow())) {
         return;
       }
-      pause((all ? POLL_ALL : POLL).toMillis());
+      pause((all ? POLL_ALL_INTERVAL : POLL_INTERVAL).toMillis());
     }
     LOG.warn(
-        "nobody takes writes in epoch {} yet; {} of {} members have entered it",
+        "no member is accepting writes in epoch {} yet; {} of {} members have entered it",
         next.epoch(),
         entering.stream().filter(CompletableFuture::isDone).count(),
         entering.size());
   }
 
-  TakeOverRequest request(Look look) {
-    return TakeOverRequest.newBuilder().setClusterId(seat.group().groupId()).setLook(look).build();
+  TakeOverRequest request(Look query) {
+    return TakeOverRequest.newBuilder()
+        .setClusterId(acceptor.group().groupId())
+        .setLook(query)
+        .build();
   }
 
   private TakeOverRequest request(Seal seal) {
-    return TakeOverRequest.newBuilder().setClusterId(seat.group().groupId()).setSeal(seal).build();
+    return TakeOverRequest.newBuilder()
+        .setClusterId(acceptor.group().groupId())
+        .setSeal(seal)
+        .build();
   }
 
   TakeOverRequest request(GroupSpec enter) {
     return TakeOverRequest.newBuilder()
-        .setClusterId(seat.group().groupId())
+        .setClusterId(acceptor.group().groupId())
         .setEnter(enter.toProto())
         .build();
   }
 
-  /** Who answers without a refusal, by id. */
-  private Map<String, TakeOverReply> ask(
-      GroupSpec group, Set<String> except, TakeOverRequest request, Duration patience) {
+  /**
+   * Sends the request to the members and returns their replies by peer id, omitting failures and
+   * rejections.
+   */
+  private Map<String, TakeOverReply> send(
+      GroupSpec group, Set<String> except, TakeOverRequest request, Duration timeout) {
     Map<String, CompletableFuture<TakeOverReply>> pending = new TreeMap<>();
     for (GroupSpec.Member member : group.peers()) {
       if (!except.contains(member.id())) {
-        pending.put(member.id(), ask(member, request, patience));
+        pending.put(member.id(), send(member, request, timeout));
       }
     }
     Map<String, TakeOverReply> replies = new TreeMap<>();
     pending.forEach(
         (id, reply) ->
-            answer(reply)
-                .filter(given -> given.getNodeId().equals(id)) // else it has taken its place
-                .ifPresent(given -> replies.put(id, given)));
+            awaitReply(reply)
+                .filter(
+                    received ->
+                        received.getNodeId().equals(id)) // a new node may have reused the address
+                .ifPresent(received -> replies.put(id, received)));
     return replies;
   }
 
-  private CompletableFuture<TakeOverReply> ask(
-      GroupSpec.Member member, TakeOverRequest request, Duration patience) {
+  private CompletableFuture<TakeOverReply> send(
+      GroupSpec.Member member, TakeOverRequest request, Duration timeout) {
     if (member.id().equals(self.id())) {
       return CompletableFuture.supplyAsync(
-          () -> seat.answer(request),
-          task -> NodeThreads.platform().name("quorate-take-over").start(task));
+          () -> acceptor.handle(request),
+          task -> NodeThreads.platform().name("quorate-promotion").start(task));
     }
-    CompletableFuture<TakeOverReply> reply = members.ask(member.grpc(), request, patience);
-    if (patience.compareTo(PROBE_TIMEOUT) > 0) {
-      failIfSilent(member, reply);
+    CompletableFuture<TakeOverReply> reply = transport.send(member.grpc(), request, timeout);
+    if (timeout.compareTo(PROBE_TIMEOUT) > 0) {
+      failIfUnresponsive(member, reply);
     }
     return reply;
   }
@@ -301,7 +342,7 @@ final class PromotionRpc {
    * Probes the member until its reply arrives, and fails the reply if a probe fails. Long timeouts
    * are meant for a member that is working; writes must not wait that long for a frozen one.
    */
-  private void failIfSilent(GroupSpec.Member member, CompletableFuture<TakeOverReply> reply) {
+  private void failIfUnresponsive(GroupSpec.Member member, CompletableFuture<TakeOverReply> reply) {
     AFTER_PROBE_INTERVAL.execute(
         () -> {
           if (reply.isDone()) {
@@ -311,7 +352,7 @@ final class PromotionRpc {
               probe(member),
               (_, failure) -> {
                 if (failure == null) {
-                  failIfSilent(member, reply);
+                  failIfUnresponsive(member, reply);
                 } else {
                   reply.completeExceptionally(failure);
                 }
@@ -323,20 +364,21 @@ final class PromotionRpc {
     return probe(member).handle((_, failure) -> failure == null).join();
   }
 
-  /** A member responds to this request immediately, even in the middle of a step. */
+  /** Sends a liveness probe. A member responds to it immediately, even in the middle of a step. */
   private CompletableFuture<TakeOverReply> probe(GroupSpec.Member member) {
-    return ask(member, request(Look.newBuilder().setBriefly(true).build()), PROBE_TIMEOUT);
+    return send(member, request(Look.newBuilder().setBriefly(true).build()), PROBE_TIMEOUT);
   }
 
-  static Optional<TakeOverReply> answer(CompletableFuture<TakeOverReply> pending) {
+  static Optional<TakeOverReply> awaitReply(CompletableFuture<TakeOverReply> pending) {
     try {
       TakeOverReply reply = pending.join();
       if (reply.hasError() && !reply.getBusy()) {
-        LOG.info("{} refuses: {}", reply.getName(), reply.getError().getMessage());
+        LOG.info(
+            "{} rejected a promotion request: {}", reply.getName(), reply.getError().getMessage());
         return Optional.empty();
       }
       return Optional.of(reply);
-    } catch (CompletionException silent) {
+    } catch (CompletionException e) {
       return Optional.empty();
     }
   }

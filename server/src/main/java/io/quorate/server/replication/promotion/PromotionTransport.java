@@ -5,16 +5,20 @@ import io.quorate.proto.internal.v1.TakeOverRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks a member for a step of a take-over. Fails with a RequestException. */
+/** Sends promotion requests to other members over the network. */
 @FunctionalInterface
 public interface PromotionTransport {
   /**
-   * Does not block.
+   * Sends a request without blocking. The returned future fails with a {@code RequestException} if
+   * the call fails.
    *
-   * @param address {@code host:port}
+   * @param address the member's gRPC address as {@code host:port}
    */
-  CompletableFuture<TakeOverReply> ask(String address, TakeOverRequest request, Duration timeout);
+  CompletableFuture<TakeOverReply> send(String address, TakeOverRequest request, Duration timeout);
 
-  /** The next question reaches the member there even if it has come back only now. */
+  /**
+   * Reconnects to the address, so that the next request reaches the member even if it has only just
+   * restarted.
+   */
   default void redial(String address) {}
 }

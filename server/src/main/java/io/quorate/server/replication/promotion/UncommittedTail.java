@@ -11,9 +11,12 @@ import io.quorate.proto.v1.WriteTarget;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Collects which keys and documents the entries at the end of a log may change. */
+/**
+ * Collects the keys and documents that the uncommitted entries at the end of a log may modify. Not
+ * thread-safe.
+ */
 final class UncommittedTail {
-  private static final int MOST = 100;
+  private static final int MAX_TARGETS = 100;
 
   private final Set<WriteTarget> targets = new LinkedHashSet<>();
   private long operations;
@@ -23,13 +26,13 @@ final class UncommittedTail {
     for (ProposedCommand proposed : entry.commands()) {
       switch (proposed.command()) {
         case KvOperation.Transaction transaction -> {
-          transaction.then().forEach(this::step);
-          transaction.otherwise().forEach(this::step);
+          transaction.then().forEach(this::addStep);
+          transaction.otherwise().forEach(this::addStep);
         }
-        case KvOperation.Step step -> step(step);
+        case KvOperation.Step step -> addStep(step);
         case DocumentOperation.CreateCollection create ->
-            document(create.collection().getName(), "");
-        case DocumentOperation.DropCollection drop -> document(drop.name(), "");
+            addDocument(create.collection().getName(), "");
+        case DocumentOperation.DropCollection drop -> addDocument(drop.name(), "");
         default -> {
           continue;
         }
@@ -38,19 +41,19 @@ final class UncommittedTail {
     }
   }
 
-  private void step(KvOperation.Step step) {
+  private void addStep(KvOperation.Step step) {
     switch (step) {
-      case KvOperation.Put put -> target(key(put.key()));
-      case KvOperation.Delete delete -> target(key(delete.key()));
+      case KvOperation.Put put -> addTarget(key(put.key()));
+      case KvOperation.Delete delete -> addTarget(key(delete.key()));
       case KvOperation.DeleteRange range ->
-          target(key(range.start()).setEnd(ByteString.copyFrom(range.end().array())));
+          addTarget(key(range.start()).setEnd(ByteString.copyFrom(range.end().array())));
       case KvOperation.Get _ -> {}
       case DocumentOperation.Put put ->
-          put.documents().forEach(each -> document(put.collection(), each.getId()));
+          put.documents().forEach(doc -> addDocument(put.collection(), doc.getId()));
       case DocumentOperation.Delete delete -> {
-        delete.ids().forEach(id -> document(delete.collection(), id));
-        if (delete.ids().isEmpty()) { // by a filter
-          document(delete.collection(), "");
+        delete.ids().forEach(id -> addDocument(delete.collection(), id));
+        if (delete.ids().isEmpty()) { // a delete by filter
+          addDocument(delete.collection(), "");
         }
       }
     }
@@ -60,12 +63,13 @@ final class UncommittedTail {
     return WriteTarget.newBuilder().setKey(ByteString.copyFrom(key.array()));
   }
 
-  private void document(String collection, String id) {
-    target(WriteTarget.newBuilder().setCollection(collection).setKey(ByteString.copyFromUtf8(id)));
+  private void addDocument(String collection, String id) {
+    addTarget(
+        WriteTarget.newBuilder().setCollection(collection).setKey(ByteString.copyFromUtf8(id)));
   }
 
-  private void target(WriteTarget.Builder target) {
-    if (targets.size() < MOST) {
+  private void addTarget(WriteTarget.Builder target) {
+    if (targets.size() < MAX_TARGETS) {
       targets.add(target.build());
     } else {
       truncated |= !targets.contains(target.build());

@@ -1,17 +1,19 @@
 /**
- * Another member becomes the primary: planned, after a death, or by force.
+ * Promotion of a member to primary: planned switchover, failover and forced promotion.
  *
- * <p>One procedure serves all of it ({@link
- * io.quorate.server.replication.promotion.PromotionCoordinator}; going back to a backup is {@link
- * io.quorate.server.replication.promotion.InPlaceRestoreCoordinator}). It asks all members where
- * they stand, has them promise themselves to a new epoch, founds that on the longest log, and has
- * the others follow. Epochs share one Raft group and its log; each has terms of its own, and
- * members follow the leader of theirs only. What a member does for it is in {@link
- * io.quorate.server.replication.promotion.PromotionAcceptor}. Which members suffice, and what is
- * lost when they do not, is decided by {@link io.quorate.server.raft.Quorums} alone.
+ * <p>All three use the same procedure, driven by {@link
+ * io.quorate.server.replication.promotion.PromotionCoordinator} (or by {@link
+ * io.quorate.server.replication.promotion.InPlaceRestoreCoordinator} to restore a backup). The
+ * coordinator queries the state of all members, seals them by having them promise a new ballot,
+ * starts the new epoch on the member with the most up-to-date log, and has the other members enter
+ * it. All epochs share one Raft group and its log. Each epoch has its own range of terms, and
+ * members follow only a leader of their own epoch. {@link
+ * io.quorate.server.replication.promotion.PromotionAcceptor} implements a member's side of the
+ * protocol. Only {@link io.quorate.server.raft.Quorums} decides which members form a quorum and
+ * what is lost without one.
  *
- * <p>Whoever drives a take-over may die after any step: anybody starts again, with a higher epoch.
- * Members that were left promised do so by themselves after some seconds ({@link
+ * <p>The coordinator may crash after any step, and any node can then start over with a higher
+ * epoch. Members that were left sealed do so automatically after a few seconds ({@link
  * io.quorate.server.replication.promotion.EpochWatcher}).
  */
 @NullMarked

@@ -37,14 +37,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the writes that this node had and its cluster rolled back. Each rollback is a set of files
- * named after the epoch; the description is written last. Design 042 describes how replay uses
- * them. Thread-safe.
+ * Stores this node's writes that the cluster has rolled back. Each rollback is a set of files named
+ * after the epoch, of which the description file is written last. Design 042 describes how replay
+ * uses them. Thread-safe.
  */
 public final class RollbackStore {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);
 
-  /** The logged operations, for operators to read ({@link RolledBackOperations}). */
+  /**
+   * The suffix of the human-readable file of logged operations; see {@link RolledBackOperations}.
+   */
   private static final String OPERATIONS = ".jsonl";
 
   // One file of length-delimited messages for each RollbackPart.
@@ -60,7 +62,9 @@ public final class RollbackStore {
   private final String node;
 
   /**
-   * @param node its name
+   * Creates a store in the given directory.
+   *
+   * @param node the name of this node
    */
   public RollbackStore(Path directory, String node) {
     this.directory = directory;
@@ -68,17 +72,17 @@ public final class RollbackStore {
   }
 
   /**
-   * Writes down what a log and state have after {@code end}, unless that is done already; empty
-   * when there is nothing of clients.
+   * Saves the writes that the log and state contain after {@code end}, unless they have already
+   * been saved. Returns empty if there are no client writes among them.
    */
   public Optional<Rollback> add(
       GroupSpec former, GroupSpec next, Path log, View state, TermIndex end) throws IOException {
     String name = "epoch-%d-%s".formatted(former.epoch(), former.epochId());
     Path description = directory.resolve(name + DESCRIPTION);
     if (Files.exists(description)) {
-      Rollback before = read(description);
-      if (before.getIndex() == Math.max(0, end.index())) {
-        return Optional.of(before);
+      Rollback existing = read(description);
+      if (existing.getIndex() == Math.max(0, end.index())) {
+        return Optional.of(existing);
       }
     }
     DurableFiles.createDirectories(directory);
@@ -111,11 +115,14 @@ public final class RollbackStore {
             .setCollections(changed.collections())
             .setIncomplete(isIncomplete(log, state, end.index()))
             .build();
-    describe(rollback);
+    writeDescription(rollback);
     return Optional.of(rollback);
   }
 
-  /** Whether the log or the changes begin only after the end of what both histories have. */
+  /**
+   * Returns whether some rolled-back writes are missing, because the log or the change log starts
+   * after the point where the two histories diverge.
+   */
   private static boolean isIncomplete(Path log, View state, long end) throws IOException {
     List<LogSegmentFile> segments = LogSegmentFile.scan(log);
     List<ChangeRecord> first = state.changes(state.firstChange(), 1);
@@ -125,14 +132,18 @@ public final class RollbackStore {
             && first.getFirst().change().getIndex() > end + 1);
   }
 
-  private void describe(Rollback rollback) throws IOException {
+  private void writeDescription(Rollback rollback) throws IOException {
     DurableFiles.replace(
         directory.resolve(rollback.getName() + DESCRIPTION),
         TextFormat.printer().printToString(rollback).getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Throws RequestException where there is none of that name. */
-  public synchronized RollbackReply answer(RollbackRequest request) {
+  /**
+   * Lists the rollbacks, or reads or updates the one that the request names.
+   *
+   * @throws RequestException if no rollback has the requested name
+   */
+  public synchronized RollbackReply handle(RollbackRequest request) {
     try {
       List<Rollback> all = all();
       if (request.getName().isEmpty()) {
@@ -140,7 +151,7 @@ public final class RollbackStore {
       }
       Rollback rollback =
           all.stream()
-              .filter(each -> each.getName().equals(request.getName()))
+              .filter(candidate -> candidate.getName().equals(request.getName()))
               .findFirst()
               .orElseThrow(
                   () ->
@@ -149,7 +160,7 @@ public final class RollbackStore {
                           Outcome.NOT_APPLIED,
                           "%s has no rollback %s".formatted(node, request.getName())));
       if (request.getReplayed()) {
-        describe(
+        writeDescription(
             read(directory.resolve(rollback.getName() + DESCRIPTION)).toBuilder()
                 .setReplayed(true)
                 .build());
@@ -189,7 +200,9 @@ public final class RollbackStore {
     }
   }
 
-  /** With their file, and where they end. */
+  /**
+   * Adds the path of the operations file and the position of its last operation to the description.
+   */
   private Rollback withOperations(Rollback rollback) {
     Path file = directory.resolve(rollback.getName() + OPERATIONS);
     TermIndex last = RolledBackOperations.last(file).orElse(new TermIndex(0, 0));
@@ -232,7 +245,10 @@ public final class RollbackStore {
     return reply.setNext(next).build();
   }
 
-  /** Reads messages from a byte offset on. Returns the offset of the next page, or 0 at the end. */
+  /**
+   * Reads one page of messages, starting at a byte offset. Returns the offset of the next page, or
+   * 0 at the end of the file.
+   */
   private static <M extends MessageLite> long page(
       Path file, long from, Parser<M> parser, Consumer<M> consumer) throws IOException {
     long size = Files.size(file);
@@ -251,8 +267,9 @@ public final class RollbackStore {
   }
 
   /**
-   * Returns the file of change headers. Older versions did not write one, so it is derived from
-   * their files, with every record dated at the last operation.
+   * Returns the file of change headers. Older versions did not write this file, so it is derived
+   * from their other files if necessary. Every record is then assigned the position of the last
+   * operation.
    */
   private Path changes(Rollback rollback) throws IOException {
     Path file = directory.resolve(rollback.getName() + CHANGES);

@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  * them. This includes the effects of transactions, range deletes and lease expiry. Not thread-safe.
  */
 final class RolledBackChanges {
-  private static final int PAGE = 10_000;
+  private static final int PAGE_SIZE = 10_000;
 
   /** A key, or the ID of a document in a collection. */
   private record Name(String collection, ByteString key) {}
@@ -52,10 +52,13 @@ final class RolledBackChanges {
     this.mayHaveCommitted = mayHaveCommitted;
   }
 
-  /** Reads the changes from a counter on, and writes headers of those that may have committed. */
+  /**
+   * Reads the change log starting at counter {@code from}, and writes the headers of the changes
+   * that may have been committed to a file.
+   */
   void collect(long from, Path headers) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(headers))) {
-      List<ChangeRecord> page = state.changes(from, PAGE);
+      List<ChangeRecord> page = state.changes(from, PAGE_SIZE);
       while (!page.isEmpty()) {
         for (ChangeRecord record : page) {
           ChangeHeader header = ChangeHeaders.of(record.change());
@@ -65,7 +68,7 @@ final class RolledBackChanges {
             hasAbandonments |= ChangeHeaders.isAbandonment(record.change());
           }
         }
-        page = state.changes(page.getLast().counter() + 1, PAGE);
+        page = state.changes(page.getLast().counter() + 1, PAGE_SIZE);
       }
     }
     DurableFiles.sync(headers);
@@ -151,7 +154,7 @@ final class RolledBackChanges {
           .getDocumentsList()
           .stream()
           .findFirst();
-    } catch (NoSuchCollectionException dropped) {
+    } catch (NoSuchCollectionException e) {
       return Optional.empty();
     }
   }

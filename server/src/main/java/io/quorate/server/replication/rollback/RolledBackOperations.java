@@ -31,9 +31,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes down the operations of clients that a node has and the cluster's new history has not, one
- * line of JSON each. A key or value that is no text stands in {@code key_base64} or {@code
- * value_base64}.
+ * Writes the client operations that are in a node's log but not in the cluster's new history to a
+ * file, as one JSON object per line. A key or value that is not valid UTF-8 is stored in {@code
+ * key_base64} or {@code value_base64}.
  */
 final class RolledBackOperations implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -46,17 +46,18 @@ final class RolledBackOperations implements AutoCloseable {
   }
 
   /**
-   * Writes the file anew; durable on return.
+   * Writes the operations after {@code end} to a file, replacing any previous content. The file is
+   * durable when this method returns.
    *
-   * @param current the folder of a log that is not open
-   * @param end where the histories part, by term and then by index
-   * @return how many there are
+   * @param logDirectory the directory of a Raft log that is not open
+   * @param end the position at which the histories diverge, compared by term and then by index
+   * @return the number of operations written
    */
-  static long write(Path current, TermIndex end, Path file) throws IOException {
+  static long write(Path logDirectory, TermIndex end, Path file) throws IOException {
     long operations;
     try (RolledBackOperations writes = new RolledBackOperations(Files.newBufferedWriter(file))) {
-      LoggedEntries.after(
-          current,
+      LoggedEntries.forEachAfter(
+          logDirectory,
           -1,
           (position, entry) -> {
             if (position.compareTo(end) > 0) {
@@ -71,13 +72,16 @@ final class RolledBackOperations implements AutoCloseable {
     return operations;
   }
 
-  /** Position of the last operation in such a file; empty = it has none, or is gone. */
+  /**
+   * Returns the position of the last operation in the file, or empty if the file is empty or
+   * missing.
+   */
   static Optional<TermIndex> last(Path file) {
     if (!Files.exists(file)) {
       return Optional.empty();
     }
     try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-      for (long size = 4096; ; size *= 4) { // until the whole last line is in it
+      for (long size = 4096; ; size *= 4) { // until the last line fits
         byte[] end = new byte[Math.toIntExact(Math.min(size, in.length()))];
         in.seek(in.length() - end.length);
         in.readFully(end);
@@ -137,8 +141,7 @@ final class RolledBackOperations implements AutoCloseable {
                   .putPOJO("indexes", List.copyOf(collection.getIndexesList()));
           case DocumentOperation.DropCollection(String name) ->
               line.put("operation", "drop_collection").put("collection", name);
-          default ->
-              throw new IllegalStateException("neither of keys nor of documents: " + command);
+          default -> throw new IllegalStateException("not a key or document operation: " + command);
         }
         write(line);
         operations++;
@@ -155,53 +158,53 @@ final class RolledBackOperations implements AutoCloseable {
     }
   }
 
-  private static void describe(KvOperation.Transaction transaction, ObjectNode into) {
-    into.put("operation", "transaction");
-    into.put("conditions", transaction.compares().toString());
-    var then = into.putArray("then");
+  private static void describe(KvOperation.Transaction transaction, ObjectNode json) {
+    json.put("operation", "transaction");
+    json.put("conditions", transaction.compares().toString());
+    var then = json.putArray("then");
     transaction.then().forEach(step -> describe(step, then.addObject()));
-    var otherwise = into.putArray("otherwise");
+    var otherwise = json.putArray("otherwise");
     transaction.otherwise().forEach(step -> describe(step, otherwise.addObject()));
   }
 
-  private static void describe(KvOperation.Step step, ObjectNode into) {
+  private static void describe(KvOperation.Step step, ObjectNode json) {
     switch (step) {
       case KvOperation.Put put -> {
-        into.put("operation", "put");
-        put(into, "key", put.key());
-        put(into, "value", put.value());
+        json.put("operation", "put");
+        put(json, "key", put.key());
+        put(json, "value", put.value());
       }
       case KvOperation.Delete delete -> {
-        into.put("operation", "delete");
-        put(into, "key", delete.key());
+        json.put("operation", "delete");
+        put(json, "key", delete.key());
       }
       case KvOperation.DeleteRange range -> {
-        into.put("operation", "delete_range");
-        put(into, "start", range.start());
-        put(into, "end", range.end());
+        json.put("operation", "delete_range");
+        put(json, "start", range.start());
+        put(json, "end", range.end());
       }
       case KvOperation.Get get -> {
-        into.put("operation", "get");
-        put(into, "key", get.key());
+        json.put("operation", "get");
+        put(json, "key", get.key());
       }
       case DocumentOperation.Put put -> {
-        into.put("operation", "put_documents").put("collection", put.collection());
-        var documents = into.putArray("documents");
+        json.put("operation", "put_documents").put("collection", put.collection());
+        var documents = json.putArray("documents");
         put.documents().forEach(document -> documents.add(DocumentJson.of(document)));
       }
       case DocumentOperation.Delete delete -> {
-        into.put("operation", "delete_documents").put("collection", delete.collection());
-        into.putPOJO("ids", delete.ids()).set("filter", DocumentJson.of(delete.filter()));
+        json.put("operation", "delete_documents").put("collection", delete.collection());
+        json.putPOJO("ids", delete.ids()).set("filter", DocumentJson.of(delete.filter()));
       }
     }
   }
 
-  private static void put(ObjectNode into, String name, Bytes bytes) {
+  private static void put(ObjectNode json, String name, Bytes bytes) {
     byte[] array = bytes.array();
     try {
-      into.put(name, StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(array)).toString());
-    } catch (CharacterCodingException noText) {
-      into.put(name + "_base64", array);
+      json.put(name, StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(array)).toString());
+    } catch (CharacterCodingException e) {
+      json.put(name + "_base64", array);
     }
   }
 

@@ -5,26 +5,28 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Makes checkpoints of this node's state. */
+/** Creates checkpoints of this node's state. */
 @FunctionalInterface
 public interface CheckpointFactory {
   /**
-   * Creates the directory and fills it with files that never change again. Blocks: it flushes the
-   * state and reads all of it once. Throws a RequestException when the node has no state to give
-   * away.
+   * Creates the directory and writes a checkpoint of immutable files into it. Blocks while the
+   * state is flushed and read once in full. Throws a {@code RequestException} if the node has no
+   * state to send.
    *
-   * @param member id of the node that it is for
+   * @param member the ID of the node that requested the checkpoint
    */
-  Contents make(Path directory, String member) throws IOException;
+  Contents create(Path directory, String member) throws IOException;
 
   /**
-   * Adds files that spare the receiver work and that it can do without: older versions ignore them.
-   * Those that cannot be read are left out.
+   * Adds search index files to the checkpoint, so that the receiver does not have to rebuild them.
+   * The files are optional, and older versions ignore them. Unreadable indexes are skipped.
    */
   default List<ManifestFile> addIndexes(Path directory, String member) {
     return List.of();
   }
 
-  /** What a checkpoint holds; see {@link Manifest}. */
+  /**
+   * The format, log position and files of a checkpoint, from which its {@link Manifest} is built.
+   */
   record Contents(int format, TermIndex position, List<ManifestFile> files) {}
 }

@@ -30,11 +30,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a checkpoint of another node into {@code transfer} in the group's folder, ready to be
- * installed. Survives broken connections (goes on at the byte reached), a restart of this process
- * (what is on disk counts), a restart of the sender (a new checkpoint, of which the files already
- * here are kept) and flipped bits (fetched again). One fetch at a time, on a daemon thread of its
- * own; the methods may be called from any thread and do not block.
+ * Downloads a checkpoint from another node into the group's {@code transfer} directory, ready to be
+ * installed.
+ *
+ * <p>A download resumes at the last byte received after a broken connection or a restart of this
+ * process. If the sender restarts and offers a new checkpoint, matching files are reused. Corrupted
+ * data is downloaded again.
+ *
+ * <p>One fetch runs at a time, on a dedicated daemon thread. The methods may be called from any
+ * thread and do not wait for the download.
  */
 public final class CheckpointFetcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointFetcher.class);
@@ -42,7 +46,7 @@ public final class CheckpointFetcher implements AutoCloseable {
   private final Path root;
   private final CheckpointSource source;
   private final TransferConfig config;
-  private final Stock stock;
+  private final LocalFiles localFiles;
   private final UsableSpace usableSpace;
   private final Backoff backoff;
 
@@ -54,10 +58,16 @@ public final class CheckpointFetcher implements AutoCloseable {
   private volatile Optional<String> lastError = Optional.empty();
   private volatile boolean closed;
 
-  /** Only touched by the fetch threads, of which there is one at a time. */
+  /**
+   * The number of bytes received. Accessed only by the fetch thread, of which at most one runs at a
+   * time.
+   */
   private long bytesFromNetwork;
 
-  /** The checkpoint of the last file that came damaged. Only touched by the fetch threads. */
+  /**
+   * The ID of the checkpoint in which a corrupt file was last received. Accessed only by the fetch
+   * thread.
+   */
   private String corruptId = "";
 
   @GuardedBy("this")
@@ -66,25 +76,30 @@ public final class CheckpointFetcher implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Thread thread;
 
-  /** What the receiver has already, from elsewhere. */
+  /**
+   * Supplies checkpoint files that the receiver already has, so that they need not be downloaded.
+   */
   @FunctionalInterface
-  public interface Stock {
-    /** Puts the file at this path, whole and verified, if it has it: then nobody sends it. */
+  public interface LocalFiles {
+    /**
+     * Places a complete, verified copy of the file at the target path if one is available, and does
+     * nothing otherwise.
+     */
     void provide(ManifestFile file, Path target) throws IOException;
   }
 
   /**
-   * Which checkpoints are of use.
+   * Specifies which checkpoints the receiver can use.
    *
-   * @param fits by their last entry
-   * @param name the first of them, for messages
+   * @param accepts tests the position of a checkpoint's last log entry
+   * @param description describes the oldest acceptable checkpoint in error messages
    */
-  public record Wanted(Predicate<TermIndex> fits, String name) {}
+  public record Requirement(Predicate<TermIndex> accepts, String description) {}
 
-  /** Creates {@code folder/transfer} when it is absent. */
-  public CheckpointFetcher(Path folder, CheckpointSource source, TransferConfig config)
+  /** Creates a fetcher, and the {@code transfer} subdirectory if it does not exist. */
+  public CheckpointFetcher(Path groupDirectory, CheckpointSource source, TransferConfig config)
       throws IOException {
-    this(folder, source, config, new LongAdder());
+    this(groupDirectory, source, config, new LongAdder());
   }
 
   /** Creates a fetcher that adds every byte it downloads to {@code downloadedBytes}. */
@@ -100,46 +115,48 @@ public final class CheckpointFetcher implements AutoCloseable {
         downloadedBytes);
   }
 
-  public CheckpointFetcher(Path folder, CheckpointSource source, TransferConfig config, Stock stock)
+  public CheckpointFetcher(
+      Path groupDirectory, CheckpointSource source, TransferConfig config, LocalFiles localFiles)
       throws IOException {
     this(
-        folder,
+        groupDirectory,
         source,
         config,
-        stock,
-        UsableSpace.of(Files.createDirectories(folder)),
+        localFiles,
+        UsableSpace.of(Files.createDirectories(groupDirectory)),
         new LongAdder());
   }
 
   CheckpointFetcher(
-      Path folder,
+      Path groupDirectory,
       CheckpointSource source,
       TransferConfig config,
-      Stock stock,
+      LocalFiles localFiles,
       UsableSpace usableSpace,
       LongAdder downloadedBytes)
       throws IOException {
     this.downloadedBytes = downloadedBytes;
-    this.root = folder.resolve("transfer");
+    this.root = groupDirectory.resolve("transfer");
     this.source = source;
     this.config = config;
-    this.stock = stock;
+    this.localFiles = localFiles;
     this.usableSpace = usableSpace;
     this.backoff = new Backoff(config.minBackoff(), config.maxBackoff());
     DurableFiles.createDirectories(root);
   }
 
   /**
-   * Fetches a checkpoint of the group at or above an index from one of the nodes. A complete one
-   * that is already here is taken without asking. While a fetch is under way its future is
-   * returned, whatever the arguments: Ratis repeats its notification.
+   * Fetches a checkpoint of the group at or above a log index from one of the given nodes. A
+   * suitable checkpoint that is already staged is returned without contacting any node. If a fetch
+   * is in progress, returns its result regardless of the arguments, because Ratis repeats its
+   * install-snapshot notification.
    *
-   * @param addresses host:port of nodes, best first; the next one is tried when one does not get us
-   *     on
-   * @param minimumIndex the lowest that is of use: the leader's first log index − 1
-   * @return fails with the last error after {@link TransferConfig#attempts} in a row without
-   *     progress, at once with DISK_FULL when there is not enough space; what was received stays
-   *     for the next fetch
+   * @param addresses the {@code host:port} addresses of the nodes in order of preference; the next
+   *     is tried after an attempt that makes no progress
+   * @param minimumIndex the lowest acceptable index, which is the leader's first log index minus 1
+   * @return a future that fails with the last error after {@link TransferConfig#attempts}
+   *     consecutive attempts without progress, or immediately with {@code DISK_FULL} if space is
+   *     insufficient; data already received is kept for the next fetch
    */
   public CompletableFuture<StagedCheckpoint> fetch(
       List<String> addresses, String groupId, long minimumIndex) {
@@ -147,38 +164,41 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * As {@link #fetch(List, String, long)}, from the node that is named at each attempt.
+   * Fetches a checkpoint like {@link #fetch(List, String, long)}, but looks up the sender's address
+   * before each attempt.
    *
-   * @param address called on the fetch's thread
+   * @param address supplies the sender's address; called on the fetch thread
    */
   public CompletableFuture<StagedCheckpoint> fetch(
       Supplier<String> address, String groupId, long minimumIndex) {
     return begin(_ -> address.get(), groupId, atLeast(minimumIndex));
   }
 
-  private static Wanted atLeast(long index) {
-    return new Wanted(position -> position.index() >= index, "one at " + index);
+  private static Requirement atLeast(long index) {
+    return new Requirement(position -> position.index() >= index, "index " + index);
   }
 
   /**
-   * As {@link #fetch(List, String, long)}, where the index does not tell whether a checkpoint is of
-   * use.
+   * Fetches a checkpoint like {@link #fetch(List, String, long)}, for callers that cannot tell from
+   * the index alone whether a checkpoint is acceptable.
    */
   public CompletableFuture<StagedCheckpoint> fetch(
-      List<String> addresses, String groupId, Wanted wanted) {
+      List<String> addresses, String groupId, Requirement requirement) {
     if (addresses.isEmpty()) {
       return CompletableFuture.failedFuture(
           RequestException.unavailable("no node to fetch a checkpoint from"));
     }
     List<String> nodes = List.copyOf(addresses);
-    return begin(turn -> nodes.get(turn % nodes.size()), groupId, wanted);
+    return begin(attempt -> nodes.get(attempt % nodes.size()), groupId, requirement);
   }
 
   /**
-   * @param nodes the address to try, by the number of attempts that brought nothing
+   * Starts a fetch unless one is already in progress.
+   *
+   * @param nodes maps the number of attempts without progress to the address to try next
    */
   private synchronized CompletableFuture<StagedCheckpoint> begin(
-      IntFunction<String> nodes, String groupId, Wanted wanted) {
+      IntFunction<String> nodes, String groupId, Requirement requirement) {
     if (closed) {
       return CompletableFuture.failedFuture(RequestException.unavailable("shutting down"));
     }
@@ -190,7 +210,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     thread =
         NodeThreads.platform()
             .name("checkpoint-fetch")
-            .start(() -> complete(result, nodes, groupId, wanted));
+            .start(() -> complete(result, nodes, groupId, requirement));
     return result.copy();
   }
 
@@ -198,27 +218,27 @@ public final class CheckpointFetcher implements AutoCloseable {
       CompletableFuture<StagedCheckpoint> result,
       IntFunction<String> nodes,
       String groupId,
-      Wanted wanted) {
+      Requirement requirement) {
     try {
-      result.complete(fetchWithRetries(nodes, groupId, wanted));
+      result.complete(fetchWithRetries(nodes, groupId, requirement));
     } catch (InterruptedException e) {
       result.completeExceptionally(RequestException.unavailable("shutting down"));
     } catch (Throwable e) {
       FatalErrorHandler.current().check(e);
-      // The top of our own thread: whoever waits must hear of everything.
+      // This is the top of the fetch thread, so every failure must be passed to the caller.
       result.completeExceptionally(e);
     }
   }
 
   private StagedCheckpoint fetchWithRetries(
-      IntFunction<String> nodes, String groupId, Wanted wanted)
+      IntFunction<String> nodes, String groupId, Requirement requirement)
       throws IOException, InterruptedException {
-    Optional<StagedCheckpoint> here =
+    Optional<StagedCheckpoint> existing =
         staged()
             .filter(staged -> staged.groupId().equals(groupId))
-            .filter(staged -> wanted.fits().test(staged.manifest().position()));
-    if (here.isPresent()) {
-      return here.get();
+            .filter(staged -> requirement.accepts().test(staged.manifest().position()));
+    if (existing.isPresent()) {
+      return existing.get();
     }
     int node = 0;
     int failures = 0;
@@ -226,7 +246,7 @@ public final class CheckpointFetcher implements AutoCloseable {
       String address = nodes.apply(node);
       long before = bytesFromNetwork;
       try {
-        StagedCheckpoint staged = fetchFrom(address, groupId, wanted);
+        StagedCheckpoint staged = fetchFrom(address, groupId, requirement);
         fullSyncs.incrementAndGet();
         return staged;
       } catch (NoSpaceException e) {
@@ -238,7 +258,7 @@ public final class CheckpointFetcher implements AutoCloseable {
         }
         lastError = Optional.of(address + ": " + message(e));
         retries.incrementAndGet();
-        // A damaged file comes with any number of new bytes and gets us nowhere.
+        // Bytes of a file that turned out to be corrupt do not count as progress.
         boolean progress = bytesFromNetwork > before && !(e instanceof CorruptFileException);
         failures = progress ? 1 : failures + 1;
         LOG.info("fetching a checkpoint from {} failed ({} in a row)", address, failures, e);
@@ -251,24 +271,24 @@ public final class CheckpointFetcher implements AutoCloseable {
     }
   }
 
-  private StagedCheckpoint fetchFrom(String address, String groupId, Wanted wanted)
+  private StagedCheckpoint fetchFrom(String address, String groupId, Requirement requirement)
       throws IOException {
     Manifest offered = source.open(address, groupId);
-    check(address, offered, wanted);
+    check(address, offered, requirement);
     StagingDirectory staging = StagingDirectory.open(root, groupId, offered);
-    takeOver(staging);
+    absorbOlderStagings(staging);
     for (ManifestFile file : staging.manifest().files()) {
       if (!staging.isFinished(file)) {
-        stock.provide(file, staging.finished(file));
+        localFiles.provide(file, staging.finished(file));
       }
     }
-    staging = fitting(staging);
+    staging = fitToDisk(staging);
     Manifest manifest = staging.manifest();
     long present = staging.presentBytes();
     bytesTotal.set(manifest.totalBytes());
     bytesReceived.set(present);
     LOG.info(
-        "fetching checkpoint {} at {} from {}: {} of {} bytes are here",
+        "fetching checkpoint {} at {} from {}: {} of {} bytes are already present",
         manifest.id(),
         manifest.position(),
         address,
@@ -284,17 +304,18 @@ public final class CheckpointFetcher implements AutoCloseable {
     return staged;
   }
 
-  private void check(String address, Manifest manifest, Wanted wanted) throws IOException {
-    if (!wanted.fits().test(manifest.position())) {
+  private void check(String address, Manifest manifest, Requirement requirement)
+      throws IOException {
+    if (!requirement.accepts().test(manifest.position())) {
       source.close(address, manifest.id());
       throw new IOException(
-          "offers a checkpoint at %s, needed is %s or later"
-              .formatted(manifest.position(), wanted.name()));
+          "the sender offered a checkpoint at %s, but %s or later is required"
+              .formatted(manifest.position(), requirement.description()));
     }
     if (manifest.format() > StateCheckpoints.FORMAT) {
       source.close(address, manifest.id());
       throw new IOException(
-          "offers a checkpoint in format %d, this program knows formats up to %d"
+          "the sender offered a checkpoint in format %d, but this version supports only formats up to %d"
               .formatted(manifest.format(), StateCheckpoints.FORMAT));
     }
   }
@@ -303,11 +324,11 @@ public final class CheckpointFetcher implements AutoCloseable {
       throws IOException {
     String id = staging.manifest().id();
     try {
-      new FileDownload(staging, file, this::received)
+      new FileDownload(staging, file, this::onReceived)
           .run(offset -> source.read(address, id, file.name(), offset));
     } catch (CorruptFileException e) {
-      // Once may be what a crash left of the first part here. Twice is the sender's copy: ask it
-      // for a new one.
+      // The first mismatch may come from a partial file that a crash damaged locally. A second one
+      // means that the sender's copy is corrupt, so release it to get a new checkpoint.
       if (id.equals(corruptId)) {
         source.close(address, id);
       }
@@ -316,26 +337,29 @@ public final class CheckpointFetcher implements AutoCloseable {
     }
   }
 
-  private void received(int bytes) {
+  private void onReceived(int bytes) {
     bytesFromNetwork += bytes;
     downloadedBytes.add(bytes);
     bytesReceived.addAndGet(bytes);
   }
 
-  /** Without the indexes where the disk has no room for them: this node can make them anew. */
-  private StagingDirectory fitting(StagingDirectory staging) throws IOException {
-    Predicate<ManifestFile> isIndex = file -> SearchIndexes.isFile(file.name());
-    StagingDirectory fitting = staging;
-    Optional<String> missing = missingSpace(fitting);
+  /**
+   * Checks that the checkpoint fits on the disk, dropping its search indexes if necessary because
+   * this node can rebuild them.
+   */
+  private StagingDirectory fitToDisk(StagingDirectory staging) throws IOException {
+    Predicate<ManifestFile> isIndex = file -> SearchIndexes.isIndexFile(file.name());
+    StagingDirectory result = staging;
+    Optional<String> missing = missingSpace(result);
     if (missing.isPresent() && staging.manifest().files().stream().anyMatch(isIndex)) {
-      LOG.warn("indexes are not fetched but made anew: {}", missing.get());
-      fitting = staging.without(isIndex);
-      missing = missingSpace(fitting);
+      LOG.warn("search indexes will be rebuilt instead of downloaded: {}", missing.get());
+      result = staging.without(isIndex);
+      missing = missingSpace(result);
     }
     if (missing.isPresent()) {
       throw new NoSpaceException(missing.get());
     }
-    return fitting;
+    return result;
   }
 
   private Optional<String> missingSpace(StagingDirectory staging) throws IOException {
@@ -344,13 +368,13 @@ public final class CheckpointFetcher implements AutoCloseable {
     return missing + config.spareBytes() <= usable
         ? Optional.empty()
         : Optional.of(
-            "the checkpoint needs %d more bytes and %d to spare, the disk of %s has %d left"
+            "the checkpoint needs %d more bytes plus a reserve of %d, but the disk of %s has only %d available"
                 .formatted(missing, config.spareBytes(), root, usable));
   }
 
   /**
-   * A complete checkpoint that was received and not installed yet, by this process or an earlier
-   * one; the newest.
+   * Returns the newest checkpoint that has been fully received but not installed, including one
+   * received before a restart.
    */
   public Optional<StagedCheckpoint> staged() throws IOException {
     Optional<StagingDirectory> newest =
@@ -374,25 +398,29 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Deletes what has come in of checkpoints that end so. Call it before there is a fetcher for the
-   * folder.
+   * Deletes the staged checkpoints, complete or partial, whose last log entry matches the
+   * predicate. Must be called before a fetcher is created for the directory.
    */
-  public static void discard(Path folder, Predicate<TermIndex> ends) throws IOException {
-    Path root = folder.resolve("transfer");
+  public static void discard(Path groupDirectory, Predicate<TermIndex> positionFilter)
+      throws IOException {
+    Path root = groupDirectory.resolve("transfer");
     if (!Files.isDirectory(root)) {
       return;
     }
     for (Path directory : directories(root)) {
       if (StagingDirectory.find(directory)
-          .filter(it -> ends.test(it.manifest().position()))
+          .filter(it -> positionFilter.test(it.manifest().position()))
           .isPresent()) {
         DurableFiles.deleteTree(directory);
       }
     }
   }
 
-  /** Makes this staging the only one; what it shares with the others becomes its own. */
-  private void takeOver(StagingDirectory staging) throws IOException {
+  /**
+   * Moves reusable files from all other staging directories into this one, and deletes those
+   * directories.
+   */
+  private void absorbOlderStagings(StagingDirectory staging) throws IOException {
     for (Path directory : directories(root)) {
       if (!directory.equals(staging.root())) {
         Optional<StagingDirectory> older = StagingDirectory.find(directory);
@@ -404,12 +432,11 @@ public final class CheckpointFetcher implements AutoCloseable {
     }
   }
 
-  /** Whether a checkpoint is on its way in. */
+  /** Returns whether a fetch is in progress. */
   public synchronized boolean isFetching() {
     return current != null && !current.isDone();
   }
 
-  /** Whether it will fetch nothing any more. */
   public boolean isClosed() {
     return closed;
   }
@@ -427,8 +454,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Stops a fetch under way, whose future fails with UNAVAILABLE, and waits for its thread. What
-   * was received stays.
+   * Stops any fetch in progress, failing its future with {@code UNAVAILABLE}, and waits for the
+   * fetch thread to exit. Data already received is kept.
    */
   @Override
   public void close() {

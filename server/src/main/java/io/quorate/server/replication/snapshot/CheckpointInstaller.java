@@ -9,21 +9,20 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Makes a staged checkpoint the node's state. The old generation stays in use until one rename, and
- * the new one from then on:
+ * Replaces the node's state with a staged checkpoint. A single rename switches from the old
+ * generation to the new one, so a crash at any step leaves one of them intact:
  *
  * <ol>
- *   <li>the new generation is built beside the old one under a name that is never opened: a crash
- *       leaves the old one and rubbish
- *   <li>it is renamed: still the old one, and a generation that nobody names
- *   <li>{@code CURRENT} is replaced by a rename: from here on the new one, and the old one as
- *       rubbish
- *   <li>the staging is deleted: until then it is found at the next start, see {@link
- *       #discardObsolete}
+ *   <li>The new generation is built next to the old one, under a temporary name that is never
+ *       opened.
+ *   <li>The new generation gets its final name. The old one is still in use.
+ *   <li>{@code CURRENT} is replaced by a rename. From here on the new generation is in use.
+ *   <li>The staging directory is deleted. If a crash prevents this, {@link #discardObsolete}
+ *       deletes it at the next startup.
  * </ol>
  *
- * The next {@link StateDirectory#open} removes the rubbish; a failed installation needs such an
- * open before the next try.
+ * <p>The next {@link StateDirectory#open} removes unused generations. After a failed installation,
+ * the state directory must be reopened before the next attempt.
  */
 public final class CheckpointInstaller {
   private final StateDirectory state;
@@ -33,18 +32,19 @@ public final class CheckpointInstaller {
   }
 
   /**
-   * Installs it for the next open of the state directory; close the engine before or after, but
-   * open it anew. Returns the position of the new state.
+   * Installs the checkpoint and returns its log position. The new state takes effect when the state
+   * directory is next opened, so the caller must reopen the engine, which may be closed before or
+   * after this call.
    *
-   * @throws CorruptStateException when the staged files are not what they were when they arrived:
-   *     the staging is deleted, the state has not changed
+   * @throws CorruptStateException if the staged files were corrupted after they were received; the
+   *     staging directory is deleted and the state is unchanged
    */
   public TermIndex install(StagedCheckpoint staged) throws IOException {
     try {
       Checkpoint checkpoint = Checkpoint.read(staged.directory());
       if (!checkpoint.applied().equals(staged.manifest().position())) {
         throw new CorruptStateException(
-            "the checkpoint was announced at %s and is at %s"
+            "the checkpoint's manifest specifies position %s, but its data is at %s"
                 .formatted(staged.manifest().position(), checkpoint.applied()));
       }
       state.install(checkpoint);
@@ -57,8 +57,8 @@ public final class CheckpointInstaller {
   }
 
   /**
-   * For the start: deletes a staged checkpoint that the state has already reached, because a crash
-   * came right after its installation.
+   * Deletes a staged checkpoint that the state has already reached, which happens after a crash
+   * right after an installation. Called at startup.
    */
   public static void discardObsolete(CheckpointFetcher fetcher, TermIndex durable)
       throws IOException {
@@ -68,7 +68,7 @@ public final class CheckpointInstaller {
     }
   }
 
-  /** It will not be installed. */
+  /** Deletes a staged checkpoint along with its staging directory. */
   public static void delete(StagedCheckpoint staged) throws IOException {
     Path staging = staged.directory().getParent();
     if (staging != null) {

@@ -23,69 +23,83 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives this node's state to others, as checkpoints in {@code <data>/checkpoints/<id>}. A
- * checkpoint is kept until its reader closes it, the same node needs a newer one, nobody read it
- * for {@link TransferConfig#unusedTimeout}, or the process ends: what an earlier process left is
- * deleted at the start. Its methods block and may be called from any thread.
+ * Serves checkpoints of this node's state to other nodes, from {@code <data>/checkpoints/<id>}.
+ *
+ * <p>A checkpoint is retained until its reader closes it, the same node needs a newer one, it has
+ * been idle for {@link TransferConfig#idleTimeout}, or the process exits. Checkpoints left by an
+ * earlier process are deleted at startup. Thread-safe; the methods block.
  */
 public final class CheckpointServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointServer.class);
   private static final int RETRY_AFTER_MS = 5_000;
 
   /**
-   * The ids of those who copy for a backup begin so. They are no members: one of them gets a
-   * checkpoint beside those that are kept for members.
+   * The reader ID prefix of backup jobs. One backup at a time may hold a checkpoint, which does not
+   * count toward the limit for members.
    */
-  private static final String FOR_BACKUP = "backup-";
+  private static final String BACKUP_ID_PREFIX = "backup-";
 
-  /** So do those of witnesses, which know better than any registry that they keep no data. */
-  private static final String FOR_WITNESS = "witness-";
+  /**
+   * The reader ID prefix of witnesses. A witness identifies itself this way because it knows more
+   * reliably than the member registry that it stores no data.
+   */
+  private static final String WITNESS_ID_PREFIX = "witness-";
 
-  /** Who copies for a backup reads all the time. */
-  private static final Duration GIVEN_UP = Duration.ofSeconds(30);
+  /**
+   * The idle time after which a backup is considered abandoned. A running backup reads
+   * continuously.
+   */
+  private static final Duration BACKUP_IDLE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Path root;
   private final Function<String, Optional<Origin>> groups;
   private final TransferConfig config;
   private final LongSupplier nanoTime;
-  private final RateLimiter limit;
+  private final RateLimiter rateLimiter;
   private final Semaphore streams;
   private final AtomicLong bytesSent = new AtomicLong();
 
   /**
-   * Held while a checkpoint is made: for a member, and for a backup. That one may take long, and a
-   * member that needs the state does not wait for it.
+   * Held while a checkpoint is created for a member. Backups use a separate lock, because their
+   * checkpoints can take long to create and must not delay a member's full sync.
    */
   private final Object membersLock = new Object();
 
   private final Object backupsLock = new Object();
 
-  /** By id. Only {@link #open} adds, under one of the locks; anybody removes. */
-  private final Map<String, RetainedCheckpoint> kept = new ConcurrentHashMap<>();
+  /**
+   * The retained checkpoints by ID. Only {@link #open} adds entries, while holding one of the
+   * locks; any thread may remove them.
+   */
+  private final Map<String, RetainedCheckpoint> retained = new ConcurrentHashMap<>();
 
   private final ScheduledExecutorService expiry = NodeThreads.scheduler("checkpoint-expiry");
 
-  /** Set under both locks. */
+  /** Whether the server has been closed. Written while holding both locks. */
   private volatile boolean closed;
 
   /**
-   * A group whose state this node has, while it is open: when it is opened again it may have given
-   * up the end of its log.
+   * The source of checkpoints for an open group. Reopening the group creates a new instance,
+   * because the tail of its log may have been rolled back.
    *
-   * @param forBackups makes checkpoints that have most files in common
-   * @param minimumIndex the lowest index of a checkpoint from which this node's log carries on: the
-   *     log's start − 1
+   * @param backupFactory the factory for backups, whose successive checkpoints share most of their
+   *     files
+   * @param minimumIndex supplies the lowest checkpoint index from which this node's log can
+   *     continue, which is the first log index minus 1
    */
   public record Origin(
-      CheckpointFactory maker, CheckpointFactory forBackups, LongSupplier minimumIndex) {
-    Origin(CheckpointFactory maker, LongSupplier minimumIndex) {
-      this(maker, maker, minimumIndex);
+      CheckpointFactory factory, CheckpointFactory backupFactory, LongSupplier minimumIndex) {
+    Origin(CheckpointFactory factory, LongSupplier minimumIndex) {
+      this(factory, factory, minimumIndex);
     }
   }
 
   /**
-   * @param dataDir the node's data directory, on the same file system as the state (hard links)
-   * @param groups by id; empty = this node has no state of it
+   * Creates a server, and deletes any checkpoints left by an earlier process.
+   *
+   * @param dataDir the node's data directory, which must be on the same file system as the state
+   *     because checkpoints use hard links
+   * @param groups looks up a group by ID, and returns empty if this node has no state for it
    */
   public CheckpointServer(
       Path dataDir, Function<String, Optional<Origin>> groups, TransferConfig config)
@@ -103,43 +117,48 @@ public final class CheckpointServer implements AutoCloseable {
     this.groups = groups;
     this.config = config;
     this.nanoTime = nanoTime;
-    this.limit = new RateLimiter(config.bytesPerSecond());
+    this.rateLimiter = new RateLimiter(config.bytesPerSecond());
     this.streams = new Semaphore(config.streams());
     DurableFiles.deleteTree(root);
     Files.createDirectories(root);
-    long period = Math.max(1, config.unusedTimeout().toMillis() / 10);
+    long period = Math.max(1, config.idleTimeout().toMillis() / 10);
     var _ = expiry.scheduleWithFixedDelay(this::expire, period, period, TimeUnit.MILLISECONDS);
   }
 
-  /** The id by which a new backup asks for checkpoints, which no member has. */
+  /** Returns a new reader ID for a backup job, which cannot collide with a member's ID. */
   public static String idForBackup() {
-    return FOR_BACKUP + UUID.randomUUID();
-  }
-
-  /** The id by which a member asks for checkpoints; a witness gets them without data. */
-  public static String readerId(String nodeId, boolean witness) {
-    return witness ? FOR_WITNESS + nodeId : nodeId;
-  }
-
-  public static boolean isForWitness(String id) {
-    return id.startsWith(FOR_WITNESS);
+    return BACKUP_ID_PREFIX + UUID.randomUUID();
   }
 
   /**
-   * A checkpoint for this node: the one it has, while the log carries on from there, or a new one.
-   * Throws OVERLOADED when as many as configured are kept for others, REFUSED for another group.
+   * Returns the reader ID with which a member requests checkpoints. A witness's ID makes the sender
+   * omit the data.
+   */
+  public static String readerId(String nodeId, boolean witness) {
+    return witness ? WITNESS_ID_PREFIX + nodeId : nodeId;
+  }
+
+  public static boolean isForWitness(String id) {
+    return id.startsWith(WITNESS_ID_PREFIX);
+  }
+
+  /**
+   * Returns the manifest of a checkpoint for the given node. Reuses the node's previous checkpoint
+   * if the log can still continue from it, and otherwise creates a new one. Throws {@code
+   * OVERLOADED} if the limit on retained checkpoints is reached, and {@code REFUSED} if the group
+   * is not open on this node.
    */
   public Manifest open(String group, String nodeId) throws IOException {
     synchronized (isForBackup(nodeId) ? backupsLock : membersLock) {
-      return findOrMake(group, nodeId);
+      return findOrCreate(group, nodeId);
     }
   }
 
   private static boolean isForBackup(String nodeId) {
-    return nodeId.startsWith(FOR_BACKUP);
+    return nodeId.startsWith(BACKUP_ID_PREFIX);
   }
 
-  private Manifest findOrMake(String group, String nodeId) throws IOException {
+  private Manifest findOrCreate(String group, String nodeId) throws IOException {
     if (closed) {
       throw RequestException.unavailable("this node is shutting down");
     }
@@ -149,42 +168,48 @@ public final class CheckpointServer implements AutoCloseable {
             .orElseThrow(
                 () ->
                     RequestException.refused(
-                        "asked for a checkpoint of group " + group + ", which is not open here"));
+                        "cannot create a checkpoint of group "
+                            + group
+                            + ", which is not open on this node"));
     Optional<RetainedCheckpoint> previous =
-        kept.values().stream().filter(checkpoint -> checkpoint.isFor(group, nodeId)).findFirst();
+        retained.values().stream()
+            .filter(checkpoint -> checkpoint.isFor(group, nodeId))
+            .findFirst();
     if (previous.isPresent()) {
       RetainedCheckpoint checkpoint = previous.get();
-      if (checkpoint.isOf(origin)) {
-        checkpoint.usedAt(nanoTime.getAsLong());
+      if (checkpoint.isValidFor(origin)) {
+        checkpoint.markUsed(nanoTime.getAsLong());
         return checkpoint.manifest;
       }
       close(checkpoint.manifest.id());
     }
-    // A node copies one state at a time, and that of a group that is over is of no use.
-    for (RetainedCheckpoint other : List.copyOf(kept.values())) {
+    // A node downloads one checkpoint at a time, and checkpoints of closed groups are useless.
+    for (RetainedCheckpoint other : List.copyOf(retained.values())) {
       if (other.nodeId.equals(nodeId) || groups.apply(other.groupId).isEmpty()) {
         close(other.manifest.id());
       }
     }
     if (isForBackup(nodeId)) {
       requireNoBackup();
-      return make(group, origin, origin.forBackups(), nodeId);
+      return create(group, origin, origin.backupFactory(), nodeId);
     }
-    int transfers = keptFor(false).size();
+    int transfers = retainedFor(false).size();
     if (transfers >= config.checkpoints()) {
       throw RequestException.overloaded(
-          RETRY_AFTER_MS, "%d checkpoint transfers are under way".formatted(transfers));
+          RETRY_AFTER_MS, "%d checkpoint transfers are already in progress".formatted(transfers));
     }
-    return make(group, origin, origin.maker(), nodeId);
+    return create(group, origin, origin.factory(), nodeId);
   }
 
-  private List<RetainedCheckpoint> keptFor(boolean backups) {
-    return kept.values().stream().filter(each -> isForBackup(each.nodeId) == backups).toList();
+  private List<RetainedCheckpoint> retainedFor(boolean backups) {
+    return retained.values().stream()
+        .filter(checkpoint -> isForBackup(checkpoint.nodeId) == backups)
+        .toList();
   }
 
   private void requireNoBackup() {
-    for (RetainedCheckpoint other : keptFor(true)) {
-      if (other.unusedNanos(nanoTime.getAsLong()) < GIVEN_UP.toNanos()) {
+    for (RetainedCheckpoint other : retainedFor(true)) {
+      if (other.idleNanos(nanoTime.getAsLong()) < BACKUP_IDLE_TIMEOUT.toNanos()) {
         throw RequestException.overloaded(
             RETRY_AFTER_MS, "another backup is being copied from this node");
       }
@@ -192,22 +217,22 @@ public final class CheckpointServer implements AutoCloseable {
     }
   }
 
-  private Manifest make(String group, Origin origin, CheckpointFactory maker, String nodeId)
+  private Manifest create(String group, Origin origin, CheckpointFactory factory, String nodeId)
       throws IOException {
     String id = UUID.randomUUID().toString();
     Path directory = root.resolve(id);
     try {
-      CheckpointFactory.Contents contents = maker.make(directory, nodeId);
+      CheckpointFactory.Contents contents = factory.create(directory, nodeId);
       var files = new ArrayList<>(contents.files());
       if (!isForBackup(nodeId)) {
-        files.addAll(maker.addIndexes(directory, nodeId));
+        files.addAll(factory.addIndexes(directory, nodeId));
       }
       Manifest manifest = new Manifest(id, contents.format(), contents.position(), files);
-      kept.put(
+      retained.put(
           id,
           new RetainedCheckpoint(group, nodeId, manifest, directory, origin, nanoTime.getAsLong()));
       LOG.info(
-          "made checkpoint {} at {} for node {}: {} files, {} bytes",
+          "created checkpoint {} at {} for node {}: {} files, {} bytes",
           id,
           manifest.position(),
           nodeId,
@@ -221,16 +246,17 @@ public final class CheckpointServer implements AutoCloseable {
   }
 
   /**
-   * The file from this offset on; close it. Throws NOT_FOUND when the checkpoint is not kept (any
-   * more) or has no such file, OVERLOADED when as many streams are open as the memory allows.
+   * Opens a stream of a checkpoint file from the given offset. The caller must close it. Throws
+   * {@code NOT_FOUND} if the checkpoint or the file does not exist, and {@code OVERLOADED} if the
+   * memory limit allows no more streams.
    */
   public ChunkStream read(String id, String file, long offset) throws IOException {
-    RetainedCheckpoint checkpoint = kept.get(id);
+    RetainedCheckpoint checkpoint = retained.get(id);
     if (checkpoint == null) {
-      throw RequestException.notFound("checkpoint " + id + " is not kept here; open a new one");
+      throw RequestException.notFound(
+          "checkpoint " + id + " does not exist on this node; open a new one");
     }
-    // The name reaches the disk only if the manifest has it: no path from the wire is ever
-    // resolved.
+    // Accept only file names from the manifest, so that a path from a request is never resolved.
     ManifestFile found =
         checkpoint
             .manifest
@@ -239,11 +265,12 @@ public final class CheckpointServer implements AutoCloseable {
                 () -> RequestException.notFound("checkpoint " + id + " has no file " + file));
     if (offset < 0 || offset > found.sizeBytes()) {
       throw RequestException.invalid(
-          "%s has %d bytes, asked from %d".formatted(file, found.sizeBytes(), offset));
+          "%s has %d bytes, but offset %d was requested"
+              .formatted(file, found.sizeBytes(), offset));
     }
     if (!streams.tryAcquire()) {
       throw RequestException.overloaded(
-          RETRY_AFTER_MS, "%d files are being sent".formatted(config.streams()));
+          RETRY_AFTER_MS, "%d checkpoint files are already being sent".formatted(config.streams()));
     }
     try {
       return new ChunkReader(
@@ -251,9 +278,9 @@ public final class CheckpointServer implements AutoCloseable {
           found,
           offset,
           config.sentChunkBytes(),
-          limit,
+          rateLimiter,
           sent -> {
-            checkpoint.usedAt(nanoTime.getAsLong());
+            checkpoint.markUsed(nanoTime.getAsLong());
             bytesSent.addAndGet(sent);
           },
           streams::release);
@@ -263,43 +290,40 @@ public final class CheckpointServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Deletes the checkpoint; nothing happens when it is gone. Streams that still read it end as they
-   * would have.
-   */
+  /** Deletes a checkpoint if it still exists. Streams that are already open are not affected. */
   public void close(String id) {
-    RetainedCheckpoint checkpoint = kept.remove(id);
+    RetainedCheckpoint checkpoint = retained.remove(id);
     if (checkpoint != null) {
       delete(checkpoint.directory);
     }
   }
 
-  /** Deletes the checkpoints that nobody used for too long. */
+  /** Deletes the checkpoints that have been idle for longer than the configured timeout. */
   void expire() {
     long now = nanoTime.getAsLong();
-    for (RetainedCheckpoint checkpoint : List.copyOf(kept.values())) {
-      if (checkpoint.unusedNanos(now) >= config.unusedTimeout().toNanos()) {
+    for (RetainedCheckpoint checkpoint : List.copyOf(retained.values())) {
+      if (checkpoint.idleNanos(now) >= config.idleTimeout().toNanos()) {
         LOG.info(
             "deleting checkpoint {} of node {}: not read for {}",
             checkpoint.manifest.id(),
             checkpoint.nodeId,
-            config.unusedTimeout());
+            config.idleTimeout());
         close(checkpoint.manifest.id());
       }
     }
   }
 
-  /** Checkpoints kept now. */
-  public int kept() {
-    return kept.size();
+  /** Returns the number of checkpoints that are currently retained. */
+  public int retainedCount() {
+    return retained.size();
   }
 
-  /** Bytes of files sent since the start. */
+  /** Returns the number of checkpoint bytes sent since this server was created. */
   public long bytesSent() {
     return bytesSent.get();
   }
 
-  /** Waits for checkpoints being made, then deletes all. */
+  /** Waits for checkpoints that are being created, and then deletes all checkpoints. */
   @Override
   public void close() {
     synchronized (membersLock) {
@@ -308,10 +332,12 @@ public final class CheckpointServer implements AutoCloseable {
       }
     }
     expiry.shutdownNow();
-    List.copyOf(kept.keySet()).forEach(this::close);
+    List.copyOf(retained.keySet()).forEach(this::close);
   }
 
-  /** The next start deletes what cannot be deleted now. */
+  /**
+   * Deletes a checkpoint directory. A failure is only logged, because the next startup cleans up.
+   */
   private static void delete(Path directory) {
     try {
       DurableFiles.deleteTree(directory);

@@ -3,26 +3,28 @@ package io.quorate.server.replication.snapshot;
 import java.io.IOException;
 
 /**
- * The port to the nodes that can send a checkpoint. Every method blocks. A broken connection is an
- * IOException and worth a retry; what the other node answered is a {@link
- * io.quorate.server.api.RequestException}: NOT_FOUND (the checkpoint is gone: open a new one),
- * OVERLOADED, UNAVAILABLE, REFUSED.
+ * A client for downloading checkpoints from other nodes. All methods block.
+ *
+ * <p>A connection failure is thrown as an {@link IOException} and can be retried. An error from the
+ * remote node is thrown as a {@link io.quorate.server.api.RequestException} with code {@code
+ * NOT_FOUND} (the checkpoint was deleted, so open a new one), {@code OVERLOADED}, {@code
+ * UNAVAILABLE} or {@code REFUSED}.
  */
 public interface CheckpointSource {
   /**
-   * Makes or finds a checkpoint for this node. While the sender keeps the one it gave us before,
-   * and its log still carries on from there, it answers with the same one, which resumes the
-   * transfer.
+   * Requests a checkpoint for this node and returns its manifest. If the sender still has the
+   * checkpoint from an earlier request and its log can continue from there, it returns the same
+   * checkpoint, which lets the transfer resume.
    */
   Manifest open(String address, String groupId) throws IOException;
 
-  /** The file from this offset on. */
+  /** Opens a stream of a checkpoint file, starting at the given offset. */
   ChunkStream read(String address, String checkpointId, String file, long offset)
       throws IOException;
 
   /**
-   * Lets the sender delete the checkpoint. Failures are not reported: it would time out there
-   * anyway.
+   * Notifies the sender that it can delete the checkpoint. Failures are ignored, because the sender
+   * eventually deletes idle checkpoints anyway.
    */
   void close(String address, String checkpointId);
 }

@@ -4,18 +4,19 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A piece of a file.
+ * A contiguous part of a checkpoint file.
  *
- * @param offset of its first byte in the file
- * @param data the bytes from position to limit; whoever gets the chunk may consume them, once
- * @param crc32c checksum of the data as its sender read it
+ * @param offset the file offset of the first byte
+ * @param data the bytes between the buffer's position and limit, which the recipient may consume
+ *     once
+ * @param crc32c the checksum that the sender computed over the data
  */
 public record Chunk(long offset, ByteBuffer data, int crc32c) {
   public static Chunk of(long offset, ByteBuffer data) {
     return new Chunk(offset, data, crc32c(data));
   }
 
-  /** Whether the data is what the sender read. */
+  /** Returns whether the data matches the sender's checksum. */
   public boolean isIntact() {
     return crc32c(data) == crc32c;
   }

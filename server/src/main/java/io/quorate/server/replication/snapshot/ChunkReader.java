@@ -10,14 +10,17 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 
-/** The sender's end of a stream: reads one chunk of a checkpoint's file when asked for it. */
+/**
+ * The sender's side of a {@link ChunkStream}. Reads a checkpoint file from disk on demand, one
+ * chunk at a time.
+ */
 final class ChunkReader implements ChunkStream {
   private final FileChannel channel;
   private final ManifestFile file;
   private final int chunkBytes;
-  private final RateLimiter limit;
-  private final IntConsumer sent;
-  private final Runnable closed;
+  private final RateLimiter rateLimiter;
+  private final IntConsumer onSent;
+  private final Runnable onClose;
   private long offset;
 
   ChunkReader(
@@ -25,17 +28,17 @@ final class ChunkReader implements ChunkStream {
       ManifestFile file,
       long offset,
       int chunkBytes,
-      RateLimiter limit,
-      IntConsumer sent,
-      Runnable closed)
+      RateLimiter rateLimiter,
+      IntConsumer onSent,
+      Runnable onClose)
       throws IOException {
     this.channel = FileChannel.open(path, StandardOpenOption.READ);
     this.file = file;
     this.offset = offset;
     this.chunkBytes = chunkBytes;
-    this.limit = limit;
-    this.sent = sent;
-    this.closed = closed;
+    this.rateLimiter = rateLimiter;
+    this.onSent = onSent;
+    this.onClose = onClose;
   }
 
   @Override
@@ -44,18 +47,18 @@ final class ChunkReader implements ChunkStream {
       return Optional.empty();
     }
     int length = (int) Math.min(chunkBytes, file.sizeBytes() - offset);
-    limit.await(length);
+    rateLimiter.await(length);
     ByteBuffer data = ByteBuffer.allocate(length);
     while (data.hasRemaining()) {
       if (channel.read(data, offset + data.position()) < 0) {
         throw new EOFException(
-            "%s should have %d bytes, ends at %d"
+            "%s should have %d bytes, but ends at %d"
                 .formatted(file.name(), file.sizeBytes(), offset + data.position()));
       }
     }
     Chunk chunk = Chunk.of(offset, data.flip());
     offset += length;
-    sent.accept(length);
+    onSent.accept(length);
     return Optional.of(chunk);
   }
 
@@ -64,7 +67,7 @@ final class ChunkReader implements ChunkStream {
     if (!channel.isOpen()) {
       return;
     }
-    closed.run();
+    onClose.run();
     try {
       channel.close();
     } catch (IOException e) {

@@ -5,18 +5,20 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * The rest of a file, pulled chunk by chunk, so that the reader sets the pace. Used by one thread.
+ * A pull-based stream of a file's chunks, which lets the reader control the transfer rate. Not
+ * thread-safe.
  */
 public interface ChunkStream extends Closeable {
   /**
-   * The next chunk, in order and without gap; empty after the last. Blocks.
+   * Blocks until the next chunk is available and returns it, or returns empty at the end of the
+   * file. Chunks arrive in order and without gaps.
    *
-   * @throws IOException when the connection broke or nothing came in time: read again from the
-   *     offset reached
+   * @throws IOException if the connection broke or timed out; the caller can open a new stream at
+   *     the offset reached
    */
   Optional<Chunk> next() throws IOException;
 
-  /** Ends the stream early, or after the last chunk. */
+  /** Closes the stream, whether or not all chunks have been read. */
   @Override
   void close();
 }

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.function.IntConsumer;
 import java.util.zip.CRC32C;
 
-/** Brings one file of a checkpoint in, from where an earlier attempt stopped. */
+/** Downloads one file of a checkpoint, resuming where an earlier attempt stopped. */
 final class FileDownload {
   private static final int BUFFER_BYTES = 64 << 10;
 
-  /** Opens the stream of the file from an offset on. */
+  /** Opens a stream of the file, starting at a given offset. */
   @FunctionalInterface
   interface Opener {
     ChunkStream open(long offset) throws IOException;
@@ -22,20 +22,23 @@ final class FileDownload {
 
   private final StagingDirectory staging;
   private final ManifestFile file;
-  private final IntConsumer received;
+  private final IntConsumer onReceived;
 
   /**
-   * @param received told the bytes of every chunk written
+   * Prepares a download.
+   *
+   * @param onReceived called with the size of each chunk after it has been written
    */
-  FileDownload(StagingDirectory staging, ManifestFile file, IntConsumer received) {
+  FileDownload(StagingDirectory staging, ManifestFile file, IntConsumer onReceived) {
     this.staging = staging;
     this.file = file;
-    this.received = received;
+    this.onReceived = onReceived;
   }
 
   /**
-   * Returns when the file is whole, verified, fsynced and has its name. Leaves what came so far for
-   * the next attempt when it fails, unless that is a {@link CorruptFileException}.
+   * Blocks until the file has been downloaded, verified, fsynced and renamed to its final name. On
+   * failure the partial file is kept for the next attempt, except after a {@link
+   * CorruptFileException}.
    */
   void run(Opener opener) throws IOException {
     try (FileChannel channel =
@@ -61,8 +64,8 @@ final class FileDownload {
   }
 
   /**
-   * Reads back what is there: the checksum goes over all bytes, and what a crash made of the rest
-   * is found out in the end.
+   * Adds the existing partial file to the checksum, so that the final check also detects any damage
+   * that a crash caused to it.
    */
   private void resume(FileChannel channel, CRC32C crc) throws IOException {
     if (channel.size() > file.sizeBytes()) {
@@ -80,7 +83,7 @@ final class FileDownload {
       Optional<Chunk> next = stream.next();
       if (next.isEmpty()) {
         throw new IOException(
-            "%s should have %d bytes, the stream ended at %d"
+            "%s should have %d bytes, but the stream ended at %d"
                 .formatted(file.name(), file.sizeBytes(), channel.position()));
       }
       Chunk chunk = next.get();
@@ -95,12 +98,12 @@ final class FileDownload {
       }
       if (!chunk.isIntact()) {
         throw new IOException(
-            "%s: the chunk at byte %d does not have the CRC32C it was sent with"
+            "%s: the chunk at byte %d failed its CRC32C check"
                 .formatted(file.name(), chunk.offset()));
       }
       crc.update(chunk.data().duplicate());
       DurableFiles.writeFully(channel, chunk.data());
-      received.accept(length);
+      onReceived.accept(length);
     }
   }
 }

@@ -9,12 +9,13 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What a checkpoint consists of.
+ * Describes a checkpoint and lists its files.
  *
- * @param id of the checkpoint, chosen by its sender; also a directory name, hence its narrow form
- * @param format version of the state's layout on disk
- * @param position the last entry whose effect it contains
- * @param files all of them; names are unique
+ * @param id the ID that the sender chose; its characters are restricted because it is used as a
+ *     directory name
+ * @param format the version of the state's on-disk format
+ * @param position the last log entry that the checkpoint includes
+ * @param files all files of the checkpoint, with unique names
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record Manifest(String id, int format, TermIndex position, List<ManifestFile> files) {
@@ -22,7 +23,7 @@ public record Manifest(String id, int format, TermIndex position, List<ManifestF
 
   public Manifest {
     if (!ID.matcher(id).matches()) {
-      throw new IllegalArgumentException("not a checkpoint id: \"" + id + "\"");
+      throw new IllegalArgumentException("invalid checkpoint ID: \"" + id + "\"");
     }
     if (files.isEmpty()) {
       throw new IllegalArgumentException("checkpoint " + id + " has no files");
@@ -31,14 +32,15 @@ public record Manifest(String id, int format, TermIndex position, List<ManifestF
     Set<String> names = new HashSet<>();
     for (ManifestFile file : files) {
       if (!names.add(file.name())) {
-        throw new IllegalArgumentException("checkpoint " + id + " names twice " + file.name());
+        throw new IllegalArgumentException(
+            "checkpoint " + id + " has a duplicate file: " + file.name());
       }
     }
   }
 
-  /** The same checkpoint with other files. */
-  Manifest with(List<ManifestFile> others) {
-    return new Manifest(id, format, position, others);
+  /** Returns a copy of this manifest with a different list of files. */
+  Manifest withFiles(List<ManifestFile> newFiles) {
+    return new Manifest(id, format, position, newFiles);
   }
 
   public long totalBytes() {

@@ -3,11 +3,12 @@ package io.quorate.server.replication.snapshot;
 import java.util.regex.Pattern;
 
 /**
- * One file of a checkpoint.
+ * Describes one file of a checkpoint.
  *
- * @param name a plain name: it comes from the wire and becomes a path, so nothing else is accepted
- * @param sizeBytes its length
- * @param crc32c checksum of the whole content
+ * @param name the file name, which must have no directory part because it is received from the
+ *     network and used in a path
+ * @param sizeBytes the size of the file
+ * @param crc32c the checksum of the entire file
  */
 public record ManifestFile(String name, long sizeBytes, int crc32c) {
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,199}");

@@ -5,15 +5,15 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Spreads bytes over time: a caller waits until those before it had their share of a second. 0 = no
- * limit.
+ * Limits throughput in bytes per second by delaying each caller until the bytes of earlier callers
+ * are within the rate. A rate of 0 means no limit. Thread-safe.
  */
 final class RateLimiter {
   private final long bytesPerSecond;
 
-  /** When the bytes granted so far are through, on the monotonic clock. */
+  /** The earliest time at which the next caller may proceed, on the monotonic clock. */
   @GuardedBy("this")
-  private long free = System.nanoTime();
+  private long nextFreeNanos = System.nanoTime();
 
   RateLimiter(long bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
@@ -32,14 +32,15 @@ final class RateLimiter {
   }
 
   /**
-   * Books the bytes and returns the nanoseconds until they may go. Time not used is not saved up.
+   * Reserves the bytes and returns how many nanoseconds the caller must wait before sending them.
+   * Idle time does not accumulate credit for bursts.
    */
   synchronized long reserve(int bytes, long now) {
-    if (free - now < 0) {
-      free = now;
+    if (nextFreeNanos - now < 0) {
+      nextFreeNanos = now;
     }
-    long wait = free - now;
-    free += (long) (bytes * 1e9 / bytesPerSecond);
+    long wait = nextFreeNanos - now;
+    nextFreeNanos += (long) (bytes * 1e9 / bytesPerSecond);
     return wait;
   }
 }

@@ -2,7 +2,7 @@ package io.quorate.server.replication.snapshot;
 
 import java.nio.file.Path;
 
-/** A checkpoint that is kept for the node that asked for it. */
+/** A checkpoint that the sender retains on disk for the node that requested it. */
 final class RetainedCheckpoint {
   final String groupId;
   final String nodeId;
@@ -30,16 +30,20 @@ final class RetainedCheckpoint {
     return groupId.equals(group) && nodeId.equals(node);
   }
 
-  /** Whether this state goes on as the log of that group does. */
-  boolean isOf(CheckpointServer.Origin now) {
-    return origin.equals(now) && manifest.position().index() >= now.minimumIndex().getAsLong();
+  /**
+   * Returns whether the group has not been reopened since this checkpoint was created, and its log
+   * can still continue from the checkpoint.
+   */
+  boolean isValidFor(CheckpointServer.Origin current) {
+    return origin.equals(current)
+        && manifest.position().index() >= current.minimumIndex().getAsLong();
   }
 
-  void usedAt(long now) {
+  void markUsed(long now) {
     usedAt = now;
   }
 
-  long unusedNanos(long now) {
+  long idleNanos(long now) {
     return now - usedAt;
   }
 }

@@ -3,9 +3,10 @@ package io.quorate.server.replication.snapshot;
 import java.nio.file.Path;
 
 /**
- * A checkpoint that is here whole, verified and fsynced, ready to be installed.
+ * A checkpoint that has been fully received, verified and fsynced, and is ready to be installed.
  *
- * @param directory holds exactly the manifest's files
- * @param groupId the group whose state it is: install it in no other
+ * @param directory the directory that contains exactly the files in the manifest
+ * @param groupId the group that the checkpoint belongs to; it must not be installed in any other
+ *     group
  */
 public record StagedCheckpoint(Path directory, String groupId, Manifest manifest) {}

@@ -11,15 +11,20 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * A checkpoint on its way in: {@code <data>/transfer/<checkpoint id>/} with {@code manifest.json},
- * written first, and {@code files/}. A file is called {@code <name>.part} until its content is
- * verified and fsynced, so a file under its own name needs no second look, after whatever crash,
- * and the staging is complete when all have theirs.
+ * The directory {@code <data>/transfer/<checkpoint id>/} into which a checkpoint is downloaded. It
+ * contains {@code manifest.json}, which is written first, and {@code files/}.
+ *
+ * <p>A file is named {@code <name>.part} until it has been verified and fsynced. A file with its
+ * final name therefore never needs to be rechecked after a crash, and the download is complete when
+ * all files have their final names.
  */
 final class StagingDirectory {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
-  /** What manifest.json says. A state of one group must never become that of another. */
+  /**
+   * The content of {@code manifest.json}. The group ID prevents a checkpoint from being installed
+   * in the wrong group.
+   */
   private record Header(String groupId, Manifest manifest) {}
 
   private final Path root;
@@ -32,12 +37,14 @@ final class StagingDirectory {
     this.manifest = header.manifest();
   }
 
-  /** Finds or creates the staging of this manifest under {@code parent}. */
+  /**
+   * Opens the staging directory for this manifest under {@code parent}, creating it if necessary.
+   */
   static StagingDirectory open(Path parent, String groupId, Manifest manifest) throws IOException {
     Path root = parent.resolve(manifest.id());
     Header header = new Header(groupId, manifest);
     Optional<StagingDirectory> existing = find(root);
-    if (existing.isPresent() && existing.get().isOf(header)) {
+    if (existing.isPresent() && existing.get().matches(header)) {
       return existing.get();
     }
     DurableFiles.deleteTree(root);
@@ -52,13 +59,20 @@ final class StagingDirectory {
     DurableFiles.replace(root.resolve("manifest.json"), JSON.writeValueAsBytes(header));
   }
 
-  /** Also if it was told to do {@link #without} some of the files. */
-  private boolean isOf(Header whole) {
-    return whole.manifest().files().containsAll(manifest.files())
-        && header.equals(new Header(whole.groupId(), whole.manifest().with(manifest.files())));
+  /**
+   * Returns whether this directory stages the given checkpoint, even if some files were excluded
+   * with {@link #without}.
+   */
+  private boolean matches(Header offered) {
+    return offered.manifest().files().containsAll(manifest.files())
+        && header.equals(
+            new Header(offered.groupId(), offered.manifest().withFiles(manifest.files())));
   }
 
-  /** Deletes these files and asks for them no more, also after a restart. */
+  /**
+   * Deletes the matching files and removes them from the stored manifest, so that they are not
+   * downloaded again after a restart.
+   */
   StagingDirectory without(Predicate<ManifestFile> unwanted) throws IOException {
     for (ManifestFile file : manifest.files().stream().filter(unwanted).toList()) {
       Files.deleteIfExists(finished(file));
@@ -66,12 +80,15 @@ final class StagingDirectory {
     }
     List<ManifestFile> rest = manifest.files().stream().filter(unwanted.negate()).toList();
     StagingDirectory smaller =
-        new StagingDirectory(root, new Header(header.groupId(), manifest.with(rest)));
+        new StagingDirectory(root, new Header(header.groupId(), manifest.withFiles(rest)));
     smaller.write();
     return smaller;
   }
 
-  /** The staging in this directory; empty when there is none or its manifest cannot be read. */
+  /**
+   * Opens an existing staging directory. Returns empty if there is none or its manifest cannot be
+   * read.
+   */
   static Optional<StagingDirectory> find(Path root) {
     try {
       Header header =
@@ -108,12 +125,12 @@ final class StagingDirectory {
     return manifest.files().stream().allMatch(this::isFinished);
   }
 
-  /** Gives a verified, fsynced partial file its own name. */
+  /** Renames a verified and fsynced partial file to its final name. */
   void finish(ManifestFile file) throws IOException {
     Files.move(partial(file), finished(file), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** Bytes of its files that are here. */
+  /** Returns the number of bytes already on disk, including partial files. */
   long presentBytes() throws IOException {
     long present = 0;
     for (ManifestFile file : manifest.files()) {
@@ -127,8 +144,8 @@ final class StagingDirectory {
   }
 
   /**
-   * Takes the files over that an older staging has too, finished or not: most tables of RocksDB are
-   * the same ones in the next checkpoint of the same node.
+   * Moves matching files, complete or partial, from an older staging directory into this one.
+   * Consecutive checkpoints of a node share most of their RocksDB SST files.
    */
   void adopt(StagingDirectory older) throws IOException {
     Predicate<ManifestFile> wanted =
@@ -146,7 +163,10 @@ final class StagingDirectory {
     }
   }
 
-  /** Makes the names durable; all files must be finished. */
+  /**
+   * Fsyncs the directory so that the renames are durable, and returns the staged checkpoint. All
+   * files must be complete.
+   */
   StagedCheckpoint complete() throws IOException {
     DurableFiles.sync(root.resolve("files"));
     return new StagedCheckpoint(root.resolve("files"), header.groupId(), manifest);

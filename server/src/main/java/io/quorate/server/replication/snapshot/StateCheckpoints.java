@@ -12,38 +12,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checkpoints of the engine as transfers see them: the files that it lists, and its own list as one
- * more file, so that what arrives is a checkpoint of the engine again.
+ * Adapts engine checkpoints for transfer. The transferred files include the engine's own manifest,
+ * so that the received directory is again a valid engine checkpoint.
  */
 public final class StateCheckpoints implements CheckpointFactory {
   private static final Logger LOG = LoggerFactory.getLogger(StateCheckpoints.class);
 
   /**
-   * Version of what a transfer carries. A receiver refuses a newer one before it fetches any file.
+   * The format version of transferred checkpoints. A receiver rejects a newer version before it
+   * downloads any file.
    */
   public static final int FORMAT = Keyspace.FORMAT;
 
-  private final BiFunction<Path, String, Checkpoint> take;
+  private final BiFunction<Path, String, Checkpoint> createCheckpoint;
   private final BiFunction<Path, String, List<List<Path>>> indexes;
 
   /**
-   * @param take takes a checkpoint of the state in use in a directory that does not exist, for the
-   *     node of this id: {@code Engine::checkpoint}
-   * @param indexes links the files of indexes that this node needs into the same directory, and
-   *     answers the links of each
+   * Creates a factory.
+   *
+   * @param createCheckpoint creates a checkpoint of the current state in a new directory, for the
+   *     node with the given ID; typically {@code Engine::checkpoint}
+   * @param indexes links the search index files that the node needs into the same directory, and
+   *     returns the links grouped by index
    */
   public StateCheckpoints(
-      BiFunction<Path, String, Checkpoint> take,
+      BiFunction<Path, String, Checkpoint> createCheckpoint,
       BiFunction<Path, String, List<List<Path>>> indexes) {
-    this.take = take;
+    this.createCheckpoint = createCheckpoint;
     this.indexes = indexes;
   }
 
   @Override
-  public Contents make(Path directory, String member) throws IOException {
-    Checkpoint checkpoint = take.apply(directory, member);
+  public Contents create(Path directory, String member) throws IOException {
+    Checkpoint checkpoint = createCheckpoint.apply(directory, member);
     List<ManifestFile> files = new ArrayList<>();
-    // First, so that a receiver learns early whether it can make use of the rest.
+    // Send the engine's manifest first, so that the receiver learns early whether it can use the
+    // rest.
     files.add(describe(directory.resolve(Checkpoint.MANIFEST)));
     for (Checkpoint.CheckpointFile file : checkpoint.files()) {
       files.add(new ManifestFile(file.name(), file.sizeBytes(), file.crc32c()));
@@ -58,7 +62,7 @@ public final class StateCheckpoints implements CheckpointFactory {
       try {
         files.addAll(describeAll(index));
       } catch (IOException e) {
-        LOG.warn("an index cannot be read and is not sent", e);
+        LOG.warn("omitting an unreadable search index from the checkpoint", e);
       }
     }
     return files;
@@ -66,8 +70,8 @@ public final class StateCheckpoints implements CheckpointFactory {
 
   private static List<ManifestFile> describeAll(List<Path> files) throws IOException {
     List<ManifestFile> all = new ArrayList<>();
-    for (Path each : files) {
-      all.add(describe(each));
+    for (Path file : files) {
+      all.add(describe(file));
     }
     return all;
   }

@@ -4,30 +4,32 @@ import io.quorate.server.config.Tuning;
 import java.time.Duration;
 
 /**
- * Settings of both ends of a checkpoint transfer.
+ * Settings for the sender and the receiver of a checkpoint transfer.
  *
- * @param chunkBytes size of a chunk, 1 KiB to 4 MiB
- * @param bytesPerSecond what this node sends at most, over all transfers together; 0 = no limit
- * @param checkpoints kept at once for other nodes; one more is answered OVERLOADED
- * @param unusedTimeout after which a checkpoint that nobody reads is deleted
- * @param attempts in a row without a new byte after which a fetch fails
- * @param minBackoff wait after the first failed attempt; doubles, with jitter
- * @param maxBackoff the longest wait
- * @param spareBytes of disk space that must remain when the checkpoint has arrived
- * @param memoryBytes that the chunks being sent take together: it bounds the streams at once
+ * @param chunkBytes the chunk size, from 1 KiB to 4 MiB
+ * @param bytesPerSecond the maximum send rate across all transfers; 0 means no limit
+ * @param checkpoints the maximum number of checkpoints retained for other nodes; further requests
+ *     fail with {@code OVERLOADED}
+ * @param idleTimeout the idle time after which a checkpoint is deleted
+ * @param attempts the number of consecutive attempts without progress after which a fetch fails
+ * @param minBackoff the delay after the first failed attempt, which then doubles, with jitter
+ * @param maxBackoff the maximum delay between attempts
+ * @param spareBytes the disk space that must remain free after a checkpoint has been received
+ * @param memoryBytes the total memory for chunks being sent, which limits the number of concurrent
+ *     streams
  */
 public record TransferConfig(
     int chunkBytes,
     long bytesPerSecond,
     int checkpoints,
-    Duration unusedTimeout,
+    Duration idleTimeout,
     int attempts,
     Duration minBackoff,
     Duration maxBackoff,
     long spareBytes,
     long memoryBytes) {
 
-  /** Largest chunk that is sent or accepted. */
+  /** The maximum size of a chunk that is sent or accepted. */
   public static final int MAX_CHUNK_BYTES = 4 << 20;
 
   public static final TransferConfig DEFAULT =
@@ -44,7 +46,7 @@ public record TransferConfig(
 
   public TransferConfig {
     if (chunkBytes < 1 << 10 || chunkBytes > MAX_CHUNK_BYTES) {
-      throw new IllegalArgumentException("chunkBytes must be 1 KiB to 4 MiB, is " + chunkBytes);
+      throw new IllegalArgumentException("chunkBytes must be 1 KiB to 4 MiB, but is " + chunkBytes);
     }
     if (bytesPerSecond < 0 || spareBytes < 0 || checkpoints < 1 || attempts < 1) {
       throw new IllegalArgumentException(
@@ -52,14 +54,17 @@ public record TransferConfig(
     }
   }
 
-  /** Streams that may be sent at once: each holds one chunk, and the transport a copy. */
+  /**
+   * Returns the maximum number of concurrent outgoing streams. Each stream holds one chunk in
+   * memory, and the transport holds a copy.
+   */
   int streams() {
     return Math.clamp(memoryBytes / (2L * chunkBytes), 1, 64);
   }
 
   /**
-   * Smaller than chunkBytes under a low limit: a chunk must get through in well below a reader's
-   * time-out.
+   * Returns the size of outgoing chunks. Under a low rate limit it is smaller than {@code
+   * chunkBytes}, so that each chunk arrives well within the reader's timeout.
    */
   int sentChunkBytes() {
     if (bytesPerSecond == 0) {

@@ -3,14 +3,15 @@ package io.quorate.server.replication.snapshot;
 import java.util.Optional;
 
 /**
- * How the receiving of checkpoints goes, at one instant.
+ * A snapshot of this node's checkpoint download statistics.
  *
- * @param bytesReceived of the current or last checkpoint, those found on disk after a resume
- *     included
- * @param bytesTotal of the current or last checkpoint; 0 = none since the start
- * @param fullSyncs checkpoints received whole since the start
- * @param retries failed attempts since the start
- * @param lastError of the newest failed attempt
+ * @param bytesReceived the bytes received of the current or last checkpoint, including those
+ *     already on disk when it was resumed
+ * @param bytesTotal the size of the current or last checkpoint, or 0 if there has been none since
+ *     startup
+ * @param fullSyncs the number of checkpoints fully received since startup
+ * @param retries the number of failed attempts since startup
+ * @param lastError the error of the most recent failed attempt
  */
 public record TransferStats(
     long bytesReceived,

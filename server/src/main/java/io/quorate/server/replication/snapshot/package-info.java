@@ -1,22 +1,25 @@
 /**
- * Full sync: how the state of one node reaches another when the log no longer goes back far enough.
+ * Full sync, which copies a node's state to another node when the log entries that it needs have
+ * been purged.
  *
- * <p>Path: {@link io.quorate.server.replication.snapshot.CheckpointFetcher} opens a checkpoint at a
- * {@link io.quorate.server.replication.snapshot.CheckpointSource}; there {@link
- * io.quorate.server.replication.snapshot.CheckpointServer} makes one (hard links, so it costs no
- * space until compaction) and hands out a manifest; the fetcher pulls file after file into a {@link
- * io.quorate.server.replication.snapshot.StagingDirectory} and resumes where it stopped, over
- * broken connections and over its own restart; {@link
- * io.quorate.server.replication.snapshot.CheckpointInstaller} switches the state over.
+ * <p>{@link io.quorate.server.replication.snapshot.CheckpointFetcher} requests a checkpoint through
+ * a {@link io.quorate.server.replication.snapshot.CheckpointSource}. On the sender, {@link
+ * io.quorate.server.replication.snapshot.CheckpointServer} creates the checkpoint from hard links,
+ * which use no extra space until compaction, and returns its manifest. The fetcher downloads the
+ * files one by one into a {@link io.quorate.server.replication.snapshot.StagingDirectory}, and
+ * resumes after broken connections and restarts. {@link
+ * io.quorate.server.replication.snapshot.CheckpointInstaller} then switches to the new state.
  *
- * <p>Trust: every chunk carries a CRC32C, every file is compared with the manifest before it gets
- * its final name, and names from the wire never leave the directory.
+ * <p>Every chunk carries a CRC32C, and every file is verified against the manifest before it gets
+ * its final name. File names received from the network cannot refer to paths outside the checkpoint
+ * directory.
  *
- * <p>Memory: one chunk per stream on the sender, one chunk plus the transport's window on the
- * receiver; never a file.
+ * <p>A file is never held in memory as a whole. The sender buffers one chunk per stream, and the
+ * receiver one chunk plus the transport's flow-control window.
  *
- * <p>Threads: one fetch at a time on its own daemon thread; the sender's methods block and are
- * called on threads that may. No gRPC here: the wire's adapters are in {@code link}.
+ * <p>One fetch runs at a time, on a dedicated daemon thread. The sender's methods block and must be
+ * called on threads that are allowed to block. This package does not depend on gRPC; {@code
+ * CheckpointClient} and {@code CheckpointEndpoints} adapt it to the network.
  */
 @NullMarked
 package io.quorate.server.replication.snapshot;

@@ -3,9 +3,9 @@ package io.quorate.server.request.read;
 import java.time.Duration;
 
 /**
- * What scans may hold of the past.
+ * Limits on the snapshots that paginated scans may keep open.
  *
- * @param most scans that pin a state at the same time
- * @param rest how long one is kept after its last page
+ * @param maxCursors the maximum number of scans that can pin a snapshot at the same time
+ * @param idleTimeout how long a snapshot stays pinned after a page was last read from it
  */
-public record CursorLimits(int most, Duration rest) {}
+public record CursorLimits(int maxCursors, Duration idleTimeout) {}

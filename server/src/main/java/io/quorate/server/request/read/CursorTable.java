@@ -28,82 +28,87 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The states that scans have pinned: at most so many, each for a while since its last page, all
- * dropped when the state is replaced. What is pinned keeps old versions on disk, hence the bounds.
- * When there are too many, one gives way: first one of which no second page was asked for, and of
- * those the one that has rested longest. Any thread.
+ * Tracks the snapshots that paginated scans have pinned, so that all pages of a scan see the same
+ * data.
+ *
+ * <p>A pinned snapshot keeps old record versions on disk, so the number of snapshots and their idle
+ * time are limited. When the table is full, it evicts the least recently used snapshot, preferring
+ * scans that have finished or never requested a second page. All snapshots are dropped when the
+ * local state is replaced. Thread-safe.
  */
 final class CursorTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CursorTable.class);
 
-  /** The last page may have to be asked for again. */
-  private static final Duration REST_AFTER_LAST = Duration.ofSeconds(5);
+  /** How long a finished scan stays pinned, in case the client retries its last page. */
+  private static final Duration FINISHED_IDLE_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final Comparator<Pin> FIRST_TO_GO =
+  private static final Comparator<Pin> EVICTION_ORDER =
       Comparator.comparing((Pin pin) -> pin.continued && !pin.finished)
           .thenComparing((one, other) -> Long.signum(one.lastUsed - other.lastUsed));
 
-  private final StateAccess replica;
+  private final StateAccess state;
   private final String self;
-  private final CursorLimits bounds;
+  private final CursorLimits limits;
   private final LongSupplier nanoTime;
   private final SecureRandom random = new SecureRandom();
   private final Map<Long, Pin> pins = new HashMap<>(); // guarded by this
   private final ScheduledExecutorService timer = NodeThreads.scheduler("quorate-pages");
 
-  CursorTable(StateAccess replica, String self, CursorLimits bounds, LongSupplier nanoTime) {
-    this.replica = replica;
+  CursorTable(StateAccess state, String self, CursorLimits limits, LongSupplier nanoTime) {
+    this.state = state;
     this.self = self;
-    this.bounds = bounds;
+    this.limits = limits;
     this.nanoTime = nanoTime;
     var _ = timer.scheduleWithFixedDelay(this::sweep, 1, 1, TimeUnit.SECONDS);
   }
 
-  /** Takes the view over. */
-  Pin pin(View view, long generation, Evidence evidence) {
+  /** Pins a view, evicting another one if the table is full. Takes ownership of the view. */
+  Pin pin(View view, long generation, Evidence header) {
     sweep();
     Pin pin;
-    Optional<Pin> oldest = Optional.empty();
+    Optional<Pin> evicted = Optional.empty();
     synchronized (this) {
-      if (pins.size() >= bounds.most()) {
-        oldest = pins.values().stream().min(FIRST_TO_GO);
-        oldest.ifPresent(old -> pins.remove(old.id));
+      if (pins.size() >= limits.maxCursors()) {
+        evicted = pins.values().stream().min(EVICTION_ORDER);
+        evicted.ifPresent(old -> pins.remove(old.id));
       }
       long id;
       do {
         id = random.nextLong();
       } while (id == 0 || pins.containsKey(id));
-      pin = new Pin(id, view, generation, evidence);
+      pin = new Pin(id, view, generation, header);
       pins.put(id, pin);
     }
-    oldest.ifPresent(this::closeQuietly);
+    evicted.ifPresent(this::closeQuietly);
     return pin;
   }
 
-  /** Throws PAGE_EXPIRED. */
+  /** Returns the pinned snapshot that a page token refers to, or throws {@code PAGE_EXPIRED}. */
   Pin find(PageToken token) {
     if (!token.node().equals(self)) {
       throw expired("the scan is pinned on another node");
     }
-    if (token.generation() != replica.generation()) {
-      throw expired("this node's state was replaced since");
+    if (token.generation() != state.generation()) {
+      throw expired("this node's state was replaced after the scan started");
     }
     sweep();
     synchronized (this) {
       Pin pin = pins.get(token.pin());
       if (pin == null) {
         throw expired(
-            "the scan is not pinned any more: it ended, rested for "
-                + bounds.rest().toSeconds()
-                + " s, or gave way to newer ones ("
-                + bounds.most()
-                + " at a time)");
+            "the scan's snapshot was released: the scan finished, was idle for "
+                + limits.idleTimeout().toSeconds()
+                + " s, or was evicted by newer scans (the limit is "
+                + limits.maxCursors()
+                + ")");
       }
       return pin;
     }
   }
 
-  /** The scan goes no further. Nothing if it is not pinned here. */
+  /**
+   * Releases the snapshot of a scan that the client has abandoned, if it is pinned on this node.
+   */
   void release(PageToken token) {
     Pin pin;
     synchronized (this) {
@@ -118,24 +123,24 @@ final class CursorTable implements AutoCloseable {
     return pins.size();
   }
 
-  /** Drops what is overdue or of a replaced state. */
+  /** Releases the snapshots that have expired or belong to a state that has been replaced. */
   void sweep() {
-    List<Pin> due = new ArrayList<>();
+    List<Pin> expiredPins = new ArrayList<>();
     synchronized (this) {
       for (Pin pin : pins.values()) {
-        if (pin.isOver()) {
-          due.add(pin);
+        if (pin.isExpired()) {
+          expiredPins.add(pin);
         }
       }
     }
-    due.forEach(this::closeQuietly);
+    expiredPins.forEach(this::closeQuietly);
   }
 
   private void closeQuietly(Pin pin) {
     try {
       pin.close();
-    } catch (RuntimeException e) { // the timer would stop without a word
-      LOG.warn("closing a pinned state failed", e);
+    } catch (RuntimeException e) { // an exception would cancel the timer
+      LOG.warn("failed to close a pinned scan snapshot", e);
     }
   }
 
@@ -149,33 +154,33 @@ final class CursorTable implements AutoCloseable {
     all.forEach(this::closeQuietly);
   }
 
-  static RequestException expired(String why) {
+  static RequestException expired(String reason) {
     return RequestException.of(
-        ErrorCode.PAGE_EXPIRED, Outcome.NOT_APPLIED, why + "; start the scan again");
+        ErrorCode.PAGE_EXPIRED, Outcome.NOT_APPLIED, reason + "; start the scan again");
   }
 
-  /** A pinned state. One page at a time is read from it; another one waits. */
+  /** The snapshot of one scan. Concurrent page reads are serialized. */
   final class Pin implements AutoCloseable {
     private final long id;
     private final long generation;
-    private final Evidence evidence;
-    private final Object reading = new Object();
+    private final Evidence header;
+    private final Object readLock = new Object();
     private @Nullable View view; // guarded by reading
-    private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // by this
+    private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
     private volatile long lastUsed = nanoTime.getAsLong();
     private volatile boolean continued;
     private volatile boolean finished;
 
-    private Pin(long id, View view, long generation, Evidence evidence) {
+    private Pin(long id, View view, long generation, Evidence header) {
       this.id = id;
       this.view = view;
       this.generation = generation;
-      this.evidence = evidence;
+      this.header = header;
     }
 
-    /** Of the first page: later ones are of the same state. */
-    Evidence evidence() {
-      return evidence;
+    /** Returns the response header of the first page, which also applies to all later pages. */
+    Evidence header() {
+      return header;
     }
 
     PageToken token(ScanRange range, Bytes resume) {
@@ -183,43 +188,46 @@ final class CursorTable implements AutoCloseable {
     }
 
     /**
-     * Runs it once those before it are done, so that the pages of one scan, retried ones too, never
-     * take more than one thread.
+     * Runs a page read after the earlier ones have completed, so that a scan never occupies more
+     * than one thread, even if the client retries pages.
      */
-    synchronized <T> CompletableFuture<T> inTurn(Supplier<T> page, Executor threads) {
-      CompletableFuture<T> next = last.handleAsync((_, _) -> page.get(), threads);
-      last = next.handle((_, _) -> true); // a page must not stay here until the next one
+    synchronized <T> CompletableFuture<T> runSerially(Supplier<T> page, Executor executor) {
+      CompletableFuture<T> next = last.handleAsync((_, _) -> page.get(), executor);
+      last = next.handle((_, _) -> true); // do not retain the page in memory
       return next;
     }
 
-    /** Throws PAGE_EXPIRED when it is over. */
+    /** Runs a query on the snapshot, or throws {@code PAGE_EXPIRED} if the snapshot has expired. */
     <T> T read(Function<View, T> query) {
-      synchronized (reading) {
-        if (view == null || isOver()) {
+      synchronized (readLock) {
+        if (view == null || isExpired()) {
           close();
           throw expired(
-              "the pinned state is gone: it was replaced, or rested for "
-                  + bounds.rest().toSeconds()
+              "the scan's snapshot was released: this node's state was replaced, or the scan was"
+                  + " idle for "
+                  + limits.idleTimeout().toSeconds()
                   + " s");
         }
         continued = true;
         lastUsed = nanoTime.getAsLong();
-        T answer = query.apply(view);
+        T result = query.apply(view);
         lastUsed = nanoTime.getAsLong();
-        return answer;
+        return result;
       }
     }
 
-    /** The last page was read: it is kept for a moment, in case the reply is lost. */
-    void finished() {
+    /**
+     * Marks the scan as finished. The snapshot is retained briefly in case the last reply is lost.
+     */
+    void markFinished() {
       finished = true;
     }
 
-    private boolean isOver() {
-      long rest = bounds.rest().toNanos();
+    private boolean isExpired() {
+      long idleNanos = limits.idleTimeout().toNanos();
       return nanoTime.getAsLong() - lastUsed
-              >= (finished ? Math.min(rest, REST_AFTER_LAST.toNanos()) : rest)
-          || generation != replica.generation();
+              >= (finished ? Math.min(idleNanos, FINISHED_IDLE_TIMEOUT.toNanos()) : idleNanos)
+          || generation != state.generation();
     }
 
     @Override
@@ -227,7 +235,7 @@ final class CursorTable implements AutoCloseable {
       synchronized (CursorTable.this) {
         pins.remove(id);
       }
-      synchronized (reading) {
+      synchronized (readLock) {
         if (view != null) {
           view.close();
           view = null;

@@ -9,42 +9,42 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestMemory;
 
 /**
- * The part of a scan that waits for its basis: the first page. What follows is of the same state
- * when it is pinned.
+ * Reads the first page of a scan, which has to wait for the requested consistency level. If the
+ * scan is pinned, later pages are read from the same snapshot without waiting.
  */
 abstract class FirstPage<T> implements ReadOperation<ScanSlice, T> {
   final ScanRange range;
   private final Bytes from;
-  private final CursorTable pages;
+  private final CursorTable cursors;
   private final RequestMemory.Reservation memory;
 
   private FirstPage(
-      ScanRange range, Bytes from, CursorTable pages, RequestMemory.Reservation memory) {
+      ScanRange range, Bytes from, CursorTable cursors, RequestMemory.Reservation memory) {
     this.memory = memory;
     this.range = range;
     this.from = from;
-    this.pages = pages;
+    this.cursors = cursors;
   }
 
   @Override
-  public boolean isLong() {
+  public boolean isLongRunning() {
     return true;
   }
 
   @Override
-  public ScanSlice read(ViewHandle taken) {
-    return range.read(taken.view().metered(memory::grow), from);
+  public ScanSlice read(ViewHandle handle) {
+    return range.read(handle.view().metered(memory::grow), from);
   }
 
-  CursorTable.Pin pin(ViewHandle taken, Evidence evidence) {
-    CursorTable.Pin pin = pages.pin(taken.view(), taken.generation(), evidence);
-    taken.keep();
+  CursorTable.Pin pin(ViewHandle handle, Evidence header) {
+    CursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header);
+    handle.keep();
     return pin;
   }
 
   /**
-   * One page of Kv.Read. Unpinned, the next one is of the state that there is then: its own
-   * evidence says which.
+   * Reads one page for the {@code Kv.Read} RPC. If the scan is not pinned, the next page is read
+   * from the then-current state and has its own response header.
    */
   static final class OfRead extends FirstPage<ReadReply> {
     private final boolean pinned;
@@ -53,44 +53,44 @@ abstract class FirstPage<T> implements ReadOperation<ScanSlice, T> {
         ScanRange range,
         Bytes from,
         boolean pinned,
-        CursorTable pages,
+        CursorTable cursors,
         RequestMemory.Reservation memory) {
-      super(range, from, pages, memory);
+      super(range, from, cursors, memory);
       this.pinned = pinned;
     }
 
     @Override
-    public ReadReply finish(ScanSlice slice, ViewHandle taken, Evidence evidence) {
+    public ReadReply finish(ScanSlice slice, ViewHandle handle, Evidence header) {
       ScanPage.Builder page = ScanRange.page(slice);
       if (!slice.resume().isEmpty()) {
         PageToken next =
             pinned
-                ? pin(taken, evidence).token(range, slice.resume())
+                ? pin(handle, header).token(range, slice.resume())
                 : PageToken.unpinned(range, slice.resume());
         page.setNextPage(next.encode());
       }
-      return ReadReply.newBuilder().setScan(page).setEvidence(evidence).build();
+      return ReadReply.newBuilder().setScan(page).setEvidence(header).build();
     }
   }
 
-  /** The beginning of Kv.Scan. */
+  /** Reads the first page for the streaming {@code Kv.Scan} RPC. */
   static final class OfStream extends FirstPage<ReadApi.PinnedScan> {
     private final ReadFailures failures;
 
     OfStream(
         ScanRange range,
-        CursorTable pages,
+        CursorTable cursors,
         ReadFailures failures,
         RequestMemory.Reservation memory) {
-      super(range, range.start(), pages, memory);
+      super(range, range.start(), cursors, memory);
       this.failures = failures;
     }
 
     @Override
-    public ReadApi.PinnedScan finish(ScanSlice slice, ViewHandle taken, Evidence evidence) {
+    public ReadApi.PinnedScan finish(ScanSlice slice, ViewHandle handle, Evidence header) {
       return slice.resume().isEmpty() || slice.records().size() == range.limit()
-          ? new StreamedScan(range, slice, evidence, null, failures)
-          : new StreamedScan(range, slice, evidence, pin(taken, evidence), failures);
+          ? new StreamedScan(range, slice, header, null, failures)
+          : new StreamedScan(range, slice, header, pin(handle, header), failures);
     }
   }
 }

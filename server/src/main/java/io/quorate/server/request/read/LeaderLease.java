@@ -5,57 +5,69 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the last confirmed round is still good for: within 0.9 × the shortest election time-out of
- * its <em>sending</em>, in its own term, the leader takes itself to be still the only one.
+ * Tracks the leader lease that serves {@code LEASE} reads. After a quorum has confirmed its term,
+ * the leader assumes that no other leader exists for 0.9 times the minimum election timeout,
+ * measured from when the confirmation requests were <em>sent</em>.
  *
- * <p>That is weaker than a fresh round, on purpose: a voter that has confirmed the term may start
- * or support an election at once (our question does not reset its election timer), and a process
- * may be paused. A read under the lease may then be stale by as much as the lease's length. Any
- * thread.
+ * <p>This is deliberately weaker than a new confirmation round. A voter that has confirmed the term
+ * may start or vote in an election immediately, because the request does not reset its election
+ * timer, and a process may be paused. A lease read can therefore be stale by up to the lease
+ * duration. Thread-safe.
  */
 public final class LeaderLease {
-  private final long lengthNanos;
+  private final long durationNanos;
   private final LongSupplier nanoTime;
-  private @Nullable ReadPoint last; // guarded by this, as all below
+  private @Nullable ReadPoint last; // all mutable fields are guarded by this
   private boolean suspended;
   private long notBefore;
   private boolean wasSuspended;
 
   /**
-   * @param minElectionTimeoutNanos the shortest time after which a voter may give up on its leader
+   * Creates a lease that is not held yet.
+   *
+   * @param minElectionTimeoutNanos the minimum time that a voter waits for its leader before
+   *     starting an election
    */
   LeaderLease(long minElectionTimeoutNanos, LongSupplier nanoTime) {
-    this.lengthNanos = minElectionTimeoutNanos / 10 * 9;
+    this.durationNanos = minElectionTimeoutNanos / 10 * 9;
     this.nanoTime = nanoTime;
   }
 
-  synchronized void confirmed(ReadPoint round) {
+  synchronized void onConfirmed(ReadPoint round) {
     if (last == null || round.term() > last.term() || round.asOfNanos() - last.asOfNanos() > 0) {
       last = round;
     }
   }
 
-  /** The last round confirmed in this term, however old. */
+  /**
+   * Returns the most recent round that confirmed leadership in this term, regardless of its age.
+   */
   synchronized Optional<ReadPoint> lastConfirmed(long term) {
     return last == null || last.term() != term ? Optional.empty() : Optional.of(last);
   }
 
-  /** The round that the lease of this term rests on; empty when there is no lease now. */
+  /**
+   * Returns the confirmation round that backs the lease in this term, or empty if the lease is not
+   * currently held.
+   */
   synchronized Optional<ReadPoint> held(long term) {
     return lastConfirmed(term)
         .filter(
             round ->
                 !suspended
                     && (!wasSuspended || round.asOfNanos() - notBefore >= 0)
-                    && nanoTime.getAsLong() - round.asOfNanos() < lengthNanos);
+                    && nanoTime.getAsLong() - round.asOfNanos() < durationNanos);
   }
 
-  /** Leadership is being handed over: no lease until {@link #resume}. */
+  /** Suspends the lease during a leadership transfer, until {@link #resume} is called. */
   public synchronized void suspend() {
     suspended = true;
   }
 
-  /** The hand-over is done or given up. Rounds from before it stay worthless. */
+  /**
+   * Lifts the suspension after a leadership transfer has completed or been aborted. Only rounds
+   * that start after this call can renew the lease.
+   */
   public synchronized void resume() {
     suspended = false;
     wasSuspended = true;

@@ -9,36 +9,37 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Keeps confirming leadership in the background while somebody needs recent confirmations; stops
- * after a second of quiet.
+ * Renews the leader lease in the background while reads depend on it. Renewal stops after one
+ * second without such reads. Thread-safe.
  */
 final class LeaseRenewal implements AutoCloseable {
-  private static final long QUIET_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long IDLE_TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final Executor later;
+  private final Executor delayedExecutor;
   private final Supplier<? extends CompletableFuture<?>> confirm;
   private final AtomicBoolean running = new AtomicBoolean();
-  private volatile long lastAsked;
+  private volatile long lastUsedNanos;
   private volatile boolean closed;
 
-  LeaseRenewal(Duration every, Supplier<? extends CompletableFuture<?>> confirm) {
-    this.later = CompletableFuture.delayedExecutor(every.toNanos(), TimeUnit.NANOSECONDS);
+  LeaseRenewal(Duration interval, Supplier<? extends CompletableFuture<?>> confirm) {
+    this.delayedExecutor =
+        CompletableFuture.delayedExecutor(interval.toNanos(), TimeUnit.NANOSECONDS);
     this.confirm = confirm;
   }
 
-  void asked() {
-    lastAsked = System.nanoTime();
+  void markUsed() {
+    lastUsedNanos = System.nanoTime();
     if (!running.get() && running.compareAndSet(false, true)) {
-      later.execute(this::renew);
+      delayedExecutor.execute(this::renew);
     }
   }
 
   /**
-   * Stops by itself when this node does not lead, too: the next question starts it again where it
-   * matters.
+   * Runs one confirmation round and schedules the next. Renewal also stops if the round fails, for
+   * example because this node is no longer the leader; the next lease read restarts it.
    */
   private void renew() {
-    if (closed || System.nanoTime() - lastAsked > QUIET_NANOS) {
+    if (closed || System.nanoTime() - lastUsedNanos > IDLE_TIMEOUT_NANOS) {
       running.set(false);
       return;
     }
@@ -46,7 +47,7 @@ final class LeaseRenewal implements AutoCloseable {
         confirm.get(),
         (done, failure) -> {
           if (failure == null) {
-            later.execute(this::renew);
+            delayedExecutor.execute(this::renew);
           } else {
             running.set(false);
           }

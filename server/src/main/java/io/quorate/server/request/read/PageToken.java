@@ -8,20 +8,20 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where a scan goes on; opaque to clients. Form: {@code 2:u8 | pin:u64 | generation:u64 | range:u64
- * | node length:u8 | node | resume}.
+ * The position at which a scan continues. The token is opaque to clients and is encoded as {@code
+ * 2:u8 | pin:u64 | generation:u64 | range:u64 | node length:u8 | node | resume}.
  *
- * @param pin random id of the pinned state, 0 = nothing is pinned: the next page is of the state
- *     that there is then
- * @param generation of the node's state, when pinned
- * @param node peer id of the node that pins, else empty
- * @param range hash of the bounds
+ * @param pin the random ID of the pinned snapshot; 0 means that the next page is read from the
+ *     current state
+ * @param generation the generation of the node's state when the snapshot was pinned
+ * @param node the peer ID of the node that holds the snapshot, or empty if nothing is pinned
+ * @param range the hash of the scanned range
  * @param resume the first key of the next page
  */
 record PageToken(long pin, long generation, String node, long range, Bytes resume) {
   private static final byte VERSION = 2;
 
-  /** Of releases to 0.1.0: good for a range of any cluster. */
+  /** The token version of releases up to 0.1.0, whose range hash did not identify the cluster. */
   private static final byte OLD_VERSION = 1;
 
   static PageToken unpinned(ScanRange range, Bytes resume) {
@@ -40,17 +40,17 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
     return ByteString.copyFrom(buffer.flip());
   }
 
-  /** Throws INVALID_ARGUMENT unless it is a token of this very range. */
+  /** Decodes a token, and throws {@code INVALID_ARGUMENT} unless it was issued for this range. */
   static PageToken decode(ByteString wire, ScanRange range) {
     PageToken token;
     try {
       ByteBuffer buffer = wire.asReadOnlyByteBuffer();
       byte version = buffer.get();
       if (version == OLD_VERSION) {
-        throw CursorTable.expired("the page token was made by an older version of this node");
+        throw CursorTable.expired("the page token was issued by an older version of this node");
       }
       if (version != VERSION) {
-        throw RequestException.invalid("the page token is none of this version's");
+        throw RequestException.invalid("the page token has an unknown format");
       }
       long pin = buffer.getLong();
       long generation = buffer.getLong();
@@ -63,12 +63,12 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
           new PageToken(
               pin, generation, new String(name, StandardCharsets.UTF_8), hash, Bytes.wrap(resume));
     } catch (BufferUnderflowException e) {
-      throw RequestException.invalid("the page token is cut off");
+      throw RequestException.invalid("the page token is truncated");
     }
     if (token.range != range.hash() || !range.contains(token.resume)) {
       throw RequestException.invalid(
-          "the page token is of another range, or another cluster: start and end must be what they"
-              + " were");
+          "the page token was issued for another range or another cluster; use the same start and"
+              + " end as for the first page");
     }
     return token;
   }

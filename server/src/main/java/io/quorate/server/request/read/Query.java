@@ -27,41 +27,42 @@ import io.quorate.server.api.RequestMemory;
 import java.util.List;
 import java.util.Optional;
 
-/** A question about the state that one look at a view answers. */
+/** A read request that can be served from a single snapshot of the state. */
 sealed interface Query {
-  int MOST_KEYS = 1000;
-  long MOST_BYTES = 4L << 20;
-  int MOST_LEASES = 1000;
+  int MAX_KEYS = 1000;
+  long MAX_BYTES = 4L << 20;
+  int MAX_LEASES = 1000;
 
-  /** Reads the view; the indexes go with it. */
-  void answer(View view, SearchIndex indexes, ReadReply.Builder reply);
+  /** Runs the query against a view and its search indexes, and stores the result in the reply. */
+  void execute(View view, SearchIndex indexes, ReadReply.Builder reply);
 
-  /** It may take so long that it is kept off the caller's thread. */
-  boolean isLong();
+  /** Returns whether the query may be too slow to run on the caller's thread. */
+  boolean isLongRunning();
 
   /**
-   * Of anything but a scan. Throws INVALID_ARGUMENT or TOO_LARGE for what can never be answered.
+   * Creates the query for any read request except a scan. Throws {@code INVALID_ARGUMENT} or {@code
+   * TOO_LARGE} if the request can never succeed.
    */
   static Query of(ReadRequest request, RequestContext call) {
     return switch (request.getKindCase()) {
-      case GET -> new One(key(request.getGet().getKey()), call.memory());
+      case GET -> new SingleKey(key(request.getGet().getKey()), call.memory());
       case MULTI_GET -> {
-        if (request.getMultiGet().getKeysCount() > MOST_KEYS) {
+        if (request.getMultiGet().getKeysCount() > MAX_KEYS) {
           throw RequestException.tooLarge(
               request.getMultiGet().getKeysCount()
                   + " keys in one read; at most "
-                  + MOST_KEYS
+                  + MAX_KEYS
                   + " are allowed");
         }
-        yield new Several(
+        yield new MultiKey(
             request.getMultiGet().getKeysList().stream().map(Query::key).toList(), call.memory());
       }
-      case LEASE_GET -> new OneLease(request.getLeaseGet().getLeaseId());
+      case LEASE_GET -> new SingleLease(request.getLeaseGet().getLeaseId());
       case LEASE_LIST -> {
         long limit = Integer.toUnsignedLong(request.getLeaseList().getLimit());
         yield new Leases(
             request.getLeaseList().getFrom(),
-            limit == 0 ? MOST_LEASES : (int) Math.min(limit, MOST_LEASES));
+            limit == 0 ? MAX_LEASES : (int) Math.min(limit, MAX_LEASES));
       }
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
           new Documents(request, call.deadline());
@@ -75,7 +76,7 @@ sealed interface Query {
       case SCAN -> throw new IllegalArgumentException("a scan is not a query");
       case KIND_NOT_SET ->
           throw RequestException.invalid(
-              "the read is empty, or of a kind that this version does not know");
+              "the read request is empty or has a type that this version does not support");
     };
   }
 
@@ -107,36 +108,39 @@ sealed interface Query {
         .build();
   }
 
-  /** A key. */
-  record One(Bytes key, RequestMemory.Reservation memory) implements Query {
+  /** Reads a single key. */
+  record SingleKey(Bytes key, RequestMemory.Reservation memory) implements Query {
     @Override
-    public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setGet(result(view.get(key), memory));
     }
 
     @Override
-    public boolean isLong() {
+    public boolean isLongRunning() {
       return false;
     }
   }
 
-  /** Keys of one state, in the order asked for. */
-  record Several(List<Bytes> keys, RequestMemory.Reservation memory) implements Query {
-    /** Values are read before their memory is reserved, and each may have 1 MiB. */
-    private static final int AT_ONCE = 4;
+  /** Reads several keys from the same snapshot, and returns the results in request order. */
+  record MultiKey(List<Bytes> keys, RequestMemory.Reservation memory) implements Query {
+    /**
+     * The number of keys per lookup. It is small because values of up to 1 MiB each are read before
+     * their memory is reserved.
+     */
+    private static final int LOOKUP_BATCH_SIZE = 4;
 
     @Override
-    public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
       var results = MultiGetResult.newBuilder();
       long bytes = 0;
-      for (int from = 0; from < keys.size(); from += AT_ONCE) {
-        List<Bytes> some = keys.subList(from, Math.min(keys.size(), from + AT_ONCE));
-        for (Optional<KeyValue> found : view.getAll(some)) {
+      for (int from = 0; from < keys.size(); from += LOOKUP_BATCH_SIZE) {
+        List<Bytes> batch = keys.subList(from, Math.min(keys.size(), from + LOOKUP_BATCH_SIZE));
+        for (Optional<KeyValue> found : view.getAll(batch)) {
           bytes +=
               found.map(record -> (long) record.value().size() + record.key().size()).orElse(0L);
-          if (bytes > MOST_BYTES) {
+          if (bytes > MAX_BYTES) {
             throw RequestException.tooLarge(
-                "the values of these keys exceed " + MOST_BYTES + " bytes; ask for fewer keys");
+                "the values of these keys exceed " + MAX_BYTES + " bytes; request fewer keys");
           }
           results.addResults(result(found, memory));
         }
@@ -145,24 +149,25 @@ sealed interface Query {
     }
 
     @Override
-    public boolean isLong() {
+    public boolean isLongRunning() {
       return true;
     }
   }
 
-  /** Something about collections or documents. */
+  /** Lists collections, or gets, queries or searches documents. */
   record Documents(ReadRequest request, Deadline deadline) implements Query {
     @Override
-    public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
       try {
         switch (request.getKindCase()) {
           case LIST_COLLECTIONS ->
               reply.setCollections(view.collections(request.getListCollections(), indexes));
           case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
           case QUERY_DOCUMENTS ->
-              reply.setDocuments(view.documents(request.getQueryDocuments(), this::checkTime));
+              reply.setDocuments(view.documents(request.getQueryDocuments(), this::checkDeadline));
           default ->
-              reply.setSearch(view.search(request.getSearchDocuments(), indexes, this::checkTime));
+              reply.setSearch(
+                  view.search(request.getSearchDocuments(), indexes, this::checkDeadline));
         }
       } catch (TooLargeException e) {
         throw RequestException.tooLarge(String.valueOf(e.getMessage()));
@@ -173,37 +178,37 @@ sealed interface Query {
       }
     }
 
-    /** Nobody waits for the answer any more. */
-    private void checkTime() {
+    /** Aborts the query with {@code TIMEOUT} if the caller's deadline has passed. */
+    private void checkDeadline() {
       if (deadline.isPast()) {
         throw RequestException.timeout(
-            Outcome.NOT_APPLIED, "the deadline passed while documents were read");
+            Outcome.NOT_APPLIED, "the deadline passed while reading documents");
       }
     }
 
     @Override
-    public boolean isLong() {
+    public boolean isLongRunning() {
       return !request.hasGetDocuments() || request.getGetDocuments().getIdsCount() > 1;
     }
   }
 
-  /** A page of the change log, without values. */
+  /** Reads one page of the change log, without values. */
   record Changes(ListChanges request) implements Query {
     @Override
-    public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setChanges(view.changes(request));
     }
 
     @Override
-    public boolean isLong() {
+    public boolean isLongRunning() {
       return true;
     }
   }
 
-  /** A lease. */
-  record OneLease(long id) implements Query {
+  /** Reads a single lease. */
+  record SingleLease(long id) implements Query {
     @Override
-    public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setLease(
           view.lease(id)
               .map(Query::result)
@@ -211,15 +216,15 @@ sealed interface Query {
     }
 
     @Override
-    public boolean isLong() {
+    public boolean isLongRunning() {
       return false;
     }
   }
 
-  /** The first leases by id, and whether there are more. */
+  /** Lists one page of leases in ID order, along with the ID at which the next page starts. */
   record Leases(long from, int limit) implements Query {
     @Override
-    public void answer(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
       var leases = LeaseListResult.newBuilder();
       for (LeaseInfo lease : view.leases(from, limit + 1)) {
         if (leases.getLeasesCount() < limit) {
@@ -232,7 +237,7 @@ sealed interface Query {
     }
 
     @Override
-    public boolean isLong() {
+    public boolean isLongRunning() {
       return true;
     }
   }

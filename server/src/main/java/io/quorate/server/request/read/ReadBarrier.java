@@ -23,72 +23,78 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a level of consistency into a basis that the local state has reached, and judges it after
- * the view was read.
+ * Enforces the consistency level of a read. Before the read, the barrier derives a {@link
+ * ReadCondition} from the level and waits until the local state satisfies it. After the read, it
+ * checks that the condition still holds.
  */
 final class ReadBarrier {
-  private static final Duration CATCH_UP = Duration.ofMinutes(1);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(1);
 
-  /** The freshest proof this node has had, with the state it was of. */
-  private record Known(ReadPoint point, long generation) {}
+  /**
+   * The most recent read point that this node has obtained, and the state generation at that time.
+   */
+  private record CachedReadPoint(ReadPoint point, long generation) {}
 
-  private final Consensus replicator;
-  private final StateAccess replica;
-  private final ReadPointResolver points;
+  private final Consensus consensus;
+  private final StateAccess state;
+  private final ReadPointResolver readPoints;
   private final LeaderLease lease;
   private final LongSupplier nanoTime;
-  private volatile @Nullable Known known;
+  private volatile @Nullable CachedReadPoint cached;
 
-  /** This node began without a state and lacks what was committed before. */
-  private volatile boolean withheld;
+  /** Whether reads are rejected because this node started empty and has not caught up yet. */
+  private volatile boolean readsBlocked;
 
-  /** Only touched by who calls {@link #catchUp}. */
+  /** The current catch-up attempt. Accessed only by the thread that calls {@link #catchUp}. */
   private CompletableFuture<?> catchingUp = CompletableFuture.completedFuture(null);
 
   ReadBarrier(
-      Consensus replicator,
-      StateAccess replica,
-      ReadPointResolver points,
+      Consensus consensus,
+      StateAccess state,
+      ReadPointResolver readPoints,
       LeaderLease lease,
       LongSupplier nanoTime) {
-    this.replicator = replicator;
-    this.replica = replica;
-    this.points = points;
+    this.consensus = consensus;
+    this.state = state;
+    this.readPoints = readPoints;
     this.lease = lease;
     this.nanoTime = nanoTime;
   }
 
-  /** Refuses reads, which would find nothing where there is something, until {@link #catchUp}. */
-  void withhold() {
-    withheld = true;
+  /**
+   * Rejects reads until {@link #catchUp} succeeds, because an empty node would report existing keys
+   * as missing.
+   */
+  void blockReads() {
+    readsBlocked = true;
   }
 
-  boolean isWithheld() {
-    return withheld;
+  boolean areReadsBlocked() {
+    return readsBlocked;
   }
 
   /**
-   * Sees to it that reads are served again once the state has reached what is committed now. To be
-   * called now and then, by one thread; does not block.
+   * Starts an attempt to catch up with the current commit index, after which reads are served
+   * again. Must be called periodically by a single thread. Does not block.
    */
   void catchUp() {
-    if (withheld && catchingUp.isDone()) {
+    if (readsBlocked && catchingUp.isDone()) {
       catchingUp =
-          CompletableFuture.completedFuture(Deadline.after(CATCH_UP))
+          CompletableFuture.completedFuture(Deadline.after(CATCH_UP_TIMEOUT))
               .thenCompose(this::confirmed)
-              .thenAccept(reached -> withheld = false)
+              .thenAccept(reached -> readsBlocked = false)
               .exceptionally(failure -> null); // the next attempt may succeed
     }
   }
 
   /**
-   * Completes once the local state has reached the basis.
+   * Returns a future that completes once the local state satisfies the read's consistency level.
    *
-   * @param strict a first attempt did not pass {@link #staleness}: rest on nothing but a fresh
-   *     confirmation
+   * @param strict whether to require a new leadership confirmation, because the first attempt
+   *     failed the {@link #staleness} check
    */
   CompletableFuture<ReadCondition> await(ReadOptions options, Deadline deadline, boolean strict) {
-    if (withheld) {
+    if (readsBlocked) {
       throw RequestException.unavailable(
           "this node has not received its state yet; try another node");
     }
@@ -113,116 +119,121 @@ final class ReadBarrier {
   }
 
   /**
-   * The proven bound of what was read from the view, in milliseconds: 0 = none possible, -1 =
-   * nothing proven. Empty when the basis does not hold any more and a stricter one may.
+   * Returns an upper bound on the staleness of data read from the view, in milliseconds. 0 means
+   * that the data is not stale, and -1 that no bound is known. Returns empty if the condition no
+   * longer holds, in which case the caller should retry in strict mode.
    */
-  OptionalLong staleness(ReadCondition basis, View view) {
-    return switch (basis) {
-      case ReadCondition.Local _ -> OptionalLong.of(provenStaleness(view));
+  OptionalLong staleness(ReadCondition condition, View view) {
+    return switch (condition) {
+      case ReadCondition.Local _ -> OptionalLong.of(stalenessBound(view));
       case ReadCondition.AtToken(Token token) -> {
-        checkOnHistory(token, view);
-        yield OptionalLong.of(provenStaleness(view));
+        checkInHistory(token, view);
+        yield OptionalLong.of(stalenessBound(view));
       }
       case ReadCondition.Confirmed _ -> OptionalLong.of(0);
       case ReadCondition.Leased(ReadPoint point) ->
-          point.own() && !stillLeased(point.term())
+          point.local() && !isLeaseHeld(point.term())
               ? OptionalLong.empty()
               : OptionalLong.of(point.ageMs(nanoTime.getAsLong()));
-      case ReadCondition.Bounded(ReadPoint point, long most) -> {
+      case ReadCondition.Bounded(ReadPoint point, long maxMs) -> {
         long age = point.ageMs(nanoTime.getAsLong());
-        yield age <= most ? OptionalLong.of(age) : OptionalLong.empty();
+        yield age <= maxMs ? OptionalLong.of(age) : OptionalLong.empty();
       }
     };
   }
 
   private CompletableFuture<ReadCondition> confirmed(Deadline deadline) {
-    return reach(
-        points
+    return awaitApplied(
+        readPoints
             .get(Consistency.LINEARIZABLE, deadline)
-            .thenApply(this::learn)
+            .thenApply(this::updateCache)
             .thenApply(ReadCondition.Confirmed::new),
         deadline);
   }
 
   private CompletableFuture<ReadCondition> leased(Deadline deadline) {
-    return reach(
-        points
+    return awaitApplied(
+        readPoints
             .get(Consistency.LEASE, deadline)
-            .thenApply(this::learn)
+            .thenApply(this::updateCache)
             .thenApply(ReadCondition.Leased::new),
         deadline);
   }
 
   /**
-   * The proof at hand when it is young enough; else the leader's last; in the strict case one made
-   * for this read, which then is as fresh as a linearizable one.
+   * Obtains the condition for a bounded-staleness read. Uses the cached read point if it is recent
+   * enough, and otherwise the leader's latest one. In strict mode, requests a new read point, which
+   * makes the read linearizable.
    */
   private CompletableFuture<ReadCondition> bounded(
       int maxStalenessMs, Deadline deadline, boolean strict) {
-    long most = Integer.toUnsignedLong(maxStalenessMs);
-    ReadPoint atHand = known();
+    long maxMs = Integer.toUnsignedLong(maxStalenessMs);
+    ReadPoint cachedPoint = cached();
     if (!strict
-        && atHand != null
-        && atHand.index() <= replica.applied().index()
-        && atHand.ageMs(nanoTime.getAsLong()) <= most) {
-      return CompletableFuture.completedFuture(new ReadCondition.Bounded(atHand, most));
+        && cachedPoint != null
+        && cachedPoint.index() <= state.applied().index()
+        && cachedPoint.ageMs(nanoTime.getAsLong()) <= maxMs) {
+      return CompletableFuture.completedFuture(new ReadCondition.Bounded(cachedPoint, maxMs));
     }
     Consistency level = strict ? Consistency.LINEARIZABLE : Consistency.BOUNDED;
-    CompletableFuture<ReadCondition> basis =
-        points
+    CompletableFuture<ReadCondition> condition =
+        readPoints
             .get(level, deadline)
-            .thenApply(this::learn)
+            .thenApply(this::updateCache)
             .thenApply(
                 point ->
                     strict
                         ? new ReadCondition.Confirmed(point)
-                        : new ReadCondition.Bounded(point, most));
-    return reach(basis.exceptionallyCompose(failure -> failed(most, failure)), deadline);
+                        : new ReadCondition.Bounded(point, maxMs));
+    return awaitApplied(
+        condition.exceptionallyCompose(failure -> boundedReadFailure(maxMs, failure)), deadline);
   }
 
-  private static CompletableFuture<ReadCondition> failed(long most, Throwable failure) {
+  private static CompletableFuture<ReadCondition> boundedReadFailure(
+      long maxMs, Throwable failure) {
     Throwable cause = Causes.of(failure);
-    boolean nobodyAnswered =
+    boolean leaderUnavailable =
         cause instanceof TimeoutException
             || (cause instanceof RequestException request
                 && request.error().getCode() == ErrorCode.UNAVAILABLE);
     return CompletableFuture.failedFuture(
-        nobodyAnswered
-            ? notMet(
-                "at most "
-                    + most
-                    + " ms old was asked for, and no leader proved any bound: "
+        leaderUnavailable
+            ? stalenessNotMet(
+                "cannot guarantee a staleness of at most "
+                    + maxMs
+                    + " ms, because no leader confirmed how current this node is: "
                     + (cause instanceof TimeoutException
-                        ? "the leader did not answer in time"
+                        ? "the leader did not respond in time"
                         : cause.getMessage()))
             : cause);
   }
 
-  private static RequestException notMet(String message) {
+  private static RequestException stalenessNotMet(String message) {
     return RequestException.of(ErrorCode.STALENESS_NOT_MET, Outcome.NOT_APPLIED, message);
   }
 
   private CompletableFuture<ReadCondition> atToken(Token token, Deadline deadline) {
     if (token.getIndex() < 0 || token.getTerm() < 0 || token.getEpoch() < 0) {
-      throw RequestException.invalid("not a token");
+      throw RequestException.invalid("invalid consistency token");
     }
-    if (!token.getGroup().equals(GroupIdCodec.bytes(replicator.groupId()))) {
+    if (!token.getGroup().equals(GroupIdCodec.bytes(consensus.groupId()))) {
       throw RequestException.of(
           ErrorCode.WRONG_CLUSTER,
           Outcome.NOT_APPLIED,
-          "the token is of group %s, this node of group %s: their histories have nothing in common"
-              .formatted(GroupIdCodec.text(token.getGroup()), replicator.groupId()));
+          "the token was issued by group %s, but this node belongs to group %s; tokens are valid only in the cluster that issued them"
+              .formatted(GroupIdCodec.text(token.getGroup()), consensus.groupId()));
     }
-    if (token.getIndex() > replica.applied().index()) {
-      // A token that can never come must not be waited for.
-      try (View view = replica.view()) {
-        checkOnHistory(token, view);
+    if (token.getIndex() > state.applied().index()) {
+      // Fail immediately if the token's write was lost, instead of waiting for its index.
+      try (View view = state.view()) {
+        checkInHistory(token, view);
       }
     }
-    return reach(CompletableFuture.completedFuture(new ReadCondition.AtToken(token)), deadline);
+    return awaitApplied(
+        CompletableFuture.completedFuture(new ReadCondition.AtToken(token)), deadline);
   }
 
-  private static void checkOnHistory(Token token, View view) {
+  private static void checkInHistory(Token token, View view) {
     if (view.onHistory(token.getEpoch(), token.getTerm(), token.getIndex())) {
       return;
     }
@@ -232,15 +243,17 @@ final class ReadBarrier {
         Outcome.NOT_APPLIED,
         "the token ("
             + position
-            + ") is not on this history: that write was lost"
-            + (token.getEpoch() < view.epoch() ? " when a later epoch began" : ""));
+            + ") refers to a write that was lost and is not in this node's history"
+            + (token.getEpoch() < view.epoch()
+                ? "; it was rolled back when a later epoch began"
+                : ""));
   }
 
-  private <B extends ReadCondition> CompletableFuture<ReadCondition> reach(
-      CompletableFuture<B> basis, Deadline deadline) {
-    return basis.thenCompose(
+  private <B extends ReadCondition> CompletableFuture<ReadCondition> awaitApplied(
+      CompletableFuture<B> condition, Deadline deadline) {
+    return condition.thenCompose(
         reached -> {
-          CompletableFuture<Void> applied = replica.awaitApplied(reached.index(), term(reached));
+          CompletableFuture<Void> applied = state.awaitApplied(reached.index(), term(reached));
           if (!applied.isDone()) {
             applied.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
           }
@@ -248,8 +261,8 @@ final class ReadBarrier {
         });
   }
 
-  private static long term(ReadCondition basis) {
-    return switch (basis) {
+  private static long term(ReadCondition condition) {
+    return switch (condition) {
       case ReadCondition.Local _ -> Long.MAX_VALUE;
       case ReadCondition.AtToken(Token token) -> token.getTerm();
       case ReadCondition.Confirmed(ReadPoint point) -> point.term();
@@ -258,32 +271,32 @@ final class ReadBarrier {
     };
   }
 
-  private boolean stillLeased(long term) {
-    Leadership now = replicator.leadership();
+  private boolean isLeaseHeld(long term) {
+    Leadership now = consensus.leadership();
     return now.ready() && now.term() == term && lease.held(term).isPresent();
   }
 
-  private long provenStaleness(View view) {
-    ReadPoint point = known();
+  private long stalenessBound(View view) {
+    ReadPoint point = cached();
     return point != null && point.index() <= view.applied().index()
         ? point.ageMs(nanoTime.getAsLong())
         : -1;
   }
 
-  private ReadPoint learn(ReadPoint point) {
-    Known before = known;
-    long generation = replica.generation();
-    // Racing threads may keep the older of two: it is true as well.
+  private ReadPoint updateCache(ReadPoint point) {
+    CachedReadPoint before = cached;
+    long generation = state.generation();
+    // A race may leave the older of two read points cached, which is still a valid bound.
     if (before == null
         || before.generation != generation
         || point.asOfNanos() - before.point.asOfNanos() > 0) {
-      known = new Known(point, generation);
+      cached = new CachedReadPoint(point, generation);
     }
     return point;
   }
 
-  private @Nullable ReadPoint known() {
-    Known now = known;
-    return now != null && now.generation == replica.generation() ? now.point : null;
+  private @Nullable ReadPoint cached() {
+    CachedReadPoint now = cached;
+    return now != null && now.generation == state.generation() ? now.point : null;
   }
 }

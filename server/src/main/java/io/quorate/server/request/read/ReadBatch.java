@@ -14,60 +14,63 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets that arrived together and ask for the same: one basis, one view and one evidence serve all
- * of them. What can never be answered fails alone.
+ * Serves gets that arrived together with the same read options, using one consistency check, one
+ * view and one response header. An invalid get fails without affecting the others.
  */
 final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<ReadReply>> {
-  /** Values are read before their memory is reserved, and each may have 1 MiB. */
-  private static final int AT_ONCE = 16;
+  /**
+   * The number of keys per lookup. It is small because values of up to 1 MiB each are read before
+   * their memory is reserved.
+   */
+  private static final int LOOKUP_BATCH_SIZE = 16;
 
   private final RequestMemory.Reservation memory;
   private final List<Bytes> keys = new ArrayList<>();
 
-  /** Of the keys, in their order. */
-  private final List<CompletableFuture<ReadReply>> asked = new ArrayList<>();
+  /** The futures of the valid requests, in the same order as {@link #keys}. */
+  private final List<CompletableFuture<ReadReply>> validFutures = new ArrayList<>();
 
-  private final List<CompletableFuture<ReadReply>> answers = new ArrayList<>();
+  private final List<CompletableFuture<ReadReply>> futures = new ArrayList<>();
 
   ReadBatch(List<ReadRequest> gets, RequestMemory.Reservation memory) {
     this.memory = memory;
     for (ReadRequest get : gets) {
-      var answer = new CompletableFuture<ReadReply>();
-      answers.add(answer);
+      var future = new CompletableFuture<ReadReply>();
+      futures.add(future);
       try {
         keys.add(Query.key(get.getGet().getKey()));
-        asked.add(answer);
+        validFutures.add(future);
       } catch (RequestException e) {
-        answer.completeExceptionally(e);
+        future.completeExceptionally(e);
       }
     }
   }
 
-  /** None of them can be answered. */
+  /** Returns whether the batch has no valid request. */
   boolean isEmpty() {
     return keys.isEmpty();
   }
 
-  /** Of all requests, in their order. */
-  List<CompletableFuture<ReadReply>> answers() {
-    return answers;
+  /** Returns one future per request, including the invalid requests, in request order. */
+  List<CompletableFuture<ReadReply>> futures() {
+    return futures;
   }
 
   @Override
-  public boolean isLong() {
+  public boolean isLongRunning() {
     return false;
   }
 
   @Override
-  public List<ReadReply.Builder> read(ViewHandle taken) {
+  public List<ReadReply.Builder> read(ViewHandle handle) {
     var replies = new ArrayList<ReadReply.Builder>(keys.size());
     if (keys.size() == 1) {
-      replies.add(reply(taken.view().get(keys.getFirst())));
+      replies.add(reply(handle.view().get(keys.getFirst())));
     } else {
-      for (int from = 0; from < keys.size(); from += AT_ONCE) {
-        taken
+      for (int from = 0; from < keys.size(); from += LOOKUP_BATCH_SIZE) {
+        handle
             .view()
-            .getAll(keys.subList(from, Math.min(keys.size(), from + AT_ONCE)))
+            .getAll(keys.subList(from, Math.min(keys.size(), from + LOOKUP_BATCH_SIZE)))
             .forEach(found -> replies.add(reply(found)));
       }
     }
@@ -80,25 +83,25 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
 
   @Override
   public List<ReadReply> finish(
-      List<ReadReply.Builder> replies, ViewHandle taken, Evidence evidence) {
+      List<ReadReply.Builder> replies, ViewHandle handle, Evidence header) {
     var finished = new ArrayList<ReadReply>(replies.size());
     for (ReadReply.Builder reply : replies) {
-      finished.add(reply.setEvidence(evidence).build());
+      finished.add(reply.setEvidence(header).build());
     }
     return finished;
   }
 
   void complete(@Nullable List<ReadReply> replies, @Nullable Throwable failure) {
-    for (int i = 0; i < asked.size(); i++) {
+    for (int i = 0; i < validFutures.size(); i++) {
       if (replies == null) {
-        asked
+        validFutures
             .get(i)
             .completeExceptionally(
                 failure == null
                     ? new IllegalStateException("neither replies nor failure")
                     : failure);
       } else {
-        asked.get(i).complete(replies.get(i));
+        validFutures.get(i).complete(replies.get(i));
       }
     }
   }

@@ -3,21 +3,23 @@ package io.quorate.server.request.read;
 import io.quorate.proto.v1.Token;
 
 /**
- * What entitles this node to serve a read: reached before the view is taken, and checked again
- * after it was read.
+ * The condition under which this node may serve a read. It must hold before the view is opened, and
+ * is checked again after the view has been read.
  */
 sealed interface ReadCondition {
-  /** The state must have applied this index. */
+  /** Returns the log index that the local state must have applied. */
   long index();
 
-  /** As in {@code Evidence.method}. */
+  /**
+   * Returns the name of the read method, as reported in the response header's {@code method} field.
+   */
   String method();
 
-  /** Whatever this node has. */
+  /** Allows reading the local state, however stale it is. */
   record Local() implements ReadCondition {
     @Override
     public long index() {
-      return -1; // below even the first index, 0, which is all that a new node lacks
+      return -1; // a new node has not even applied index 0
     }
 
     @Override
@@ -26,7 +28,9 @@ sealed interface ReadCondition {
     }
   }
 
-  /** A position that the client was given. */
+  /**
+   * Requires the local state to have reached the log position in the client's consistency token.
+   */
   record AtToken(Token token) implements ReadCondition {
     @Override
     public long index() {
@@ -39,7 +43,7 @@ sealed interface ReadCondition {
     }
   }
 
-  /** The leader was confirmed after the read arrived. */
+  /** Requires a read index for which leadership was confirmed after the read arrived. */
   record Confirmed(ReadPoint point) implements ReadCondition {
     @Override
     public long index() {
@@ -53,8 +57,8 @@ sealed interface ReadCondition {
   }
 
   /**
-   * The leader held its lease after the read arrived. When that was this node, it must still hold
-   * after the view was read.
+   * Requires a read index that the leader issued under its lease after the read arrived. If this
+   * node is the leader, it must still hold the lease after the view has been read.
    */
   record Leased(ReadPoint point) implements ReadCondition {
     @Override
@@ -68,7 +72,9 @@ sealed interface ReadCondition {
     }
   }
 
-  /** A proof that is young enough, or may be. */
+  /**
+   * Requires a read point that is at most {@code maxStalenessMs} old once the view has been read.
+   */
   record Bounded(ReadPoint point, long maxStalenessMs) implements ReadCondition {
     @Override
     public long index() {

@@ -18,18 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a caller what a failed read means to it. A read has no effect, so every outcome is
- * NOT_APPLIED.
+ * Translates read failures into errors for the client. A read has no side effects, so the outcome
+ * is always {@code NOT_APPLIED}.
  */
 final class ReadFailures {
   private static final Logger LOG = LoggerFactory.getLogger(ReadFailures.class);
 
-  private final StateAccess replica;
-  private final Consumer<CorruptStateException> corrupt;
+  private final StateAccess state;
+  private final Consumer<CorruptStateException> onCorruption;
 
-  ReadFailures(StateAccess replica, Consumer<CorruptStateException> corrupt) {
-    this.replica = replica;
-    this.corrupt = corrupt;
+  ReadFailures(StateAccess state, Consumer<CorruptStateException> onCorruption) {
+    this.state = state;
+    this.onCorruption = onCorruption;
   }
 
   <T> CompletableFuture<T> guard(Supplier<CompletableFuture<T>> read) {
@@ -60,17 +60,17 @@ final class ReadFailures {
       case TimeoutException _ ->
           RequestException.timeout(
               Outcome.NOT_APPLIED,
-              "the deadline passed before this node had what the read asks for; it has applied"
-                  + " index "
-                  + replica.applied().index());
+              "the deadline passed before this node reached the requested consistency level; its"
+                  + " applied index is "
+                  + state.applied().index());
       case PeerConnectionException link ->
           RequestException.unavailable(String.valueOf(link.getMessage()));
       case RejectedExecutionException _ -> RequestException.unavailable("the node is stopping");
       case StateReplacedException _ ->
           RequestException.unavailable("this node's state was replaced during the read; try again");
-      case CorruptStateException damaged -> {
-        corrupt.accept(damaged);
-        yield RequestException.corrupt(String.valueOf(damaged.getMessage()));
+      case CorruptStateException e -> {
+        onCorruption.accept(e);
+        yield RequestException.corrupt(String.valueOf(e.getMessage()));
       }
       case StorageException storage ->
           RequestException.unavailable("this node cannot read its state: " + storage.getMessage());

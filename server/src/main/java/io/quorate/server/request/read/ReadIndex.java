@@ -24,41 +24,46 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Why asking for terms is enough. Let the leader of term t take its commit index, then ask the
- * voters, and a majority (of both configurations while two are in force) answer that they are at
- * t. A later leader needs votes of a majority, so of one of those that answered, and a vote raises
- * the voter's term before it is granted: that leader was elected after the answer, hence after the
- * read arrived. Whatever was acknowledged before the read was therefore acknowledged by this
- * leader, or by an earlier one; the former is at or below the commit index taken, the latter below
- * the first entry of term t, which a ready leader has applied.
+ * Why it is sufficient to query the voters' terms. Suppose that the leader of term t records its
+ * commit index, then queries the voters, and a majority (of both configurations during a joint
+ * consensus) responds with term t. A later leader needs votes from a majority, which includes at
+ * least one of those voters, and a voter raises its term before granting a vote. Any later leader
+ * was therefore elected after that response, and hence after the read arrived. So every write
+ * acknowledged before the read was acknowledged either by this leader, and is at or below the
+ * recorded commit index, or by an earlier leader, and precedes the first entry of term t, which a
+ * ready leader has applied.
  *
- * A primary is replaced in another way: enough members promise themselves to a later epoch first,
- * and answer it no more. So it asks as many as keep the others from being enough (Holding).
+ * A primary is replaced differently: enough members first promise to a later epoch and stop
+ * responding to the old primary. The primary therefore needs confirmations from so many members
+ * that the remaining ones cannot promote a new primary (see Quorums).
  *
- * The index is taken before the questions go out: a read that arrived before is covered by it, and
- * later reads wait for the next round. Where puts are acknowledged before their commit it is the
- * index of the last such put, if that is higher.
+ * The index is recorded before the requests are sent. It covers reads that arrived earlier; later
+ * reads wait for the next round. If puts are acknowledged before they are committed, the index of
+ * the last such put is used when it is higher than the commit index.
  */
 
-/** Proves on the leader that it still leads. Any thread; never blocks. */
+/**
+ * Implements the leader's side of the Raft read index protocol, by confirming with a quorum that
+ * this node is still the leader. Thread-safe and non-blocking.
+ */
 public final class ReadIndex implements AutoCloseable {
-  private final Consensus replicator;
-  private final PeerTransport links;
+  private final Consensus consensus;
+  private final PeerTransport transport;
   private final LongSupplier nanoTime;
   private final LeaderLease lease;
-  private final RoundCoalescer<ReadPoint> rounds = new RoundCoalescer<>(this::round);
+  private final RoundCoalescer<ReadPoint> rounds = new RoundCoalescer<>(this::startRound);
   private final LeaseRenewal renewal;
 
-  public ReadIndex(Consensus replicator, PeerTransport links) {
-    this(replicator, links, System::nanoTime);
+  public ReadIndex(Consensus consensus, PeerTransport transport) {
+    this(consensus, transport, System::nanoTime);
   }
 
-  ReadIndex(Consensus replicator, PeerTransport links, LongSupplier nanoTime) {
-    this.replicator = replicator;
-    this.links = links;
+  ReadIndex(Consensus consensus, PeerTransport transport, LongSupplier nanoTime) {
+    this.consensus = consensus;
+    this.transport = transport;
     this.nanoTime = nanoTime;
-    this.lease = new LeaderLease(replicator.minElectionTimeout().toNanos(), nanoTime);
-    this.renewal = new LeaseRenewal(replicator.minElectionTimeout().dividedBy(3), this::confirm);
+    this.lease = new LeaderLease(consensus.minElectionTimeout().toNanos(), nanoTime);
+    this.renewal = new LeaseRenewal(consensus.minElectionTimeout().dividedBy(3), this::confirm);
   }
 
   public LeaderLease lease() {
@@ -66,19 +71,22 @@ public final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * By a round that begins after this call. Fails with NOT_LEADER when this node does not lead (any
-   * more), with UNAVAILABLE when it is not ready or no majority answered within an election
-   * time-out.
+   * Returns a read point confirmed by a round that starts after this call. The future fails with
+   * {@code NOT_LEADER} if this node is not the leader, and with {@code UNAVAILABLE} if the leader
+   * is not ready or no majority responds within an election timeout.
    */
   CompletableFuture<ReadPoint> confirm() {
     return rounds.join();
   }
 
-  /** By the lease when it holds after the commit index was taken, else by a round. */
+  /**
+   * Returns a read point backed by the leader lease, provided that the lease is held after the
+   * commit index has been read. Otherwise runs a confirmation round.
+   */
   CompletableFuture<ReadPoint> leased() {
-    renewal.asked();
-    Leadership leadership = replicator.leadership();
-    long index = replicator.acknowledgedIndex();
+    renewal.markUsed();
+    Leadership leadership = consensus.leadership();
+    long index = consensus.acknowledgedIndex();
     if (!leadership.ready()) {
       return confirm();
     }
@@ -91,10 +99,13 @@ public final class ReadIndex implements AutoCloseable {
         .orElseGet(this::confirm);
   }
 
-  /** The last round of this term when it is at most an election time-out old, else a new one. */
+  /**
+   * Returns the latest read point of this term if it is less than an election timeout old.
+   * Otherwise runs a confirmation round.
+   */
   CompletableFuture<ReadPoint> recent() {
-    renewal.asked();
-    Leadership leadership = replicator.leadership();
+    renewal.markUsed();
+    Leadership leadership = consensus.leadership();
     if (!leadership.ready()) {
       return confirm();
     }
@@ -102,14 +113,13 @@ public final class ReadIndex implements AutoCloseable {
         .lastConfirmed(leadership.term())
         .filter(
             round ->
-                nanoTime.getAsLong() - round.asOfNanos()
-                    < replicator.minElectionTimeout().toNanos())
+                nanoTime.getAsLong() - round.asOfNanos() < consensus.minElectionTimeout().toNanos())
         .map(CompletableFuture::completedFuture)
         .orElseGet(this::confirm);
   }
 
-  /** For a node that does not lead. */
-  public CompletableFuture<ReadIndexReply> answer(ReadIndexRequest request) {
+  /** Handles a read index request from a follower or learner. */
+  public CompletableFuture<ReadIndexReply> handle(ReadIndexRequest request) {
     CompletableFuture<ReadPoint> point =
         switch (request.getConsistency()) {
           case LINEARIZABLE -> confirm();
@@ -121,11 +131,11 @@ public final class ReadIndex implements AutoCloseable {
                       "no read index is needed for " + request.getConsistency()));
         };
     return point.thenApply(
-        proof ->
+        confirmedPoint ->
             ReadIndexReply.newBuilder()
-                .setTerm(proof.term())
-                .setIndex(proof.index())
-                .setConfirmedAgeMs(proof.ageMs(nanoTime.getAsLong()))
+                .setTerm(confirmedPoint.term())
+                .setIndex(confirmedPoint.index())
+                .setConfirmedAgeMs(confirmedPoint.ageMs(nanoTime.getAsLong()))
                 .build());
   }
 
@@ -134,62 +144,62 @@ public final class ReadIndex implements AutoCloseable {
     renewal.close();
   }
 
-  private CompletableFuture<ReadPoint> round() {
-    Leadership leadership = replicator.leadership();
+  private CompletableFuture<ReadPoint> startRound() {
+    Leadership leadership = consensus.leadership();
     if (!leadership.ready()) {
       return CompletableFuture.failedFuture(notReady(leadership));
     }
     long sent = nanoTime.getAsLong();
-    var point = new ReadPoint(leadership.term(), replicator.acknowledgedIndex(), sent, true);
-    Round round = new Round(point, replicator.membership(), replicator.replicas());
-    round.ask();
+    var point = new ReadPoint(leadership.term(), consensus.acknowledgedIndex(), sent, true);
+    Round round = new Round(point, consensus.membership(), consensus.replicas());
+    round.start();
     return round.outcome;
   }
 
   private RequestException notReady(Leadership leadership) {
-    return leadership.leads()
+    return leadership.isLeader()
         ? RequestException.unavailable(
-            replicator
-                .unconfirmedBecause()
+            consensus
+                .unconfirmedReason()
                 .orElse(
                     "this node was elected in "
                         + Terms.format(leadership.term())
                         + " and is not ready yet"))
-        : notLeader("this node does not lead");
+        : notLeader("this node is not the leader");
   }
 
   private RequestException notLeader(String message) {
-    return RequestException.notLeader(replicator.leaderAddress(), message);
+    return RequestException.notLeader(consensus.leaderAddress(), message);
   }
 
-  /** The answers to one round of questions. */
+  /** Collects the responses of one leadership confirmation round. */
   private final class Round {
     final CompletableFuture<ReadPoint> outcome = new CompletableFuture<>();
     private final ReadPoint point;
-    private final Membership membership; // as of the beginning
-    private final Optional<ReplicaSet> replicas; // as of the beginning
+    private final Membership membership; // when the round started
+    private final Optional<ReplicaSet> replicas; // when the round started
     private final Set<String> confirmed = new HashSet<>(); // guarded by this
-    private final Set<String> possible; // guarded by this
+    private final Set<String> candidates; // guarded by this
 
     Round(ReadPoint point, Membership membership, Optional<ReplicaSet> replicas) {
       this.point = point;
       this.membership = membership;
       this.replicas = replicas;
-      this.possible = new HashSet<>(membership.allVoters().toList());
-      replicas.map(ReplicaSet::members).ifPresent(possible::addAll);
+      this.candidates = new HashSet<>(membership.allVoters().toList());
+      replicas.map(ReplicaSet::members).ifPresent(candidates::addAll);
     }
 
-    private boolean suffice(Set<String> members) {
+    private boolean isQuorum(Set<String> members) {
       return membership.isMajority(members)
           && replicas.filter(set -> !Quorums.isReadConfirmed(set, members)).isEmpty();
     }
 
-    void ask() {
-      String self = replicator.self();
-      List<String> others = possible.stream().filter(member -> !member.equals(self)).toList();
-      answered(self, point.term());
-      Duration patience = replicator.minElectionTimeout();
-      LinkFrame question =
+    void start() {
+      String self = consensus.self();
+      List<String> others = candidates.stream().filter(member -> !member.equals(self)).toList();
+      onResponse(self, point.term());
+      Duration timeout = consensus.minElectionTimeout();
+      LinkFrame termRequest =
           LinkFrame.newBuilder()
               .setTermRequest(TermRequest.newBuilder().setTerm(point.term()))
               .build();
@@ -198,18 +208,18 @@ public final class ReadIndex implements AutoCloseable {
           return;
         }
         NodeThreads.whenDone(
-            links.ask(voter, question, Deadline.after(patience)),
-            (answer, failure) -> {
-              if (answer != null && answer.hasTerm()) {
-                answered(voter, answer.getTerm().getTerm());
+            transport.request(voter, termRequest, Deadline.after(timeout)),
+            (response, failure) -> {
+              if (response != null && response.hasTerm()) {
+                onResponse(voter, response.getTerm().getTerm());
               } else {
-                failed(voter, failure);
+                onFailure(voter, failure);
               }
             });
       }
     }
 
-    private void answered(String voter, long term) {
+    private void onResponse(String voter, long term) {
       if (term > point.term()) {
         outcome.completeExceptionally(
             notLeader(
@@ -217,43 +227,44 @@ public final class ReadIndex implements AutoCloseable {
                     + membership.nameOf(voter)
                     + " is at "
                     + Terms.format(term)
-                    + ", this node led in "
+                    + ", but this node was the leader in "
                     + Terms.format(point.term())));
       } else if (term < point.term()) {
-        failed(voter, null);
-      } else if (isConfirmedWith(voter)) {
+        onFailure(voter, null);
+      } else if (addConfirmation(voter)) {
         conclude();
       }
     }
 
-    private synchronized boolean isConfirmedWith(String voter) {
-      return confirmed.add(voter) && suffice(confirmed);
+    private synchronized boolean addConfirmation(String voter) {
+      return confirmed.add(voter) && isQuorum(confirmed);
     }
 
     private void conclude() {
-      Leadership now = replicator.leadership();
+      Leadership now = consensus.leadership();
       if (now.ready() && now.term() == point.term()) {
-        lease.confirmed(point);
+        lease.onConfirmed(point);
         outcome.complete(point);
       } else {
         outcome.completeExceptionally(
-            notLeader("this node lost its leadership of " + Terms.format(point.term())));
+            notLeader("this node is no longer the leader of " + Terms.format(point.term())));
       }
     }
 
-    private void failed(String voter, @Nullable Throwable failure) {
-      boolean hopeless;
+    private void onFailure(String voter, @Nullable Throwable failure) {
+      boolean quorumUnreachable;
       synchronized (this) {
-        possible.remove(voter);
-        hopeless = !suffice(possible);
+        candidates.remove(voter);
+        quorumUnreachable = !isQuorum(candidates);
       }
-      if (hopeless) {
-        String why =
+      if (quorumUnreachable) {
+        String detail =
             failure == null
                 ? ""
                 : "; node " + membership.nameOf(voter) + ": " + failure.getMessage();
         outcome.completeExceptionally(
-            RequestException.unavailable("no majority of the voters confirms this leader" + why));
+            RequestException.unavailable(
+                "cannot confirm leadership with a majority of the voters" + detail));
       }
     }
   }

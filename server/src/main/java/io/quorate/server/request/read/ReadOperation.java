@@ -3,17 +3,17 @@ package io.quorate.server.request.read;
 import io.quorate.proto.v1.Evidence;
 
 /**
- * A read in two steps, because its basis is checked between them; both may run again on another
- * view.
+ * A read that is split into two steps, so that its {@link ReadCondition} can be rechecked between
+ * them. The read may be retried on another view.
  *
- * @param <B> what was read
- * @param <T> the reply
+ * @param <B> the type of the data that is read from the view
+ * @param <T> the type of the reply
  */
 interface ReadOperation<B, T> {
-  /** It may take so long that it is kept off the caller's thread. */
-  boolean isLong();
+  /** Returns whether the read may be too slow to run on the caller's thread. */
+  boolean isLongRunning();
 
-  B read(ViewHandle taken);
+  B read(ViewHandle handle);
 
-  T finish(B answer, ViewHandle taken, Evidence evidence);
+  T finish(B result, ViewHandle handle, Evidence header);
 }

@@ -1,14 +1,15 @@
 package io.quorate.server.request.read;
 
 /**
- * A proof of freshness: whatever was acknowledged before an instant lies at or below an index.
+ * A timestamped read index. Every write that was acknowledged before {@code asOfNanos} is at or
+ * below {@code index} in the log.
  *
- * @param term of the leader that proved it
- * @param asOfNanos the instant, on this node's monotonic clock
- * @param own proven by this node itself, as the leader
+ * @param term the term of the leader that confirmed the index
+ * @param asOfNanos the time at which the guarantee held, on this node's monotonic clock
+ * @param local whether this node confirmed the index itself, as the leader
  */
-record ReadPoint(long term, long index, long asOfNanos, boolean own) {
-  /** In milliseconds, rounded up. */
+record ReadPoint(long term, long index, long asOfNanos, boolean local) {
+  /** Returns the age of this read point in milliseconds, rounded up. */
   long ageMs(long nowNanos) {
     return ceilMs(nowNanos - asOfNanos);
   }

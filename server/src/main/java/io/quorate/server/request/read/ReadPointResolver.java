@@ -14,41 +14,48 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Gets a proof of freshness from whoever leads, this node or another, until the deadline. */
+/**
+ * Obtains a read point from the current leader, whether local or remote, and retries across leader
+ * changes until the deadline.
+ */
 final class ReadPointResolver {
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
-  private final Consensus replicator;
+  private final Consensus consensus;
   private final ReadIndex local;
   private final RemoteReadIndex remote;
-  private final LeaderChangeNotifier watch;
+  private final LeaderChangeNotifier leaderChanges;
 
   ReadPointResolver(
-      Consensus replicator, ReadIndex local, RemoteReadIndex remote, LeaderChangeNotifier watch) {
-    this.replicator = replicator;
+      Consensus consensus,
+      ReadIndex local,
+      RemoteReadIndex remote,
+      LeaderChangeNotifier leaderChanges) {
+    this.consensus = consensus;
     this.local = local;
     this.remote = remote;
-    this.watch = watch;
+    this.leaderChanges = leaderChanges;
   }
 
   /**
-   * Repeats what failed for want of a leader; fails with UNAVAILABLE when the deadline is near and
-   * there is still none, with TIMEOUT when a question is still open then.
+   * Obtains a read point, retrying while no leader is available. The future fails with {@code
+   * UNAVAILABLE} if there is still no leader shortly before the deadline, and with {@code TIMEOUT}
+   * if a request is still in flight at the deadline.
    *
-   * @param level LINEARIZABLE, LEASE or BOUNDED
+   * @param level {@code LINEARIZABLE}, {@code LEASE} or {@code BOUNDED}
    */
   CompletableFuture<ReadPoint> get(Consistency level, Deadline deadline) {
-    CompletableFuture<ReadPoint> first = ask(level);
+    CompletableFuture<ReadPoint> first = attempt(level);
     if (first.isDone() && !first.isCompletedExceptionally()) {
       return first;
     }
     CompletableFuture<ReadPoint> result = new CompletableFuture<>();
-    follow(first, level, deadline, result);
+    completeOrRetry(first, level, deadline, result);
     return result.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private CompletableFuture<ReadPoint> ask(Consistency level) {
-    if (!replicator.leadership().leads()) {
+  private CompletableFuture<ReadPoint> attempt(Consistency level) {
+    if (!consensus.leadership().isLeader()) {
       return remote.get(level);
     }
     return switch (level) {
@@ -58,32 +65,35 @@ final class ReadPointResolver {
     };
   }
 
-  private void follow(
-      CompletableFuture<ReadPoint> answer,
+  private void completeOrRetry(
+      CompletableFuture<ReadPoint> response,
       Consistency level,
       Deadline deadline,
       CompletableFuture<ReadPoint> result) {
     NodeThreads.whenDone(
-        answer,
+        response,
         (point, failure) -> {
           if (failure == null) {
             result.complete(point);
             return;
           }
           Throwable cause = Causes.of(failure);
-          if (!isPassing(cause)) {
+          if (!isRetryable(cause)) {
             result.completeExceptionally(cause);
-          } else if (deadline.remaining().compareTo(PAUSE.multipliedBy(2)) <= 0) {
-            // Another attempt would race with the timeout, which does not name the cause.
+          } else if (deadline.remaining().compareTo(RETRY_DELAY.multipliedBy(2)) <= 0) {
+            // Fail now with the cause, because another attempt would probably end in a generic
+            // timeout.
             result.completeExceptionally(noLeader(cause.getMessage()));
           } else if (!result.isDone()) {
             NodeThreads.watch(
-                watch.next(PAUSE).thenRun(() -> follow(ask(level), level, deadline, result)));
+                leaderChanges
+                    .next(RETRY_DELAY)
+                    .thenRun(() -> completeOrRetry(attempt(level), level, deadline, result)));
           }
         });
   }
 
-  private static boolean isPassing(Throwable cause) {
+  private static boolean isRetryable(Throwable cause) {
     return cause instanceof RequestException request
         && (request.error().getCode() == ErrorCode.NOT_LEADER
             || request.error().getCode() == ErrorCode.UNAVAILABLE);
@@ -91,14 +101,14 @@ final class ReadPointResolver {
 
   private RequestException noLeader(@Nullable String cause) {
     String leader =
-        replicator
+        consensus
             .membership()
-            .peer(replicator.leadership().leader())
+            .peer(consensus.leadership().leader())
             .map(PeerAddress::grpc)
             .orElse("");
     RequestException unavailable =
         RequestException.unavailable(
-            "no leader confirmed itself within the deadline; last: " + cause);
+            "no leader confirmed its leadership within the deadline; last error: " + cause);
     return new RequestException(unavailable.error().toBuilder().setLeader(leader).build());
   }
 }

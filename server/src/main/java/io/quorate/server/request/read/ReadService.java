@@ -33,38 +33,45 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Serves reads: waits for the basis, takes a view, reads it, checks the basis again, and says in
- * the reply what it rests on.
+ * Serves reads from the local state. A read waits until its consistency level is satisfied, reads
+ * from a snapshot, rechecks the consistency condition, and reports in the response header how
+ * current the result is. Thread-safe.
  */
 public final class ReadService implements ReadApi, AutoCloseable {
-  /** After which a state is looked at again that is not yet what a read needs. */
-  private static final Duration LATER = Duration.ofMillis(5);
+  /** The retry delay when the local state is behind the index that a read requires. */
+  private static final Duration STATE_RETRY = Duration.ofMillis(5);
 
-  /** The same for an index, which has better things to do than to be asked. */
-  private static final Duration INDEXING = Duration.ofMillis(100);
+  /**
+   * The retry delay when a search index is behind. It is longer so that retries do not slow down
+   * indexing.
+   */
+  private static final Duration INDEX_RETRY = Duration.ofMillis(100);
 
   /** How long a read waits before it tries again to reserve memory. */
   private static final Duration MEMORY_RETRY = Duration.ofMillis(100);
 
-  /** With less time left, the read is refused instead, so that the caller learns the reason. */
+  /**
+   * The minimum remaining time for a read to keep waiting for memory. With less, the read is
+   * rejected, so that the caller sees the cause instead of a timeout.
+   */
   private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(1);
 
-  private final Consensus replicator;
+  private final Consensus consensus;
   private final ReadBarrier barrier;
-  private final StateAccess replica;
-  private final ResponseHeaders evidences;
-  final CursorTable pages;
+  private final StateAccess state;
+  private final ResponseHeaders headers;
+  final CursorTable cursors;
   private final ReadFailures failures;
 
-  private final Executor threads;
+  private final Executor executor;
 
-  /** Single keys, which are mostly in memory. */
+  /** Runs single-key reads, which are usually served from memory. */
   private final ExecutorService shortReads =
       Executors.newThreadPerTaskExecutor(NodeThreads.virtual().factory());
 
   /**
-   * Ranges. Not virtual threads: inside of RocksDB, where a cold disk is waited for, each would
-   * keep a processor from all others. What comes when all are busy waits.
+   * Runs range reads, queueing them when all threads are busy. These are platform threads, because
+   * a virtual thread that waits for the disk inside RocksDB would pin its carrier thread.
    */
   private final ExecutorService longReads =
       Executors.newFixedThreadPool(
@@ -72,83 +79,94 @@ public final class ReadService implements ReadApi, AutoCloseable {
           NodeThreads.platform().name("quorate-read-", 0).factory());
 
   /**
-   * @param nodeName in evidence
-   * @param pins what scans may pin
-   * @param corrupt told when a read finds the state damaged; the node must then stop serving it
-   * @param threads where a read begins, which may have to wait for the state
+   * Creates the service.
+   *
+   * @param nodeName the node name to report in response headers
+   * @param cursorLimits the limits on snapshots pinned by scans
+   * @param onCorruption called when a read finds corrupt data; the node must then stop serving
+   *     reads
+   * @param executor the executor that starts reads, which may block while the state is unavailable
    */
   public ReadService(
-      Consensus replicator,
-      StateAccess replica,
-      PeerTransport links,
+      Consensus consensus,
+      StateAccess state,
+      PeerTransport transport,
       ReadIndex readIndex,
-      LeaderChangeNotifier watch,
+      LeaderChangeNotifier leaderChanges,
       String nodeName,
-      CursorLimits pins,
-      Consumer<CorruptStateException> corrupt,
-      Executor threads) {
+      CursorLimits cursorLimits,
+      Consumer<CorruptStateException> onCorruption,
+      Executor executor) {
     this(
-        replicator,
-        replica,
-        links,
+        consensus,
+        state,
+        transport,
         readIndex,
-        watch,
+        leaderChanges,
         nodeName,
-        pins,
-        corrupt,
-        threads,
+        cursorLimits,
+        onCorruption,
+        executor,
         System::nanoTime);
   }
 
   ReadService(
-      Consensus replicator,
-      StateAccess replica,
-      PeerTransport links,
+      Consensus consensus,
+      StateAccess state,
+      PeerTransport transport,
       ReadIndex readIndex,
-      LeaderChangeNotifier watch,
+      LeaderChangeNotifier leaderChanges,
       String nodeName,
-      CursorLimits pins,
-      Consumer<CorruptStateException> corrupt,
-      Executor threads,
+      CursorLimits cursorLimits,
+      Consumer<CorruptStateException> onCorruption,
+      Executor executor,
       LongSupplier nanoTime) {
-    this.threads = threads;
-    this.replicator = replicator;
-    var points =
+    this.executor = executor;
+    this.consensus = consensus;
+    var readPoints =
         new ReadPointResolver(
-            replicator, readIndex, new RemoteReadIndex(replicator, links, nanoTime), watch);
-    this.barrier = new ReadBarrier(replicator, replica, points, readIndex.lease(), nanoTime);
-    this.replica = replica;
-    this.evidences = new ResponseHeaders(replicator, nodeName);
-    this.pages = new CursorTable(replica, replicator.self(), pins, nanoTime);
-    this.failures = new ReadFailures(replica, corrupt);
+            consensus,
+            readIndex,
+            new RemoteReadIndex(consensus, transport, nanoTime),
+            leaderChanges);
+    this.barrier = new ReadBarrier(consensus, state, readPoints, readIndex.lease(), nanoTime);
+    this.state = state;
+    this.headers = new ResponseHeaders(consensus, nodeName);
+    this.cursors = new CursorTable(state, consensus.self(), cursorLimits, nanoTime);
+    this.failures = new ReadFailures(state, onCorruption);
   }
 
   /**
-   * For a node that begins without a state: refuses reads until {@link #catchUp} has reached what
-   * was committed by then.
+   * Rejects reads on a node that starts with no data, until {@link #catchUp} has brought it up to
+   * the commit index.
    */
-  public void withhold() {
-    barrier.withhold();
+  public void blockReads() {
+    barrier.blockReads();
   }
 
-  /** Whether this node, which began without a state, has not received it yet. */
-  public boolean isWithheld() {
-    return barrier.isWithheld();
+  /**
+   * Returns whether reads are rejected because this node started empty and has not caught up yet.
+   */
+  public boolean areReadsBlocked() {
+    return barrier.areReadsBlocked();
   }
 
-  /** To be called now and then, by one thread; does not block. */
+  /**
+   * Unblocks reads once this node has caught up. Must be called periodically by a single thread.
+   * Does not block.
+   */
   public void catchUp() {
     barrier.catchUp();
   }
 
-  /** How many states are pinned by scans. */
+  /** Returns the number of snapshots that are currently pinned by scans. */
   public int pinnedScans() {
-    return pages.size();
+    return cursors.size();
   }
 
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-    return Futures.callOn(threads, () -> dispatch(request, call));
+    return Futures.callOn(executor, () -> dispatch(request, call));
   }
 
   private CompletableFuture<ReadReply> dispatch(ReadRequest request, RequestContext call) {
@@ -163,24 +181,24 @@ public final class ReadService implements ReadApi, AutoCloseable {
               call,
               new ReadOperation<ReadReply.Builder, ReadReply>() {
                 @Override
-                public boolean isLong() {
-                  return query.isLong();
+                public boolean isLongRunning() {
+                  return query.isLongRunning();
                 }
 
                 @Override
-                public ReadReply.Builder read(ViewHandle taken) {
+                public ReadReply.Builder read(ViewHandle handle) {
                   var reply = ReadReply.newBuilder();
-                  query.answer(
-                      taken.view().metered(call.memory()::grow),
-                      replica.indexes(taken.generation()),
+                  query.execute(
+                      handle.view().metered(call.memory()::grow),
+                      state.indexes(handle.generation()),
                       reply);
                   return reply;
                 }
 
                 @Override
                 public ReadReply finish(
-                    ReadReply.Builder reply, ViewHandle taken, Evidence evidence) {
-                  return reply.setEvidence(evidence).build();
+                    ReadReply.Builder reply, ViewHandle handle, Evidence header) {
+                  return reply.setEvidence(header).build();
                 }
               });
         });
@@ -188,17 +206,17 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   @Override
   public List<CompletableFuture<ReadReply>> readAll(
-      List<ReadRequest> gets, RequestContext call, Executor answering) {
-    var together = new ReadBatch(gets, call.memory());
-    if (!together.isEmpty()) {
-      threads.execute(
+      List<ReadRequest> gets, RequestContext call, Executor replyExecutor) {
+    var batch = new ReadBatch(gets, call.memory());
+    if (!batch.isEmpty()) {
+      executor.execute(
           () ->
               Futures.whenDone(
-                  failures.guard(() -> serve(gets.getFirst().getOptions(), call, together)),
+                  failures.guard(() -> serve(gets.getFirst().getOptions(), call, batch)),
                   (replies, failure) ->
-                      Futures.answer(answering, () -> together.complete(replies, failure))));
+                      Futures.executeOrRun(replyExecutor, () -> batch.complete(replies, failure))));
     }
-    return together.answers();
+    return batch.futures();
   }
 
   @Override
@@ -207,90 +225,93 @@ public final class ReadService implements ReadApi, AutoCloseable {
         () -> {
           if (!request.getPage().isEmpty()) {
             throw RequestException.invalid(
-                "a streamed scan starts anew; continue a page with a read");
+                "a streaming scan does not accept a page token; use a read request to continue from"
+                    + " one");
           }
           return serve(
               request.getOptions(),
               call,
               new FirstPage.OfStream(
-                  ScanRange.of(replicator.groupId(), request), pages, failures, call.memory()));
+                  ScanRange.of(consensus.groupId(), request), cursors, failures, call.memory()));
         });
   }
 
   private CompletableFuture<ReadReply> readPage(
       ScanRequest request, ReadOptions options, RequestContext call) {
-    ScanRange range = ScanRange.of(replicator.groupId(), request);
+    ScanRange range = ScanRange.of(consensus.groupId(), request);
     if (request.getPage().isEmpty()) {
       return serve(
           options,
           call,
-          new FirstPage.OfRead(range, range.start(), request.getPin(), pages, call.memory()));
+          new FirstPage.OfRead(range, range.start(), request.getPin(), cursors, call.memory()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (request.getRelease()) {
-      pages.release(token);
+      cursors.release(token);
       return CompletableFuture.completedFuture(
           ReadReply.newBuilder().setScan(ScanPage.getDefaultInstance()).build());
     }
     return token.isPinned()
-        ? CompletableFuture.supplyAsync(() -> pages.find(token), longReads)
-            .thenCompose(pin -> pin.inTurn(() -> pinnedPage(range, token, pin, call), longReads))
+        ? CompletableFuture.supplyAsync(() -> cursors.find(token), longReads)
+            .thenCompose(
+                pin -> pin.runSerially(() -> pinnedPage(range, token, pin, call), longReads))
         : serve(
             options,
             call,
-            new FirstPage.OfRead(range, token.resume(), request.getPin(), pages, call.memory()));
+            new FirstPage.OfRead(range, token.resume(), request.getPin(), cursors, call.memory()));
   }
 
   private static ReadReply pinnedPage(
       ScanRange range, PageToken token, CursorTable.Pin pin, RequestContext call) {
-    if (call.deadline().isPast()) { // It has been asked for again, most likely.
+    if (call.deadline().isPast()) { // The client has probably retried already.
       throw RequestException.timeout(
-          Outcome.NOT_APPLIED, "the deadline passed while earlier pages of this scan were read");
+          Outcome.NOT_APPLIED, "the deadline passed while waiting for earlier pages of this scan");
     }
     var slice = pin.read(view -> range.read(view.metered(call.memory()::grow), token.resume()));
     ScanPage.Builder page = ScanRange.page(slice);
     Bytes resume = slice.resume();
     if (resume.isEmpty()) {
-      pin.finished();
+      pin.markFinished();
     } else {
       page.setNextPage(pin.token(range, resume).encode());
     }
-    return ReadReply.newBuilder().setScan(page).setEvidence(pin.evidence()).build();
+    return ReadReply.newBuilder().setScan(page).setEvidence(pin.header()).build();
   }
 
   private <B, T> CompletableFuture<T> serve(
-      ReadOptions options, RequestContext call, ReadOperation<B, T> reading) {
-    return serve(options, call, reading, false);
+      ReadOptions options, RequestContext call, ReadOperation<B, T> operation) {
+    return serve(options, call, operation, false);
   }
 
   private <B, T> CompletableFuture<T> serve(
-      ReadOptions options, RequestContext call, ReadOperation<B, T> reading, boolean strict) {
-    CompletableFuture<ReadCondition> basis = barrier.await(options, call.deadline(), strict);
-    boolean atOnce = basis.isDone() && !reading.isLong();
-    return atOnce
-        ? basis.thenCompose(reached -> readOn(reached, options, call, reading, strict))
-        : basis.thenComposeAsync(
-            reached -> readOn(reached, options, call, reading, strict),
-            reading.isLong() ? longReads : shortReads);
+      ReadOptions options, RequestContext call, ReadOperation<B, T> operation, boolean strict) {
+    CompletableFuture<ReadCondition> condition = barrier.await(options, call.deadline(), strict);
+    boolean runInline = condition.isDone() && !operation.isLongRunning();
+    return runInline
+        ? condition.thenCompose(reached -> readUnder(reached, options, call, operation, strict))
+        : condition.thenComposeAsync(
+            reached -> readUnder(reached, options, call, operation, strict),
+            operation.isLongRunning() ? longReads : shortReads);
   }
 
-  private <B, T> CompletableFuture<T> readOn(
-      ReadCondition basis,
+  private <B, T> CompletableFuture<T> readUnder(
+      ReadCondition condition,
       ReadOptions options,
       RequestContext call,
-      ReadOperation<B, T> reading,
+      ReadOperation<B, T> operation,
       boolean strict) {
-    long generation = replica.generation();
-    try (ViewHandle taken = new ViewHandle(replica.view(), generation)) {
-      if (taken.view().applied().index() < basis.index() || replica.generation() != generation) {
-        return later(call.deadline(), LATER)
-            .thenCompose(_ -> serve(options, call, reading, strict));
+    long generation = state.generation();
+    try (ViewHandle handle = new ViewHandle(state.view(), generation)) {
+      // A reopened state can be behind the index that it had reached, and must catch up again.
+      if (handle.view().applied().index() < condition.index() || state.generation() != generation) {
+        return delay(call.deadline(), STATE_RETRY)
+            .thenCompose(_ -> serve(options, call, operation, strict));
       }
       long reserved = call.memory().bytes();
-      B answer;
+      B result;
       try {
         call.memory().beginAttempt();
-        answer = reading.read(taken);
+        result = operation.read(handle);
       } catch (RequestException refused) {
         // Waiting while holding memory could deadlock, so the read releases it and starts over.
         call.memory().abandonAttempt(reserved);
@@ -298,30 +319,32 @@ public final class ReadService implements ReadApi, AutoCloseable {
             || call.deadline().remaining().compareTo(MEMORY_RETRY_MARGIN) < 0) {
           throw refused;
         }
-        return later(call.deadline(), MEMORY_RETRY)
-            .thenCompose(_ -> serve(options, call, reading, strict));
-      } catch (IndexBehindException notYet) {
+        return delay(call.deadline(), MEMORY_RETRY)
+            .thenCompose(_ -> serve(options, call, operation, strict));
+      } catch (IndexBehindException e) {
         call.memory().resize(reserved);
-        if (call.deadline().remaining().compareTo(INDEXING.multipliedBy(2)) < 0) {
-          throw RequestException.timeout(Outcome.NOT_APPLIED, String.valueOf(notYet.getMessage()));
+        if (call.deadline().remaining().compareTo(INDEX_RETRY.multipliedBy(2)) < 0) {
+          throw RequestException.timeout(Outcome.NOT_APPLIED, String.valueOf(e.getMessage()));
         }
-        return later(call.deadline(), INDEXING)
-            .thenCompose(_ -> serve(options, call, reading, strict));
+        return delay(call.deadline(), INDEX_RETRY)
+            .thenCompose(_ -> serve(options, call, operation, strict));
       }
-      var staleness = barrier.staleness(basis, taken.view());
+      var staleness = barrier.staleness(condition, handle.view());
       if (staleness.isEmpty()) {
         call.memory().resize(reserved);
-        return serve(options, call, reading, true);
+        return serve(options, call, operation, true);
       }
       return CompletableFuture.completedFuture(
-          reading.finish(answer, taken, evidences.of(taken.view(), basis, staleness.getAsLong())));
+          operation.finish(
+              result, handle, headers.of(handle.view(), condition, staleness.getAsLong())));
     }
   }
 
   /**
-   * The state was opened anew, behind the position that it had reached: it must get there again.
+   * Returns a future that completes after a retry delay, or fails if the deadline has already
+   * passed.
    */
-  private static CompletableFuture<Void> later(Deadline deadline, Duration pause) {
+  private static CompletableFuture<Void> delay(Deadline deadline, Duration pause) {
     if (deadline.isPast()) {
       return CompletableFuture.failedFuture(new TimeoutException());
     }
@@ -331,7 +354,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   @Override
   public void close() {
-    pages.close();
+    cursors.close();
     shortReads.close();
     longReads.close();
   }

@@ -20,79 +20,82 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the leader for a read index, on a node that does not lead. Any thread; never blocks. */
+/**
+ * Requests a read index from the leader on behalf of a follower or learner. Thread-safe and
+ * non-blocking.
+ */
 final class RemoteReadIndex {
-  private record Question(String leader, CompletableFuture<ReadPoint> answer) {}
+  private record PendingRequest(String leader, CompletableFuture<ReadPoint> response) {}
 
-  private final Consensus replicator;
-  private final PeerTransport links;
+  private final Consensus consensus;
+  private final PeerTransport transport;
   private final LongSupplier nanoTime;
   private final Map<Consistency, RoundCoalescer<ReadPoint>> rounds;
-  private final Set<Question> inFlight = ConcurrentHashMap.newKeySet();
+  private final Set<PendingRequest> inFlight = ConcurrentHashMap.newKeySet();
 
-  RemoteReadIndex(Consensus replicator, PeerTransport links, LongSupplier nanoTime) {
-    this.replicator = replicator;
-    this.links = links;
+  RemoteReadIndex(Consensus consensus, PeerTransport transport, LongSupplier nanoTime) {
+    this.consensus = consensus;
+    this.transport = transport;
     this.nanoTime = nanoTime;
     this.rounds =
         Map.of(
-            Consistency.LINEARIZABLE, new RoundCoalescer<>(() -> ask(Consistency.LINEARIZABLE)),
-            Consistency.LEASE, new RoundCoalescer<>(() -> ask(Consistency.LEASE)),
-            Consistency.BOUNDED, new RoundCoalescer<>(() -> ask(Consistency.BOUNDED)));
-    replicator.onLeadershipChange(this::abandonOldLeaders);
+            Consistency.LINEARIZABLE, new RoundCoalescer<>(() -> send(Consistency.LINEARIZABLE)),
+            Consistency.LEASE, new RoundCoalescer<>(() -> send(Consistency.LEASE)),
+            Consistency.BOUNDED, new RoundCoalescer<>(() -> send(Consistency.BOUNDED)));
+    consensus.onLeadershipChange(this::abandonOldLeaders);
   }
 
   /**
-   * The leader's answer to a question that is sent after this call. Its instant is the sending less
-   * the age that the leader reports: older than the truth, never younger. Fails with UNAVAILABLE
-   * when no leader is known or it does not answer.
+   * Returns a read point from a request that is sent to the leader after this call. Its timestamp
+   * is the send time minus the age that the leader reports, so its age is never underestimated. The
+   * future fails with {@code UNAVAILABLE} if no leader is known or the leader does not respond.
    *
-   * @param level LINEARIZABLE, LEASE or BOUNDED
+   * @param level {@code LINEARIZABLE}, {@code LEASE} or {@code BOUNDED}
    */
   CompletableFuture<ReadPoint> get(Consistency level) {
     return Objects.requireNonNull(rounds.get(level), level::name).join();
   }
 
-  private CompletableFuture<ReadPoint> ask(Consistency level) {
-    Leadership leadership = replicator.leadership();
-    if (leadership.leader().isEmpty() || leadership.leader().equals(replicator.self())) {
+  private CompletableFuture<ReadPoint> send(Consistency level) {
+    Leadership leadership = consensus.leadership();
+    if (leadership.leader().isEmpty() || leadership.leader().equals(consensus.self())) {
       return CompletableFuture.failedFuture(
           RequestException.unavailable(
-              UnreachablePrimary.advice(replicator).orElse("this node knows no leader")));
+              UnreachablePrimary.advice(consensus).orElse("this node knows no leader")));
     }
-    var question = new Question(leadership.leader(), new CompletableFuture<>());
-    inFlight.add(question);
+    var pending = new PendingRequest(leadership.leader(), new CompletableFuture<>());
+    inFlight.add(pending);
     var request = ReadIndexRequest.newBuilder().setConsistency(level);
-    // The leader may have to wait for a round in flight, and then for its own.
-    Deadline deadline = Deadline.after(replicator.minElectionTimeout().multipliedBy(3));
+    // The leader may have to finish a round in flight before it starts one for this request.
+    Deadline deadline = Deadline.after(consensus.minElectionTimeout().multipliedBy(3));
     long sent = nanoTime.getAsLong();
     NodeThreads.whenDone(
-        links.ask(
-            question.leader, LinkFrame.newBuilder().setReadIndexRequest(request).build(), deadline),
+        transport.request(
+            pending.leader, LinkFrame.newBuilder().setReadIndexRequest(request).build(), deadline),
         (frame, failure) -> {
           if (frame != null && frame.hasReadIndex()) {
             var reply = frame.getReadIndex();
             long age = reply.getConfirmedAgeMs() * 1_000_000;
-            question.answer.complete(
+            pending.response.complete(
                 new ReadPoint(reply.getTerm(), reply.getIndex(), sent - age, false));
           } else {
-            question.answer.completeExceptionally(toRequestException(question.leader, failure));
+            pending.response.completeExceptionally(toRequestException(pending.leader, failure));
           }
         });
-    return question.answer.whenComplete((_, _) -> inFlight.remove(question));
+    return pending.response.whenComplete((_, _) -> inFlight.remove(pending));
   }
 
   /**
-   * Nothing more is expected of a leader that was replaced, and what it would say is only older
-   * than the next one's answer.
+   * Fails the requests that are in flight to a former leader, so that they are retried. That node
+   * may never respond, and the new leader's read index is more recent anyway.
    */
   private void abandonOldLeaders() {
-    String leader = replicator.leadership().leader();
-    for (Question question : inFlight) {
-      if (!question.leader.equals(leader)) {
-        // Not on this thread, which must not be blocked by what follows.
+    String leader = consensus.leadership().leader();
+    for (PendingRequest pending : inFlight) {
+      if (!pending.leader.equals(leader)) {
+        // Complete asynchronously, because dependent actions must not block this thread.
         var _ =
-            question.answer.completeAsync(
+            pending.response.completeAsync(
                 () -> {
                   throw RequestException.unavailable("the leader changed");
                 });
@@ -104,15 +107,15 @@ final class RemoteReadIndex {
     Throwable cause = failure == null ? null : Causes.of(failure);
     return switch (cause) {
       case RequestException request -> request;
-      case PeerConnectionException link ->
+      case PeerConnectionException e ->
           RequestException.unavailable(
               "the leader "
-                  + replicator.membership().nameOf(leader)
-                  + " gave no read index: "
-                  + link.getMessage()
-                  + UnreachablePrimary.advice(replicator).map(advice -> "; " + advice).orElse(""));
+                  + consensus.membership().nameOf(leader)
+                  + " did not return a read index: "
+                  + e.getMessage()
+                  + UnreachablePrimary.advice(consensus).map(advice -> "; " + advice).orElse(""));
       case null, default ->
-          RequestException.unavailable("the leader's answer was no read index: " + cause);
+          RequestException.unavailable("unexpected response to a read index request: " + cause);
     };
   }
 }

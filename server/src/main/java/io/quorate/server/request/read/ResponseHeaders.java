@@ -9,29 +9,32 @@ import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import org.jspecify.annotations.Nullable;
 
-/** Writes down what a reply must say of itself. */
+/**
+ * Builds the response header of a read, which reports the serving node, its log position and the
+ * staleness bound.
+ */
 final class ResponseHeaders {
   private record Group(String id, ByteString bytes) {}
 
-  private final Consensus replicator;
+  private final Consensus consensus;
   private final String nodeName;
   private volatile @Nullable Group group;
 
-  ResponseHeaders(Consensus replicator, String nodeName) {
-    this.replicator = replicator;
+  ResponseHeaders(Consensus consensus, String nodeName) {
+    this.consensus = consensus;
     this.nodeName = nodeName;
   }
 
-  Evidence of(View view, ReadCondition basis, long stalenessMs) {
-    Leadership leadership = replicator.leadership();
+  Evidence of(View view, ReadCondition condition, long stalenessMs) {
+    Leadership leadership = consensus.leadership();
     return Evidence.newBuilder()
         .setNode(nodeName)
-        .setRole(leadership.role().word())
+        .setRole(leadership.role().label())
         .setEpoch(view.epoch())
         .setTerm(leadership.term())
         .setAppliedIndex(Math.max(0, view.applied().index()))
-        .setReadIndex(Math.max(0, basis.index()))
-        .setMethod(basis.method())
+        .setReadIndex(Math.max(0, condition.index()))
+        .setMethod(condition.method())
         .setStalenessMs(stalenessMs)
         .setToken(
             Token.newBuilder()
@@ -43,12 +46,12 @@ final class ResponseHeaders {
   }
 
   private ByteString groupBytes() {
-    String id = replicator.groupId();
-    Group known = group;
-    if (known == null || !known.id.equals(id)) {
-      known = new Group(id, GroupIdCodec.bytes(id));
-      group = known;
+    String id = consensus.groupId();
+    Group cached = group;
+    if (cached == null || !cached.id.equals(id)) {
+      cached = new Group(id, GroupIdCodec.bytes(id));
+      group = cached;
     }
-    return known.bytes;
+    return cached.bytes;
   }
 }

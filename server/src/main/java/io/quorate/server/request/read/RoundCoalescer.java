@@ -6,8 +6,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an asynchronous round for many callers: one in flight, and one queued that everybody who
- * comes meanwhile shares. A caller never joins a round that began before it came. Any thread.
+ * Coalesces concurrent requests for an asynchronous operation into shared rounds. At most one round
+ * is in flight, and all callers that arrive in the meantime share the next round. A caller never
+ * joins a round that started before it arrived. Thread-safe.
  */
 final class RoundCoalescer<T> {
   private final Supplier<CompletableFuture<T>> round;
@@ -15,31 +16,39 @@ final class RoundCoalescer<T> {
   private boolean running; // guarded by this
 
   /**
-   * @param round begins a round; must complete it, in a bounded time
+   * Creates a coalescer.
+   *
+   * @param round starts a round and returns a future that must complete in bounded time
    */
   RoundCoalescer(Supplier<CompletableFuture<T>> round) {
     this.round = round;
   }
 
-  /** The outcome of a round that begins after this call. Shared: do not complete it. */
+  /**
+   * Returns the result of a round that starts after this call. The future is shared with other
+   * callers and must not be completed by the caller.
+   */
   CompletableFuture<T> join() {
-    CompletableFuture<T> mine;
+    CompletableFuture<T> joined;
     boolean first;
     synchronized (this) {
       if (queued == null) {
         queued = new CompletableFuture<>();
       }
-      mine = queued;
+      joined = queued;
       first = !running;
       running = true;
     }
     if (first) {
       run();
     }
-    return mine;
+    return joined;
   }
 
-  /** A loop, not a recursion: rounds that need nobody else complete at once. */
+  /**
+   * Runs the queued rounds. Uses a loop because rounds that complete synchronously would overflow
+   * the stack if this method recursed.
+   */
   private void run() {
     for (CompletableFuture<T> next = take(); next != null; next = take()) {
       CompletableFuture<T> shared = next;

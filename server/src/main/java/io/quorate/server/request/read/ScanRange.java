@@ -15,25 +15,30 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * What a scan asks for, checked.
+ * The validated parameters of a scan.
  *
- * @param group whose keys are meant, UUID text
- * @param end exclusive; empty = to the last key
- * @param limit most records of a page (Kv.Read) or in all (Kv.Scan); 0 = no limit
- * @param pageBytes budget of keys and values; the record that reaches it is still part of the page
+ * @param group the UUID of the group whose keys are scanned
+ * @param end the exclusive upper bound; empty means no upper bound
+ * @param limit the maximum number of records per page ({@code Kv.Read}) or in total ({@code
+ *     Kv.Scan}); 0 means no limit
+ * @param pageBytes the target size of a page's keys and values; the record that reaches this size
+ *     is still included
  */
 record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly) {
-  static final int PAGE_BYTES = 1 << 20;
-  static final int MOST_PAGE_BYTES = 4 << 20;
+  static final int DEFAULT_PAGE_BYTES = 1 << 20;
+  static final int MAX_PAGE_BYTES = 4 << 20;
 
-  /** Limits the heap of a page of small records, whose objects are much larger than their bytes. */
+  /**
+   * Limits the heap usage of a page of small records, whose object overhead far exceeds their
+   * encoded size.
+   */
   static final int MAX_PAGE_RECORDS = 32_768;
 
   static ScanRange of(String group, ScanRequest request) {
     long budget = Integer.toUnsignedLong(request.getPageBytes());
-    if (budget > MOST_PAGE_BYTES) {
+    if (budget > MAX_PAGE_BYTES) {
       throw RequestException.invalid(
-          "page of " + budget + " bytes; at most " + MOST_PAGE_BYTES + " are allowed");
+          "page of " + budget + " bytes; at most " + MAX_PAGE_BYTES + " are allowed");
     }
     long limit = Integer.toUnsignedLong(request.getLimit());
     return new ScanRange(
@@ -41,7 +46,7 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
         bound(request.getStart()),
         bound(request.getEnd()),
         (int) Math.min(limit, Integer.MAX_VALUE),
-        budget == 0 ? PAGE_BYTES : (int) budget,
+        budget == 0 ? DEFAULT_PAGE_BYTES : (int) budget,
         request.getKeysOnly());
   }
 
@@ -57,7 +62,10 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
     return start.compareTo(key) <= 0 && (end.isEmpty() || key.compareTo(end) < 0);
   }
 
-  /** Of the bounds and the group: a page token is good for one range of one cluster only. */
+  /**
+   * Returns a hash of the bounds and the group ID, which ties a page token to one range of one
+   * cluster.
+   */
   long hash() {
     try {
       MessageDigest sha = MessageDigest.getInstance("SHA-256");
@@ -74,11 +82,11 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
     return read(view, from, limit);
   }
 
-  ScanSlice read(View view, Bytes from, int most) {
+  ScanSlice read(View view, Bytes from, int maxRecords) {
     if (!end.isEmpty() && from.compareTo(end) >= 0) {
       return new ScanSlice(java.util.List.of(), Bytes.EMPTY);
     }
-    int records = most == 0 ? MAX_PAGE_RECORDS : Math.min(most, MAX_PAGE_RECORDS);
+    int records = maxRecords == 0 ? MAX_PAGE_RECORDS : Math.min(maxRecords, MAX_PAGE_RECORDS);
     return view.scan(from, end, records, pageBytes, keysOnly);
   }
 

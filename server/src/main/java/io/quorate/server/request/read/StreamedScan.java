@@ -8,29 +8,31 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range streamed from one pinned state. Its pages carry tokens that pin nothing: with one of them
- * a reader whose stream broke goes on from there, on whatever the state is then.
+ * Streams a key range from one pinned snapshot. Each page carries an unpinned page token, with
+ * which a client whose stream broke can continue the scan on the then-current state.
  */
 final class StreamedScan implements ReadApi.PinnedScan {
   private final ScanRange range;
-  private final Evidence evidence;
+  private final Evidence header;
   private final CursorTable.@Nullable Pin pin;
   private final ReadFailures failures;
-  private boolean first = true; // the first page has been read and not yet handed out
+  private boolean first = true; // the first page has been read but not yet returned
   private ScanSlice last;
   private int remaining;
 
   /**
-   * @param pin null when the first page is the last
+   * Creates a scan whose first page has already been read.
+   *
+   * @param pin the pinned snapshot, or null if the first page is also the last
    */
   StreamedScan(
       ScanRange range,
       ScanSlice firstPage,
-      Evidence evidence,
+      Evidence header,
       CursorTable.@Nullable Pin pin,
       ReadFailures failures) {
     this.range = range;
-    this.evidence = evidence;
+    this.header = header;
     this.pin = pin;
     this.failures = failures;
     this.last = firstPage;
@@ -41,11 +43,11 @@ final class StreamedScan implements ReadApi.PinnedScan {
   public ScanPage next() {
     if (!first) {
       checkNotEnded();
-      last = failures.translate(this::readOn);
+      last = failures.translate(this::readNextPage);
     }
     first = false;
     remaining -= last.records().size();
-    ScanPage.Builder page = ScanRange.page(last).setEvidence(evidence);
+    ScanPage.Builder page = ScanRange.page(last).setEvidence(header);
     if (isLast()) {
       close();
     } else {
@@ -60,7 +62,7 @@ final class StreamedScan implements ReadApi.PinnedScan {
     }
   }
 
-  private ScanSlice readOn() {
+  private ScanSlice readNextPage() {
     CursorTable.Pin pinned = Objects.requireNonNull(pin, "the first page was the last");
     return pinned.read(view -> range.read(view, last.resume(), Math.max(0, remaining)));
   }

@@ -2,7 +2,10 @@ package io.quorate.server.request.read;
 
 import io.quorate.engine.View;
 
-/** A view taken for one read, closed at its end unless somebody keeps it. Not thread-safe. */
+/**
+ * Owns the view of a single read, and closes it afterward unless {@link #keep} was called. Not
+ * thread-safe.
+ */
 final class ViewHandle implements AutoCloseable {
   private final View view;
   private final long generation;
@@ -18,8 +21,8 @@ final class ViewHandle implements AutoCloseable {
   }
 
   /**
-   * Of the replica before the view was taken: if it has changed since, the view is void, never the
-   * other way round.
+   * Returns the state generation as read just before the view was opened. A concurrent state
+   * replacement can therefore make a valid view look outdated, but never the reverse.
    */
   long generation() {
     return generation;

@@ -9,28 +9,31 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Consensus;
 import java.util.concurrent.CompletableFuture;
 
-/** Of a node that has no data: refuses each read, and names the leader. */
+/**
+ * Handles reads on a witness, which stores no data, by rejecting them with the leader's address.
+ */
 public final class WitnessReads implements ReadApi {
-  private final Consensus replicator;
+  private final Consensus consensus;
 
-  public WitnessReads(Consensus replicator) {
-    this.replicator = replicator;
+  public WitnessReads(Consensus consensus) {
+    this.consensus = consensus;
   }
 
-  private <T> CompletableFuture<T> refuse() {
-    String name = replicator.membership().nameOf(replicator.self());
+  private <T> CompletableFuture<T> reject() {
+    String name = consensus.membership().nameOf(consensus.self());
     return CompletableFuture.failedFuture(
         RequestException.notLeader(
-            replicator.leaderAddress(), name + " is a witness and has no data: ask another node"));
+            consensus.leaderAddress(),
+            name + " is a witness and has no data; send reads to another node"));
   }
 
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-    return refuse();
+    return reject();
   }
 
   @Override
   public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
-    return refuse();
+    return reject();
   }
 }

@@ -1,25 +1,24 @@
 /**
- * The way of a read on the server.
+ * The server's read path.
  *
- * <pre>
- * Reader ─ ReadBarrier ─ ReadPointResolver ─┬─ ReadIndex (this node leads: asks the voters for their term)
- *   │        what to reach,          └─ RemoteReadIndex (asks the leader)
- *   │        and the check after
- *   └─ view of the local state ─ Query, CursorTable ─ check ─ Evidence
- * </pre>
+ * <p>{@code ReadService} first asks {@code ReadBarrier} to turn the requested consistency level
+ * into a {@code ReadCondition}: an index that the local state must have applied, and a check that
+ * must still pass after the data has been read. The barrier gets the index from {@code
+ * ReadPointResolver}, which uses {@code ReadIndex} on the leader (querying the voters' terms) and
+ * {@code RemoteReadIndex} on other nodes (querying the leader). The service then runs the {@code
+ * Query} or scan on a snapshot of the local state, rechecks the condition, and adds the response
+ * header. If the recheck fails, the read is retried once under a stricter condition. {@code
+ * CursorTable} holds the snapshots of paginated scans.
  *
- * A level of consistency becomes a {@code ReadCondition}: an index that the state must have
- * reached, and what must still hold once the view is taken and read. A check that fails then
- * repeats the read once on a stricter basis.
+ * <p>Concurrent reads share network round trips, with one round in flight and one queued. A read
+ * never joins a round that started before it arrived, because only a later confirmation covers all
+ * writes that were acknowledged before the read. Gets that arrive in the same client frame with the
+ * same options are served as one {@code ReadBatch}, with one condition, one snapshot and one
+ * recheck.
  *
- * <p>Rounds between nodes are shared: one in flight, one queued. A read never joins a round that
- * began before it arrived, because only what is confirmed after its arrival covers everything that
- * was acknowledged before. Gets that arrive in one frame of a client and ask for the same are one
- * read of several keys ({@code ReadBatch}): one basis, one view, one check.
- *
- * <p>Threads: a lone key is read on the caller's thread when nothing has to be waited for; after a
- * wait, and for ranges, on a virtual thread, so that neither transport threads nor the apply thread
- * read from disk.
+ * <p>Threads: a single-key read that does not have to wait runs on the thread that starts it. After
+ * a wait it runs on a virtual thread, and range reads run on a thread pool, so neither transport
+ * threads nor the apply thread read from disk.
  */
 @NullMarked
 package io.quorate.server.request.read;

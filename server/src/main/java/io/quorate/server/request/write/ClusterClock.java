@@ -3,16 +3,19 @@ package io.quorate.server.request.write;
 import java.util.function.LongSupplier;
 
 /**
- * Entry time: cluster time, as the leader stamps it on each entry. Last logged time plus this
- * node's monotonic elapsed time; where that is ahead of its wall clock, up to 5 % slower. So it
- * never jumps (a wall clock that is 48 h ahead expires nothing), never goes back, and one wrong
- * clock cannot stop it. A new leader starts from the last logged time.
+ * Provides the cluster time that the leader stamps on each log entry.
  *
- * <p>It never runs faster than the monotonic clock, not even to catch up with what a change of
- * leader cost: a lease would end early, and its lock have two holders. So leases stretch, and never
- * shrink.
+ * <p>A new leader starts from the last logged time and advances it with its monotonic clock,
+ * running up to 5% slower while cluster time is ahead of its wall clock. Cluster time therefore
+ * never jumps (a wall clock that is 48 hours ahead expires nothing), never goes backward, and
+ * cannot be stopped by one incorrect clock.
  *
- * <p>Thread-safe: the proposer stamps, the expirer looks.
+ * <p>Cluster time never runs faster than the monotonic clock, not even to make up for time lost in
+ * a leader change. Otherwise a lease could expire early and its lock could have two holders. A
+ * lease may thus last longer than its TTL, but never shorter.
+ *
+ * <p>Thread-safe. The proposer uses the clock to stamp entries, and {@code ExpiryProposer} to check
+ * for expirations.
  */
 final class ClusterClock {
   private static final double SLEW = 0.05;
@@ -28,15 +31,15 @@ final class ClusterClock {
   }
 
   /**
-   * This node leads from now on. {@code lastLoggedMs} is 0 in an empty cluster, which starts at the
-   * wall clock.
+   * Restarts the clock from the last logged time when this node becomes leader. In a new cluster
+   * {@code lastLoggedMs} is 0, and the clock starts at the wall-clock time.
    */
-  synchronized void lead(long lastLoggedMs) {
+  synchronized void startFrom(long lastLoggedMs) {
     timeMs = lastLoggedMs == 0 ? wallMs.getAsLong() : lastLoggedMs;
     lastNanos = nanoTime.getAsLong();
   }
 
-  /** Milliseconds since 1970 as the cluster counts them; not less than what it returned before. */
+  /** Returns the cluster time in milliseconds since the Unix epoch. The value never decreases. */
   synchronized long now() {
     long nanos = nanoTime.getAsLong();
     double elapsed = Math.max(0, (nanos - lastNanos) / 1e6);

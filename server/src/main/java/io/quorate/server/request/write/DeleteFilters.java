@@ -55,7 +55,10 @@ final class DeleteFilters {
     };
   }
 
-  /** An empty $all only tests whether the field exists, so it or its negation may match all. */
+  /**
+   * Returns whether the filter contains an empty {@code $all}. Such a condition only tests whether
+   * the field exists, so it or its negation may match every document.
+   */
   private static boolean hasEmptyAll(Filter filter) {
     return switch (filter) {
       case Filter.And(var parts) -> parts.stream().anyMatch(DeleteFilters::hasEmptyAll);

@@ -14,36 +14,47 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tells which commands of the next entry surely take effect if the entry is committed: only those
- * may be acknowledged before. Nothing refuses a plain put but its session, so the session is judged
- * by the applied state and by all entries on their way. Only touched by the proposer thread.
+ * Decides which commands of a log entry may be acknowledged before the entry is committed. A
+ * command qualifies only if it is certain to take effect once the entry is committed.
+ *
+ * <p>An unconditional put can be rejected only because of its session, so the policy checks the
+ * session against the applied state and all entries in flight. Used only by the proposer thread.
  */
 public final class EarlyAckPolicy {
-  /** In place of a sequence: nothing can be said of the session. */
+  /** A sentinel sequence number for a session whose state cannot be predicted. */
   private static final long UNKNOWN = Long.MAX_VALUE;
 
-  private final BooleanSupplier wanted;
-  private final Rooms rooms;
+  private final BooleanSupplier enabled;
+  private final SessionLookup sessions;
 
-  /** Oldest first. One that failed may be in the log, and stays until a later one is applied. */
-  private final List<Ahead> ahead = new ArrayList<>();
+  /**
+   * The entries in flight, oldest first. A failed entry may still be in the log, so it is kept
+   * until a later entry is applied.
+   */
+  private final List<InFlightEntry> inFlight = new ArrayList<>();
 
-  /** The latest of the term's entries: a leader that is not ready stamps an earlier one. */
+  /**
+   * The highest timestamp of any entry in this term. The maximum is needed because a leader that is
+   * not ready stamps entries with an earlier time.
+   */
   private long timeMs;
 
-  /** The applied state's sessions. */
-  public interface Rooms {
+  /** Looks up the remaining capacity of a session in the applied state. */
+  public interface SessionLookup {
     SessionCapacity of(long sessionId, long timeMs);
   }
 
-  /** An entry on its way, with the highest sequence of each of its sessions. */
-  private static final class Ahead {
+  /**
+   * An entry that was proposed but not yet applied, with the highest sequence number of each
+   * session in it.
+   */
+  private static final class InFlightEntry {
     final Map<Long, Long> sequences = new HashMap<>();
     final BooleanSupplier applied;
     int commands;
     boolean changesLimits;
 
-    Ahead(BooleanSupplier applied) {
+    InFlightEntry(BooleanSupplier applied) {
       this.applied = applied;
     }
 
@@ -61,11 +72,14 @@ public final class EarlyAckPolicy {
   }
 
   /**
-   * @param wanted whether puts are acknowledged before their commit; asked once in each term
+   * Creates a policy.
+   *
+   * @param enabled returns whether puts are acknowledged before they are committed; evaluated once
+   *     per term
    */
-  public EarlyAckPolicy(BooleanSupplier wanted, Rooms rooms) {
-    this.wanted = wanted;
-    this.rooms = rooms;
+  public EarlyAckPolicy(BooleanSupplier enabled, SessionLookup sessions) {
+    this.enabled = enabled;
+    this.sessions = sessions;
   }
 
   static EarlyAckPolicy none() {
@@ -73,63 +87,67 @@ public final class EarlyAckPolicy {
   }
 
   /**
-   * This node leads a new term, and has applied all of the earlier ones. Whether it is needed.
+   * Resets the policy for a new term, and returns whether early acknowledgment is enabled. Called
+   * once the leader has applied all entries of earlier terms.
    *
-   * <p>An entry that was stamped before may have been taken into this term all the same. So no
-   * session is judged until a later entry is applied.
+   * <p>An entry that was stamped earlier may still have been appended in the new term, so no put
+   * with a session qualifies until a later entry has been applied.
    */
   boolean beginTerm() {
-    Ahead unseen = new Ahead(() -> false);
+    InFlightEntry unseen = new InFlightEntry(() -> false);
     unseen.changesLimits = true;
-    ahead.clear();
-    ahead.add(unseen);
+    inFlight.clear();
+    inFlight.add(unseen);
     timeMs = 0;
-    return wanted.getAsBoolean();
+    return enabled.getAsBoolean();
   }
 
   /**
-   * The places of those commands. Must be given every entry since {@link #beginTerm}, in order.
+   * Returns the positions of the entry's commands that may be acknowledged early. Must be called
+   * for every entry since {@link #beginTerm}, in order.
    *
-   * @param applied whether this entry is known to be
+   * @param applied returns whether this entry is known to have been applied
    */
-  BitSet certain(Entry entry, BooleanSupplier applied) {
-    forgetApplied(); // first: the state that is asked then has them
+  BitSet eligibleCommands(Entry entry, BooleanSupplier applied) {
+    removeApplied(); // first, so the session lookups include those entries
     timeMs = Math.max(timeMs, entry.timeMs());
-    Ahead own = new Ahead(applied);
-    int before = ahead.stream().mapToInt(each -> each.commands).sum();
-    Map<Long, SessionCapacity> known = new HashMap<>();
-    BitSet certain = new BitSet();
+    InFlightEntry current = new InFlightEntry(applied);
+    int commandsInFlight = inFlight.stream().mapToInt(earlier -> earlier.commands).sum();
+    Map<Long, SessionCapacity> capacities = new HashMap<>();
+    BitSet eligible = new BitSet();
     for (ProposedCommand proposed : entry.commands()) {
       long session = proposed.sessionId();
       if (isPlainPut(proposed) && session == 0) {
-        certain.set(own.commands);
-      } else if (isPlainPut(proposed) && !own.changesLimits) {
-        SessionCapacity room = known.computeIfAbsent(session, this::room);
-        long last = Math.max(room.lastSequence(), own.sequences.getOrDefault(session, 0L));
-        certain.set(
-            own.commands, proposed.sequence() > last && before + own.commands < room.puts());
+        eligible.set(current.commands);
+      } else if (isPlainPut(proposed) && !current.changesLimits) {
+        SessionCapacity capacity = capacities.computeIfAbsent(session, this::remainingCapacity);
+        long last = Math.max(capacity.lastSequence(), current.sequences.getOrDefault(session, 0L));
+        eligible.set(
+            current.commands,
+            proposed.sequence() > last && commandsInFlight + current.commands < capacity.puts());
       }
-      own.add(proposed);
+      current.add(proposed);
     }
-    ahead.add(own);
-    return certain;
+    inFlight.add(current);
+    return eligible;
   }
 
-  private void forgetApplied() {
-    for (int i = ahead.size(); i > 0; i--) {
-      if (ahead.get(i - 1).applied.getAsBoolean()) {
-        ahead.subList(0, i).clear();
+  private void removeApplied() {
+    for (int i = inFlight.size(); i > 0; i--) {
+      if (inFlight.get(i - 1).applied.getAsBoolean()) {
+        inFlight.subList(0, i).clear();
         return;
       }
     }
   }
 
-  private SessionCapacity room(long session) {
-    SessionCapacity applied = rooms.of(session, timeMs);
+  private SessionCapacity remainingCapacity(long session) {
+    SessionCapacity applied = sessions.of(session, timeMs);
     long last = applied.lastSequence();
-    for (Ahead each : ahead) {
+    for (InFlightEntry earlier : inFlight) {
       last =
-          Math.max(last, each.changesLimits ? UNKNOWN : each.sequences.getOrDefault(session, 0L));
+          Math.max(
+              last, earlier.changesLimits ? UNKNOWN : earlier.sequences.getOrDefault(session, 0L));
     }
     return new SessionCapacity(last, applied.puts());
   }

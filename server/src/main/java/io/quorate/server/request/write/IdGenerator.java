@@ -7,27 +7,27 @@ import io.quorate.command.SessionOperation;
 import java.security.SecureRandom;
 
 /**
- * Ids of sessions and leases, drawn by the leader before the command is logged. An id counted from
- * the log would come again in a cluster that is made anew, and there give one client the results,
- * or the lease, of another. Any thread.
+ * Assigns random session and lease IDs on the leader, before the command is logged. IDs derived
+ * from the log would repeat in a recreated cluster, where a client could then get another client's
+ * results or lease. Thread-safe.
  */
 final class IdGenerator {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private IdGenerator() {}
 
-  /** The command with its new id, or as it is when it needs none. */
-  static ProposedCommand given(ProposedCommand proposed) {
+  /** Returns the command with a new ID assigned, or unchanged if it does not need one. */
+  static ProposedCommand assignId(ProposedCommand proposed) {
     if (proposed.command() instanceof SessionOperation.Open open) {
-      return with(proposed, new SessionOperation.Open(open.client(), next()));
+      return withCommand(proposed, new SessionOperation.Open(open.client(), next()));
     }
     if (proposed.command() instanceof LeaseOperation.Grant grant && grant.leaseId() == 0) {
-      return with(proposed, new LeaseOperation.Grant(next(), grant.ttlMs()));
+      return withCommand(proposed, new LeaseOperation.Grant(next(), grant.ttlMs()));
     }
     return proposed;
   }
 
-  private static ProposedCommand with(ProposedCommand proposed, Command command) {
+  private static ProposedCommand withCommand(ProposedCommand proposed, Command command) {
     return new ProposedCommand(
         proposed.sessionId(), proposed.sequence(), proposed.acknowledged(), command);
   }

@@ -44,53 +44,63 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs the commands of many clients into log entries, on the leader. What costs in Raft is the
- * entry, not the command in it: what comes while as many entries are under way as may be shares the
- * next one, so under load entries grow, and a lone command does not wait for company.
+ * Batches client commands into log entries on the leader. Raft's overhead is mostly per entry
+ * rather than per command. Commands that arrive while the maximum number of entries is in flight
+ * share the next entry, so batches grow under load, and a single command is never delayed to fill a
+ * batch.
  *
  * <p>How much work a command causes is known only when it is applied. Commands that an entry
  * deferred because its work budget was used up are proposed again, ahead of the queue.
  *
- * <p>Threads: {@code quorate-proposer} drains the queue, stamps and submits; each caller hears of
- * its commands on a thread that it names, so that the apply thread never runs its code; the ticker
- * fails what waited too long. The queue is bounded by commands and bytes: past that a caller gets
- * {@code OVERLOADED} at once.
+ * <p>The {@code quorate-proposer} thread drains the queue, timestamps entries and submits them.
+ * Results are delivered on an executor that each caller supplies, so caller code never runs on the
+ * apply thread. The ticker fails commands whose deadline has passed. The queue is bounded by
+ * command count and by size; when it is full, commands fail immediately with {@code OVERLOADED}.
  */
 public final class Proposer implements AutoCloseable {
-  /** How long a leader may take to take over before it refuses writes. */
-  static final Duration TAKE_OVER = Duration.ofSeconds(2);
+  /** How long writes wait for a newly elected leader to become ready before they are rejected. */
+  static final Duration LEADER_READY_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final Duration GOODBYE = Duration.ofSeconds(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final int LOOK_MS = 5;
+  private static final int POLL_INTERVAL_MS = 5;
 
-  /** How far a leader that acknowledges before the commit may be ahead of it. */
-  private static final int AHEAD_ENTRIES = 128;
+  /**
+   * The maximum number of uncommitted entries on a leader that acknowledges puts before they are
+   * committed.
+   */
+  private static final int MAX_UNCOMMITTED_ENTRIES = 128;
 
-  private static final long AHEAD_BYTES = 16L << 20;
+  private static final long MAX_UNCOMMITTED_BYTES = 16L << 20;
 
-  /** Of a put that is not applied yet: versions begin at 1. */
+  /**
+   * The placeholder result of a put that is acknowledged before it is applied. It cannot be
+   * mistaken for a real result, because versions start at 1.
+   */
   private static final Result TENTATIVE = new Result.PutDone(0, 0, null);
 
-  /** Where a command ended up. */
-  public record Placed(long term, long entryIndex, AppliedCommand applied) {
-    /** It is on this node's disk, and not known to be committed. */
+  /** The log position and the result of a proposed command. */
+  public record ProposalResult(long term, long entryIndex, AppliedCommand applied) {
+    /** Returns whether the command is on the leader's disk but not yet known to be committed. */
     boolean isTentative() {
       return TENTATIVE.equals(applied.result());
     }
   }
 
   /**
-   * What may wait and how large entries grow.
+   * Limits on the proposal queue and on log entries.
    *
-   * @param queueCommands and {@code queueBytes}: what may wait
-   * @param entryCommands and {@code entryBytes}: the largest entry
-   * @param entriesInFlight submitted and neither applied nor acknowledged, at most
+   * @param queueCommands the maximum number of queued commands
+   * @param queueBytes the maximum total size of the queued commands
+   * @param entryCommands the maximum number of commands in an entry
+   * @param entryBytes the maximum size of an entry
+   * @param entriesInFlight the maximum number of submitted entries that are neither applied nor
+   *     acknowledged
    */
   public record Bounds(
       int queueCommands, long queueBytes, int entryCommands, int entryBytes, int entriesInFlight) {}
 
-  private final Consensus replicator;
+  private final Consensus consensus;
   private final Bounds bounds;
   private final IntSupplier entryVersion;
   private final ClusterClock clock;
@@ -98,70 +108,79 @@ public final class Proposer implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final LongSupplier lastLoggedMs;
   private final EntryListener listener;
-  private final EarlyAckPolicy forecast;
+  private final EarlyAckPolicy earlyAckPolicy;
   private final LinkedBlockingQueue<Item> queue;
 
-  /** What says who must hold the others: it overtakes all, which may wait for nothing else. */
-  private final Queue<Item> first = new ConcurrentLinkedQueue<>();
+  /**
+   * Commands that change the in-sync set or the write quorum. They bypass the other queues, because
+   * the other writes may be blocked until such a change is made.
+   */
+  private final Queue<Item> priorityQueue = new ConcurrentLinkedQueue<>();
 
-  /** Commands that an entry deferred, oldest first. */
+  /** The commands that were deferred because their entry's work budget ran out, oldest first. */
   private final Queue<Item> deferred = new ConcurrentLinkedQueue<>();
 
-  /** Wakes the drainer when something has entered the queue, or an entry is done. */
-  private final Semaphore entered = new Semaphore(0);
+  /** Wakes the proposer thread when a command is queued or an entry completes. */
+  private final Semaphore wakeup = new Semaphore(0);
 
   private final AtomicLong queuedBytes = new AtomicLong();
   private final Semaphore leadershipChanges = new Semaphore(0);
   private final Set<Batch> submitted = ConcurrentHashMap.newKeySet();
   private final Thread drainer;
-  private final Ticker.Look sweeping;
+  private final Ticker.Registration deadlineTask;
   private volatile boolean closed;
 
-  /** Taken from the queue by the drainer, which waits until it can submit it. */
-  private volatile @Nullable Item held;
+  /** The command that the proposer thread has dequeued but cannot submit yet. */
+  private volatile @Nullable Item dequeued;
 
-  // Only touched by the proposer thread.
+  // Accessed only by the proposer thread.
   private long clockTerm = -1;
-  private boolean answersEarly; // in that term
-  private long takeOverTerm = -1;
-  private long takeOverSince;
+  private boolean acknowledgesEarly; // applies to clockTerm
+  private long readyWaitTerm = -1;
+  private long readyWaitStartNanos;
 
-  /** Hears of every entry that is submitted, on the proposer thread. */
+  /** Receives a callback on the proposer thread for every submitted entry. */
   public interface EntryListener {
     void submitted(int commands, long bytes);
   }
 
-  /** A command and its caller. */
+  /** A pending command, with the future that delivers its result to the caller. */
   static final class Item {
     final ProposedCommand proposed;
     final int bytes;
     final Deadline deadline;
-    final Executor answering;
-    final CompletableFuture<Placed> future = new CompletableFuture<>();
-    private final AtomicReference<Fate> fate = new AtomicReference<>(Fate.WAITING);
+    final Executor replyExecutor;
+    final CompletableFuture<ProposalResult> future = new CompletableFuture<>();
+    private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-    /** Its caller takes an answer before the commit. Set before it is proposed. */
+    /**
+     * Whether the caller accepts an acknowledgment before the commit. Must be set before the
+     * command is proposed.
+     */
     boolean acceptsTentative;
 
     /**
-     * 0 until it is deferred; then the most commands that its next entry may have. Without this
-     * limit, a backlog of expensive commands would be logged again and again, once for each of
-     * them.
+     * The maximum number of commands in the entry that retries this command, or 0 if the command
+     * has not been deferred. Without this limit, a backlog of expensive commands would be logged in
+     * full once for each command in it.
      */
     private int retryBatchSize;
 
-    /** Place in its entry. */
-    private int place;
+    /** The position of the command within its log entry. */
+    private int offset;
 
     /**
-     * @param bytes about what the command takes in the log
-     * @param answering completes the future; whatever ends together in one task
+     * Creates a pending command.
+     *
+     * @param bytes the approximate size of the command in the log
+     * @param replyExecutor the executor that completes the future; commands that finish together
+     *     are completed in a single task
      */
-    Item(ProposedCommand proposed, int bytes, Deadline deadline, Executor answering) {
+    Item(ProposedCommand proposed, int bytes, Deadline deadline, Executor replyExecutor) {
       this.proposed = proposed;
       this.bytes = bytes;
       this.deadline = deadline;
-      this.answering = answering;
+      this.replyExecutor = replyExecutor;
     }
 
     private void complete(@Nullable CommittedEntry result, @Nullable Throwable failure) {
@@ -169,66 +188,76 @@ public final class Proposer implements AutoCloseable {
         fail(failure == null ? new IllegalStateException("neither result nor failure") : failure);
       } else {
         future.complete(
-            new Placed(
-                result.position().term(), result.position().index(), result.results().get(place)));
+            new ProposalResult(
+                result.position().term(), result.position().index(), result.results().get(offset)));
       }
     }
 
-    private void fail(Throwable why) {
-      future.completeExceptionally(Causes.of(why));
+    private void fail(Throwable cause) {
+      future.completeExceptionally(Causes.of(cause));
     }
 
-    /** It says who must hold what follows, so nothing follows before that is settled. */
-    private boolean isAlone() {
+    /**
+     * Returns whether the command changes the in-sync set or the write quorum. Such a command gets
+     * its own entry, and no ordinary write is submitted until that entry completes.
+     */
+    private boolean isExclusive() {
       return proposed.command() instanceof Command.SetReplicas;
     }
 
-    /** Whoever decides first has decided: what was given up is never submitted. */
-    private boolean turns(Fate from, Fate to) {
-      return fate.compareAndSet(from, to);
+    /**
+     * Changes the state atomically, so that a command that has already been canceled is never
+     * submitted.
+     */
+    private boolean transition(State from, State to) {
+      return state.compareAndSet(from, to);
     }
   }
 
-  /** What goes into one entry. */
+  /** The commands that are submitted together as one log entry. */
   private static final class Batch {
     final List<Item> items = new ArrayList<>();
-    final Map<Executor, List<Item>> byCaller = new LinkedHashMap<>();
+    final Map<Executor, List<Item>> byExecutor = new LinkedHashMap<>();
     final int version;
     long bytes;
 
-    /** On this node's disk, and some of it was answered for that. */
+    /**
+     * Whether the entry is on the leader's disk and some of its commands were acknowledged early.
+     */
     volatile boolean acknowledged;
 
-    /** For an entry of this version. */
+    /** Creates an empty batch for a log entry with the given format version. */
     Batch(int version) {
       this.version = version;
     }
 
-    boolean isAlone() {
-      return !items.isEmpty() && items.getFirst().isAlone();
+    boolean isExclusive() {
+      return !items.isEmpty() && items.getFirst().isExclusive();
     }
 
     void add(Item item) {
-      item.place = items.size();
+      item.offset = items.size();
       items.add(item);
-      byCaller.computeIfAbsent(item.answering, caller -> new ArrayList<>()).add(item);
+      byExecutor.computeIfAbsent(item.replyExecutor, executor -> new ArrayList<>()).add(item);
       bytes += item.bytes;
     }
   }
 
-  private enum Fate {
+  private enum State {
     WAITING,
     SUBMITTED,
-    GIVEN_UP
+    CANCELED
   }
 
   /**
-   * @param entryVersion of the next entry
-   * @param lastLoggedMs entry time of the last applied entry
-   * @param ticker fails what waited too long
+   * Creates and starts a proposer that never acknowledges a write before it is committed.
+   *
+   * @param entryVersion supplies the format version of the next entry
+   * @param lastLoggedMs supplies the timestamp of the last applied entry
+   * @param ticker runs the periodic check for expired deadlines
    */
   public Proposer(
-      Consensus replicator,
+      Consensus consensus,
       Bounds bounds,
       IntSupplier entryVersion,
       LongSupplier lastLoggedMs,
@@ -236,7 +265,7 @@ public final class Proposer implements AutoCloseable {
       EntryListener listener,
       Ticker ticker) {
     this(
-        replicator,
+        consensus,
         bounds,
         entryVersion,
         lastLoggedMs,
@@ -248,11 +277,13 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * @param nanoTime by which a take-over is bounded
-   * @param forecast of the puts that are answered before their commit
+   * Creates and starts a proposer.
+   *
+   * @param nanoTime the clock that limits how long writes wait for a new leader to become ready
+   * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are committed
    */
   public Proposer(
-      Consensus replicator,
+      Consensus consensus,
       Bounds bounds,
       IntSupplier entryVersion,
       LongSupplier lastLoggedMs,
@@ -260,38 +291,38 @@ public final class Proposer implements AutoCloseable {
       LongSupplier nanoTime,
       EntryListener listener,
       Ticker ticker,
-      EarlyAckPolicy forecast) {
-    this.forecast = forecast;
+      EarlyAckPolicy earlyAckPolicy) {
+    this.earlyAckPolicy = earlyAckPolicy;
     this.nanoTime = nanoTime;
     this.listener = listener;
-    this.replicator = replicator;
+    this.consensus = consensus;
     this.bounds = bounds;
     this.entryVersion = entryVersion;
     this.lastLoggedMs = lastLoggedMs;
     this.wallMs = wallMs;
     this.clock = new ClusterClock(System::nanoTime, wallMs);
     this.queue = new LinkedBlockingQueue<>(bounds.queueCommands());
-    replicator.onLeadershipChange(leadershipChanges::release);
+    consensus.onLeadershipChange(leadershipChanges::release);
     this.drainer = NodeThreads.platform().name("quorate-proposer").start(this::drain);
-    this.sweeping = ticker.each(this::sweep);
+    this.deadlineTask = ticker.register(this::failExpired);
   }
 
-  /** Proposes a command of the node itself. What follows on the future must not block. */
-  public CompletableFuture<Placed> propose(Command command, Deadline deadline) {
-    Item item = new Item(ProposedCommand.of(command), 64, deadline, Futures.ANSWERS);
+  /** Proposes a command that originates on this node. Callbacks on the future must not block. */
+  public CompletableFuture<ProposalResult> propose(Command command, Deadline deadline) {
+    Item item = new Item(ProposedCommand.of(command), 64, deadline, Futures.REPLIES);
     propose(List.of(item));
     return item.future;
   }
 
   /**
-   * Lets them wait for an entry, in their order. They share one if there is room: the first would
-   * go out alone otherwise while the others are still being read, and an entry costs as much as a
-   * hundred commands in it.
+   * Queues commands in order, so that they share one entry if they fit. If they were queued one by
+   * one, the first would be submitted alone while the others are still being decoded, and an entry
+   * costs as much as a hundred commands.
    */
   void propose(List<Item> items) {
-    List<Item> refused = items.stream().filter(item -> !enqueue(item)).toList();
-    entered.release();
-    refused.forEach(
+    List<Item> rejected = items.stream().filter(item -> !enqueue(item)).toList();
+    wakeup.release();
+    rejected.forEach(
         item ->
             item.future.completeExceptionally(
                 RequestException.overloaded(
@@ -302,20 +333,20 @@ public final class Proposer implements AutoCloseable {
                         + queuedBytes
                         + " bytes")));
     if (closed) {
-      refuseWaiting();
+      rejectWaiting();
     }
   }
 
   private boolean enqueue(Item item) {
     boolean fits = queuedBytes.addAndGet(item.bytes) <= bounds.queueBytes() || queue.isEmpty();
-    if (item.isAlone() ? first.add(item) : fits && queue.offer(item)) {
+    if (item.isExclusive() ? priorityQueue.add(item) : fits && queue.offer(item)) {
       return true;
     }
     queuedBytes.addAndGet(-item.bytes);
     return false;
   }
 
-  /** The cluster's time now, while this node leads. */
+  /** Returns the current cluster time. Meaningful only while this node is the leader. */
   public long clusterTimeMs() {
     return clock.now();
   }
@@ -327,88 +358,91 @@ public final class Proposer implements AutoCloseable {
   private void drain() {
     try {
       while (!closed) {
-        entered.drainPermits();
+        wakeup.drainPermits();
         Item next = next();
         if (next == null) {
-          var _ = entered.tryAcquire(200, TimeUnit.MILLISECONDS);
+          var _ = wakeup.tryAcquire(200, TimeUnit.MILLISECONDS);
           continue;
         }
-        held = next;
-        awaitTakeOver();
+        dequeued = next;
+        awaitLeaderReady();
         Batch batch = pack(next);
-        held = null;
+        dequeued = null;
         submit(batch);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      refuseWaiting(); // also when whoever closes it was interrupted and did not wait for this
+      rejectWaiting(); // close() may have been interrupted and not waited
     }
   }
 
   private @Nullable Item next() {
-    Item alone = first.poll();
-    boolean free =
-        (submitted.size() < bounds.entriesInFlight() || (answersEarly && mayRunAhead()))
-            && submitted.stream().noneMatch(Batch::isAlone);
-    if (alone != null || !free) {
-      return alone;
+    Item exclusive = priorityQueue.poll();
+    boolean canSubmit =
+        (submitted.size() < bounds.entriesInFlight() || (acknowledgesEarly && mayRunAhead()))
+            && submitted.stream().noneMatch(Batch::isExclusive);
+    if (exclusive != null || !canSubmit) {
+      return exclusive;
     }
     Item retried = deferred.poll();
     return retried != null ? retried : queue.poll();
   }
 
   private boolean mayRunAhead() {
-    return submitted.size() < AHEAD_ENTRIES
-        && submitted.stream().mapToLong(batch -> batch.bytes).sum() < AHEAD_BYTES
+    return submitted.size() < MAX_UNCOMMITTED_ENTRIES
+        && submitted.stream().mapToLong(batch -> batch.bytes).sum() < MAX_UNCOMMITTED_BYTES
         && submitted.stream().filter(batch -> !batch.acknowledged).count()
             < bounds.entriesInFlight();
   }
 
   /**
-   * What arrives between the election and the first applied entry waits here: to refuse it would
-   * make all clients ask again and again in the moment in which every processor is needed.
+   * Blocks while a newly elected leader has not applied its first entry. Rejecting writes in this
+   * window would make all clients retry repeatedly just when the node needs all its CPUs.
    */
-  private void awaitTakeOver() throws InterruptedException {
-    while (replicator.isTakingOver() && !isOverdue(replicator.leadership().term())) {
+  private void awaitLeaderReady() throws InterruptedException {
+    while (consensus.isBecomingLeader() && !isOverdue(consensus.leadership().term())) {
       leadershipChanges.drainPermits();
-      if (replicator.isTakingOver()) {
-        var _ = leadershipChanges.tryAcquire(LOOK_MS, TimeUnit.MILLISECONDS);
+      if (consensus.isBecomingLeader()) {
+        var _ = leadershipChanges.tryAcquire(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
       }
     }
   }
 
-  /** Since the first write that waited in this term. */
+  /**
+   * Returns whether the leader has taken too long to become ready, measured from the first write
+   * that waited in this term.
+   */
   private boolean isOverdue(long term) {
-    if (term != takeOverTerm) {
-      takeOverTerm = term;
-      takeOverSince = nanoTime.getAsLong();
+    if (term != readyWaitTerm) {
+      readyWaitTerm = term;
+      readyWaitStartNanos = nanoTime.getAsLong();
     }
-    return nanoTime.getAsLong() - takeOverSince >= TAKE_OVER.toNanos();
+    return nanoTime.getAsLong() - readyWaitStartNanos >= LEADER_READY_TIMEOUT.toNanos();
   }
 
-  private Batch pack(Item first) {
+  private Batch pack(Item firstItem) {
     Batch batch = new Batch(entryVersion.getAsInt());
-    for (Item item = first; item != null; item = following(batch, first.retryBatchSize)) {
+    for (Item item = firstItem; item != null; item = pollIfFits(batch, firstItem.retryBatchSize)) {
       queuedBytes.addAndGet(-item.bytes);
-      if (item.turns(Fate.WAITING, Fate.SUBMITTED)) {
-        if (item.proposed.command().since() <= batch.version) {
+      if (item.transition(State.WAITING, State.SUBMITTED)) {
+        if (item.proposed.command().minEntryVersion() <= batch.version) {
           batch.add(item);
         } else {
-          fail(Stream.of(item), Proposer::tooNew);
+          fail(Stream.of(item), Proposer::unsupportedByMembers);
         }
       }
     }
     return batch;
   }
 
-  private static RequestException tooNew() {
+  private static RequestException unsupportedByMembers() {
     return RequestException.unavailable(
-        "not all members are known to run a version of Quorate that has this operation: start or"
-            + " upgrade them");
+        "this operation requires a version of Quorate that not all members are known to run; start"
+            + " or upgrade the remaining members");
   }
 
-  private @Nullable Item following(Batch batch, int retryBatchSize) {
+  private @Nullable Item pollIfFits(Batch batch, int retryBatchSize) {
     Queue<Item> source = retryBatchSize > 0 ? deferred : queue;
     int limit =
         retryBatchSize > 0
@@ -416,7 +450,7 @@ public final class Proposer implements AutoCloseable {
             : bounds.entryCommands();
     Item head = source.peek();
     if (head == null
-        || batch.isAlone()
+        || batch.isExclusive()
         || batch.items.size() >= limit
         || (!batch.items.isEmpty() && batch.bytes + head.bytes > bounds.entryBytes())) {
       return null;
@@ -433,7 +467,7 @@ public final class Proposer implements AutoCloseable {
     CompletableFuture<CommittedEntry> committed;
     try {
       Entry entry = stamp(batch);
-      committed = answersEarly ? proposeEarly(batch, entry) : replicator.propose(entry);
+      committed = acknowledgesEarly ? proposeEarly(batch, entry) : consensus.propose(entry);
     } catch (RuntimeException e) {
       committed = CompletableFuture.failedFuture(e);
     }
@@ -444,50 +478,50 @@ public final class Proposer implements AutoCloseable {
           if (result != null) {
             requeueDeferred(batch, result.results());
           }
-          entered.release();
-          batch.byCaller.forEach(
-              (answering, items) ->
-                  Futures.answer(
-                      answering, () -> items.forEach(item -> item.complete(result, failure))));
+          wakeup.release();
+          batch.byExecutor.forEach(
+              (replyExecutor, items) ->
+                  Futures.executeOrRun(
+                      replyExecutor, () -> items.forEach(item -> item.complete(result, failure))));
         });
   }
 
   /** Moves the commands that the entry deferred from the batch back into the queue. */
   private void requeueDeferred(Batch batch, List<AppliedCommand> results) {
     Predicate<Item> isDeferred =
-        item -> Result.Rejected.DEFERRED.equals(results.get(item.place).result());
-    List<Item> again = batch.items.stream().filter(isDeferred).toList();
-    if (again.isEmpty()) {
+        item -> Result.Rejected.DEFERRED.equals(results.get(item.offset).result());
+    List<Item> retries = batch.items.stream().filter(isDeferred).toList();
+    if (retries.isEmpty()) {
       return;
     }
-    batch.byCaller.values().forEach(items -> items.removeIf(isDeferred));
-    for (Item item : again) {
-      item.retryBatchSize = 2 * Math.max(1, batch.items.size() - again.size());
-      if (item.turns(Fate.SUBMITTED, Fate.WAITING)) { // otherwise it has timed out
+    batch.byExecutor.values().forEach(items -> items.removeIf(isDeferred));
+    for (Item item : retries) {
+      item.retryBatchSize = 2 * Math.max(1, batch.items.size() - retries.size());
+      if (item.transition(State.SUBMITTED, State.WAITING)) { // otherwise it has timed out
         queuedBytes.addAndGet(item.bytes);
         deferred.add(item);
       }
     }
     if (closed) {
-      refuseWaiting();
+      rejectWaiting();
     }
   }
 
   private CompletableFuture<CommittedEntry> proposeEarly(Batch batch, Entry entry) {
     long term = clockTerm;
     AtomicBoolean applied = new AtomicBoolean();
-    BitSet certain = forecast.certain(entry, applied::get);
+    BitSet eligible = earlyAckPolicy.eligibleCommands(entry, applied::get);
     List<Item> early =
         batch.items.stream()
-            .filter(item -> item.acceptsTentative && certain.get(item.place))
+            .filter(item -> item.acceptsTentative && eligible.get(item.offset))
             .toList();
     CompletableFuture<CommittedEntry> committed =
         early.isEmpty()
-            ? replicator.propose(entry)
-            : replicator.propose(
+            ? consensus.propose(entry)
+            : consensus.propose(
                 entry,
                 position -> {
-                  if (position.term() == term) { // else the forecast has missed entries
+                  if (position.term() == term) { // otherwise the policy missed entries
                     acknowledge(batch, early, position.index(), term);
                   }
                 });
@@ -496,85 +530,92 @@ public final class Proposer implements AutoCloseable {
 
   private void acknowledge(Batch batch, List<Item> early, long index, long term) {
     batch.acknowledged = true;
-    entered.release();
-    Placed placed = new Placed(term, index, new AppliedCommand(TENTATIVE, index, false));
-    answer(early.stream(), item -> item.future.complete(placed));
+    wakeup.release();
+    ProposalResult result =
+        new ProposalResult(term, index, new AppliedCommand(TENTATIVE, index, false));
+    dispatch(early.stream(), item -> item.future.complete(result));
   }
 
   private Entry stamp(Batch batch) {
-    Leadership leadership = replicator.leadership();
+    Leadership leadership = consensus.leadership();
     if (leadership.ready() && leadership.term() != clockTerm) {
-      clock.lead(lastLoggedMs.getAsLong());
+      clock.startFrom(lastLoggedMs.getAsLong());
       clockTerm = leadership.term();
-      answersEarly = forecast.beginTerm();
+      acknowledgesEarly = earlyAckPolicy.beginTerm();
     }
     return new Entry(
         batch.version,
-        // The clock of an earlier term may be ahead of what others have logged since.
+        // A clock from an earlier term may be ahead of what later leaders have logged.
         leadership.ready() ? clock.now() : lastLoggedMs.getAsLong(),
         wallMs.getAsLong(),
         batch.items.stream().map(item -> item.proposed).toList(),
-        answersEarly && batch.version >= Entry.BOUNDED_WORK);
+        acknowledgesEarly && batch.version >= Entry.BOUNDED_WORK);
   }
 
-  private void sweep() {
+  private void failExpired() {
     fail(
-        waiting().filter(item -> item.deadline.isPast() && giveUp(item)),
+        waiting().filter(item -> item.deadline.isPast() && cancel(item)),
         () ->
             RequestException.timeout(
-                Outcome.NOT_APPLIED, "waited in the proposal queue until the deadline"));
+                Outcome.NOT_APPLIED,
+                "the deadline passed while the write was in the proposal queue"));
     fail(
         submitted.stream()
             .flatMap(batch -> batch.items.stream())
-            .filter(item -> item.deadline.isPast() && item.turns(Fate.SUBMITTED, Fate.GIVEN_UP)),
+            .filter(
+                item -> item.deadline.isPast() && item.transition(State.SUBMITTED, State.CANCELED)),
         () ->
             RequestException.timeout(
-                Outcome.UNKNOWN, "submitted, and not known to be committed within the deadline"));
+                Outcome.UNKNOWN,
+                "the write was submitted, but its commit was not confirmed within the deadline"));
   }
 
   private Stream<Item> waiting() {
-    return Stream.of(first.stream(), deferred.stream(), queue.stream(), Stream.ofNullable(held))
+    return Stream.of(
+            priorityQueue.stream(), deferred.stream(), queue.stream(), Stream.ofNullable(dequeued))
         .flatMap(Function.identity());
   }
 
-  private boolean giveUp(Item item) {
-    if (!item.turns(Fate.WAITING, Fate.GIVEN_UP)) {
+  private boolean cancel(Item item) {
+    if (!item.transition(State.WAITING, State.CANCELED)) {
       return false;
     }
     if (queue.remove(item)
-        || first.remove(item)
-        || deferred.remove(item)) { // else the drainer has it, and counts it
+        || priorityQueue.remove(item)
+        || deferred.remove(item)) { // otherwise pack() subtracts its size
       queuedBytes.addAndGet(-item.bytes);
     }
     return true;
   }
 
-  private static void fail(Stream<Item> items, Supplier<RequestException> why) {
-    answer(items, item -> item.fail(why.get()));
+  private static void fail(Stream<Item> items, Supplier<RequestException> cause) {
+    dispatch(items, item -> item.fail(cause.get()));
   }
 
-  /** In one task for each caller. */
-  private static void answer(Stream<Item> items, Consumer<Item> answer) {
+  /** Runs the action for each command, in a single task per reply executor. */
+  private static void dispatch(Stream<Item> items, Consumer<Item> action) {
     items
-        .collect(Collectors.groupingBy(item -> item.answering))
-        .forEach((answering, theirs) -> Futures.answer(answering, () -> theirs.forEach(answer)));
+        .collect(Collectors.groupingBy(item -> item.replyExecutor))
+        .forEach(
+            (replyExecutor, group) ->
+                Futures.executeOrRun(replyExecutor, () -> group.forEach(action)));
   }
 
   @Override
   public void close() {
     closed = true;
-    sweeping.close();
+    deadlineTask.close();
     drainer.interrupt();
     try {
-      drainer.join(GOODBYE);
+      drainer.join(SHUTDOWN_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    refuseWaiting();
+    rejectWaiting();
   }
 
-  private void refuseWaiting() {
+  private void rejectWaiting() {
     fail(
-        waiting().filter(this::giveUp), () -> RequestException.unavailable("the node is stopping"));
+        waiting().filter(this::cancel), () -> RequestException.unavailable("the node is stopping"));
   }
 }

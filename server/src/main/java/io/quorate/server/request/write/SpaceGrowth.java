@@ -4,11 +4,14 @@ import io.quorate.proto.v1.Operation;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Which writes need more space than they free. */
+/**
+ * Identifies the writes that increase disk usage, which are rejected when the cluster's disks are
+ * full.
+ */
 final class SpaceGrowth {
   private SpaceGrowth() {}
 
-  static boolean isIn(Operation operation) {
+  static boolean needsSpace(Operation operation) {
     return switch (operation.getKindCase()) {
       case PUT, LEASE_GRANT, CREATE_COLLECTION, PUT_DOCUMENTS -> true;
       case TRANSACTION ->

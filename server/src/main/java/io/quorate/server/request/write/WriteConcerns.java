@@ -24,100 +24,115 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits until a committed write is held by as many members as its concern asks. Only ever after the
- * commit: when the time is up the write stays, and the answer says who has it. In a group with one
- * primary nothing is applied before its rule is met, so no concern asks for less.
+ * Waits until a committed write has been replicated to as many members as its write concern
+ * requires.
+ *
+ * <p>The wait begins after the commit, so a timeout does not undo the write; the error lists the
+ * members that have it. In primary-replica mode an entry is not applied until the write quorum has
+ * stored it, so a write concern cannot weaken the write quorum.
  */
 public final class WriteConcerns {
   static final Concern LOCAL = Concern.newBuilder().setKind(Concern.Kind.LOCAL).build();
 
-  private final Consensus replicator;
+  private final Consensus consensus;
   private final ReplicationTracker tracker;
-  private final Predicate<String> toVote;
+  private final Predicate<String> joining;
   private final Predicate<String> witness;
   private final SyncQuorum syncQuorum;
 
-  private volatile @Nullable Held lastHeld;
+  private volatile @Nullable Holders cachedHolders;
 
   /**
-   * Who held an entry, by name: the same for all writes of an entry, which are answered together.
+   * The names of the members that have stored an entry. Cached because all writes in an entry are
+   * acknowledged together.
    */
-  private record Held(Membership membership, long index, List<String> names) {}
+  private record Holders(Membership membership, long index, List<String> names) {}
 
-  /** Where a write that says nothing waits for the majority, if the leader is elected. */
-  public WriteConcerns(Consensus replicator, ReplicationTracker tracker, Predicate<String> toVote) {
-    this(replicator, tracker, toVote, _ -> false, SyncQuorum.NONE);
+  /**
+   * Creates an instance for a group with no witnesses and no sync quorum. With an elected leader,
+   * the default write concern is then a majority.
+   */
+  public WriteConcerns(Consensus consensus, ReplicationTracker tracker, Predicate<String> joining) {
+    this(consensus, tracker, joining, _ -> false, SyncQuorum.NONE);
   }
 
   /**
-   * @param toVote id of a learner → whether it is to have a vote: it is joining, and no write waits
-   *     for it
-   * @param witness whether a member has no data: it counts for the commit alone
-   * @param syncQuorum the minimum for every write while the members elect their leader
+   * Creates an instance.
+   *
+   * @param joining tests whether the learner with a given ID is joining as a future voter; writes
+   *     do not wait for such learners
+   * @param witness tests whether a member is a witness, which counts toward the commit but not
+   *     toward write concerns
+   * @param syncQuorum the minimum that every write must reach while the leader is chosen by
+   *     election
    */
   public WriteConcerns(
-      Consensus replicator,
+      Consensus consensus,
       ReplicationTracker tracker,
-      Predicate<String> toVote,
+      Predicate<String> joining,
       Predicate<String> witness,
       SyncQuorum syncQuorum) {
     this.witness = witness;
     this.syncQuorum = syncQuorum;
-    this.replicator = replicator;
+    this.consensus = consensus;
     this.tracker = tracker;
-    this.toVote = toVote;
+    this.joining = joining;
   }
 
-  /** What the write waits for. */
+  /** Returns the effective write concern of a request. */
   Concern of(WriteRequest write) {
-    Concern own = write.getConcern();
+    Concern requested = write.getConcern();
     return !write.hasConcern()
-        ? ofMode()
-        : own.getKind() == Concern.Kind.DEFAULT
-            ? ofMode().toBuilder().setApplied(own.getApplied()).build()
-            : own;
+        ? defaultConcern()
+        : requested.getKind() == Concern.Kind.DEFAULT
+            ? defaultConcern().toBuilder().setApplied(requested.getApplied()).build()
+            : requested;
   }
 
-  /** What a write waits for that has no concern of its own. */
-  Concern ofMode() {
-    return replicator
+  /** Returns the default write concern of the current replication mode. */
+  Concern defaultConcern() {
+    return consensus
         .replicas()
         .map(ReplicaSet::rule)
         .map(
-            rule ->
-                rule == 1
+            writeQuorum ->
+                writeQuorum == 1
                     ? Concern.newBuilder().setKind(Concern.Kind.LOCAL).build()
-                    : Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(rule).build())
-        .orElseGet(this::elected);
+                    : Concern.newBuilder()
+                        .setKind(Concern.Kind.MEMBERS)
+                        .setMembers(writeQuorum)
+                        .build())
+        .orElseGet(this::electedLeaderConcern);
   }
 
-  private Concern elected() {
+  private Concern electedLeaderConcern() {
     int members = syncQuorum.members();
     return members == 0
         ? Concern.getDefaultInstance()
         : Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(members).build();
   }
 
-  /** Whether the write itself asks for no more than the leader's disk. */
-  static boolean leavesItToTheLeader(WriteRequest write) {
-    Concern own = write.getConcern();
+  /** Returns whether the request's own write concern requires no more than the leader's disk. */
+  static boolean requiresOnlyLeader(WriteRequest write) {
+    Concern requested = write.getConcern();
     return !write.hasConcern()
-        || (!own.getApplied()
-            && (own.getKind() == Concern.Kind.DEFAULT || own.getKind() == Concern.Kind.LOCAL));
+        || (!requested.getApplied()
+            && (requested.getKind() == Concern.Kind.DEFAULT
+                || requested.getKind() == Concern.Kind.LOCAL));
   }
 
-  /** The name of this node. */
-  List<String> leaderAlone() {
-    return List.of(replicator.membership().nameOf(replicator.self()));
+  /** Returns a list that contains only this node's name. */
+  List<String> leaderOnly() {
+    return List.of(consensus.membership().nameOf(consensus.self()));
   }
 
-  /** Refuses a concern that can never be met by this cluster. */
+  /** Throws {@code INVALID_ARGUMENT} if this cluster can never satisfy the write concern. */
   public void check(Concern concern) {
     if (concern.getKind() == Concern.Kind.MEMBERS) {
-      int members = Math.max(syncQuorum.members(), memberIds(replicator.membership()).size());
+      int members = Math.max(syncQuorum.members(), memberIds(consensus.membership()).size());
       if (concern.getMembers() < 1 || concern.getMembers() > members) {
         throw RequestException.invalid(
-            "concern of %d members: the cluster has %d with data"
+            "write concern of %d members cannot be satisfied: the cluster has %d members that store data"
                 .formatted(concern.getMembers(), members));
       }
     }
@@ -126,39 +141,44 @@ public final class WriteConcerns {
     }
   }
 
-  /** Names of the members that hold the entry, once they are enough. */
+  /**
+   * Returns a future that completes with the names of the members that have the entry, once they
+   * satisfy the write concern.
+   */
   public CompletableFuture<List<String>> await(Concern concern, long index, Deadline deadline) {
-    // A leader change can apply a write that lacks the sync quorum. It must not be acknowledged.
+    // After a leader change, a write can be applied before it has reached the sync quorum. It must
+    // not be acknowledged until it has.
     return syncQuorum.members() == 0
         ? awaitConcern(concern, index, deadline)
-        : awaitConcern(elected(), index, deadline)
+        : awaitConcern(electedLeaderConcern(), index, deadline)
             .thenCompose(_ -> awaitConcern(concern, index, deadline));
   }
 
   private CompletableFuture<List<String>> awaitConcern(
       Concern concern, long index, Deadline deadline) {
-    Membership membership = replicator.membership();
-    if (isMetByTheCommit(concern)) {
-      return CompletableFuture.completedFuture(held(membership, index));
+    Membership membership = consensus.membership();
+    if (isSatisfiedByCommit(concern)) {
+      return CompletableFuture.completedFuture(holderNames(membership, index));
     }
     Set<String> others = memberIds(membership);
-    others.remove(replicator.self());
-    Predicate<Set<String>> enough =
+    others.remove(consensus.self());
+    Predicate<Set<String>> satisfied =
         switch (concern.getKind()) {
           case ALL -> holders -> holders.containsAll(others);
           case MEMBERS -> holders -> holders.size() + 1 >= concern.getMembers();
           case MAJORITY ->
-              replicator.replicas().isPresent()
+              consensus.replicas().isPresent()
                   ? holders -> 2 * (holders.size() + 1) > others.size() + 1
                   : this::isMajority;
           case LOCAL, DEFAULT, UNRECOGNIZED -> holders -> true;
         };
-    CompletableFuture<Set<String>> held =
-        tracker.await(index, concern.getApplied(), holders -> enough.test(withData(holders)));
-    if (!held.isDone()) {
-      held = held.orTimeout(Math.max(1, deadline.remaining().toMillis()), TimeUnit.MILLISECONDS);
+    CompletableFuture<Set<String>> replicated =
+        tracker.await(index, concern.getApplied(), holders -> satisfied.test(withData(holders)));
+    if (!replicated.isDone()) {
+      replicated =
+          replicated.orTimeout(Math.max(1, deadline.remaining().toMillis()), TimeUnit.MILLISECONDS);
     }
-    return held.handle(
+    return replicated.handle(
         (holders, failure) -> {
           if (failure != null) {
             throw notMet(concern, index, others.size() + 1);
@@ -167,8 +187,8 @@ public final class WriteConcerns {
         });
   }
 
-  private boolean isMetByTheCommit(Concern concern) {
-    Optional<ReplicaSet> replicas = replicator.replicas();
+  private boolean isSatisfiedByCommit(Concern concern) {
+    Optional<ReplicaSet> replicas = consensus.replicas();
     return switch (concern.getKind()) {
       case MAJORITY -> !concern.getApplied() && replicas.isEmpty();
       case LOCAL -> true;
@@ -179,19 +199,19 @@ public final class WriteConcerns {
     };
   }
 
-  private List<String> held(Membership membership, long index) {
-    Held last = lastHeld;
+  private List<String> holderNames(Membership membership, long index) {
+    Holders last = cachedHolders;
     if (last == null || last.index != index || !last.membership.equals(membership)) {
-      last = new Held(membership, index, names(membership, tracker.holders(index, false)));
-      lastHeld = last;
+      last = new Holders(membership, index, names(membership, tracker.membersWith(index, false)));
+      cachedHolders = last;
     }
     return last.names;
   }
 
   private boolean isMajority(Set<String> holders) {
     Set<String> all = new HashSet<>(holders);
-    all.add(replicator.self());
-    Membership now = replicator.membership();
+    all.add(consensus.self());
+    Membership now = consensus.membership();
     return new Membership(
             withData(now.voters()), withData(now.previousVoters()), now.learners(), now.peers())
         .isMajority(all);
@@ -203,40 +223,39 @@ public final class WriteConcerns {
 
   private Set<String> memberIds(Membership membership) {
     Set<String> ids = new HashSet<>();
-    Stream.concat(membership.allVoters(), membership.learners().stream().filter(toVote.negate()))
+    Stream.concat(membership.allVoters(), membership.learners().stream().filter(joining.negate()))
         .filter(witness.negate())
         .forEach(ids::add);
     return ids;
   }
 
   private List<String> names(Membership membership, Set<String> holders) {
-    return Stream.concat(Stream.of(replicator.self()), holders.stream())
+    return Stream.concat(Stream.of(consensus.self()), holders.stream())
         .map(membership::nameOf)
         .sorted()
         .toList();
   }
 
   private RequestException notMet(Concern concern, long index, int members) {
-    List<String> have =
-        names(replicator.membership(), withData(tracker.holders(index, concern.getApplied())));
-    int wanted = concern.getKind() == Concern.Kind.MEMBERS ? concern.getMembers() : members;
+    List<String> acknowledgedBy =
+        names(consensus.membership(), withData(tracker.membersWith(index, concern.getApplied())));
+    int required = concern.getKind() == Concern.Kind.MEMBERS ? concern.getMembers() : members;
     return new RequestException(
         Error.newBuilder()
             .setCode(ErrorCode.CONCERN_NOT_MET)
             .setOutcome(Outcome.APPLIED)
             .setIndex(index)
-            .addAllAcknowledgedBy(have)
-            .setWanted(wanted)
+            .addAllAcknowledgedBy(acknowledgedBy)
+            .setWanted(required)
             .setMessage(
                 "committed at index "
                     + index
                     + " and "
-                    + (concern.getApplied() ? "applied" : "held")
-                    + " by "
-                    + have
-                    + "; wanted "
-                    + wanted
-                    + " members within the deadline. The write stays")
+                    + (concern.getApplied() ? "applied by " : "replicated to ")
+                    + acknowledgedBy
+                    + ", but the write concern required "
+                    + required
+                    + " members within the deadline; the write is not rolled back")
             .build());
   }
 }

@@ -39,86 +39,99 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands writes to the leader over its link, on a node that does not lead. What surely had no effect
- * (no leader known, not sent, refused because the target does not lead or is not ready) is tried
- * again for at most {@link #PATIENCE} within the deadline; a write that was sent is never sent
- * again: without an answer its outcome is UNKNOWN. Any thread; never blocks.
+ * Forwards writes from a follower or replica to the leader over the peer connection.
+ *
+ * <p>A write that definitely had no effect (no leader is known, it was not sent, or the target
+ * rejected it because it is not a ready leader) is retried for up to {@link #RETRY_TIMEOUT}, within
+ * its deadline. A write that was sent but got no response is never resent, and its outcome is
+ * {@code UNKNOWN}. Thread-safe and non-blocking.
  */
 public final class WriteForwarder implements WriteApi {
-  static final int MOST_WRITES = 20_000;
-  static final long MOST_BYTES = 64L << 20;
-  static final Duration PATIENCE = Duration.ofSeconds(2);
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  static final int MAX_WRITES = 20_000;
+  static final long MAX_BYTES = 64L << 20;
+  static final Duration RETRY_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
-  /** For the link to say first whether a write that is out of time was sent. */
-  private static final Duration GRACE = Duration.ofMillis(30);
+  /**
+   * Extra time after a write's deadline, so that the peer connection can first report whether the
+   * write was sent.
+   */
+  private static final Duration TIMEOUT_GRACE = Duration.ofMillis(30);
 
   private static final int FRAME_WRITES = 512;
   private static final int FRAME_BYTES = 1 << 20;
 
-  private final Consensus replicator;
-  private final LeaderChangeNotifier watch;
-  private final PeerTransport links;
+  private final Consensus consensus;
+  private final LeaderChangeNotifier leaderChanges;
+  private final PeerTransport transport;
   private final BooleanSupplier readOnly;
   private final Supplier<Optional<String>> unreachablePrimary;
   private final AtomicInteger writes = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
 
-  public WriteForwarder(Consensus replicator, PeerTransport links, LeaderChangeNotifier watch) {
-    this(replicator, links, watch, () -> false, Optional::empty);
+  public WriteForwarder(
+      Consensus consensus, PeerTransport transport, LeaderChangeNotifier leaderChanges) {
+    this(consensus, transport, leaderChanges, () -> false, Optional::empty);
   }
 
   /**
-   * @param readOnly whether it refuses what clients write, and names the leader once it knows one
-   * @param unreachablePrimary the advice for callers while this replica cannot reach its primary
+   * Creates a forwarder.
+   *
+   * @param readOnly returns whether to reject client writes with the leader's address instead of
+   *     forwarding them
+   * @param unreachablePrimary supplies the advice for callers while this replica cannot reach its
+   *     primary
    */
   public WriteForwarder(
-      Consensus replicator,
-      PeerTransport links,
-      LeaderChangeNotifier watch,
+      Consensus consensus,
+      PeerTransport transport,
+      LeaderChangeNotifier leaderChanges,
       BooleanSupplier readOnly,
       Supplier<Optional<String>> unreachablePrimary) {
     this.unreachablePrimary = unreachablePrimary;
     this.readOnly = readOnly;
-    this.replicator = replicator;
-    this.watch = watch;
-    this.links = links;
+    this.consensus = consensus;
+    this.leaderChanges = leaderChanges;
+    this.transport = transport;
   }
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> requests, RequestContext call, Executor answering) {
+      List<WriteRequest> requests, RequestContext call, Executor replyExecutor) {
     if (call.caller().isNode()) {
-      RequestException refusal =
-          notLeader("the node that this write was forwarded to does not lead");
-      return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(refusal));
+      RequestException rejection =
+          notLeader("the node that this write was forwarded to is not the leader");
+      return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(rejection));
     }
     List<CompletableFuture<WriteReply>> replies = new ArrayList<>(requests.size());
-    List<Forwarded> together = new ArrayList<>(requests.size());
+    List<ForwardedWrite> batch = new ArrayList<>(requests.size());
     for (WriteRequest request : requests) {
       int size = request.getSerializedSize();
-      boolean tooMany = writes.incrementAndGet() > MOST_WRITES;
-      if (bytes.addAndGet(size) > MOST_BYTES || tooMany) {
+      boolean tooMany = writes.incrementAndGet() > MAX_WRITES;
+      if (bytes.addAndGet(size) > MAX_BYTES || tooMany) {
         release(size);
         replies.add(
             CompletableFuture.failedFuture(
                 RequestException.overloaded(
-                    20, "too many writes are on their way to the leader; at most " + MOST_WRITES)));
+                    20,
+                    "too many writes are being forwarded to the leader; the limit is "
+                        + MAX_WRITES)));
       } else {
         Deadline deadline = Deadline.ofRequest(request.getTimeoutMs()).orEarlier(call.deadline());
-        Forwarded write = new Forwarded(request, deadline, answering);
-        together.add(write);
+        ForwardedWrite write = new ForwardedWrite(request, deadline, replyExecutor);
+        batch.add(write);
         replies.add(
             write
                 .reply
-                .orTimeout(deadline.remaining().plus(GRACE).toNanos(), TimeUnit.NANOSECONDS)
+                .orTimeout(deadline.remaining().plus(TIMEOUT_GRACE).toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((_, _) -> release(size))
                 .exceptionallyCompose(
                     failure ->
-                        CompletableFuture.failedFuture(write.described(Causes.of(failure)))));
+                        CompletableFuture.failedFuture(
+                            write.translateTimeout(Causes.of(failure)))));
       }
     }
-    attempt(together);
+    attempt(batch);
     return replies;
   }
 
@@ -127,57 +140,65 @@ public final class WriteForwarder implements WriteApi {
     bytes.addAndGet(-size);
   }
 
-  /** Writes of one caller. */
-  private void attempt(List<Forwarded> together) {
-    String leader = replicator.leadership().leader();
-    if (leader.equals(replicator.self())) {
-      RequestException refusal = notLeader("this node has just become the leader: ask it again");
-      together.forEach(write -> write.reply.completeExceptionally(refusal));
+  /**
+   * Forwards one caller's writes to the current leader, or schedules a retry if no leader is known.
+   */
+  private void attempt(List<ForwardedWrite> batch) {
+    String leader = consensus.leadership().leader();
+    if (leader.equals(consensus.self())) {
+      RequestException rejection =
+          notLeader("this node has just become the leader; retry the request");
+      batch.forEach(write -> write.reply.completeExceptionally(rejection));
     } else if (leader.isEmpty()) {
-      RequestException refusal = RequestException.unavailable("no leader is known");
-      together.forEach(write -> write.refusal = refusal);
-      again(together);
+      RequestException rejection = RequestException.unavailable("no leader is known");
+      batch.forEach(write -> write.rejection = rejection);
+      retryLater(batch);
     } else if (readOnly.getAsBoolean()) {
-      RequestException refusal =
+      RequestException rejection =
           notLeader(
               unreachablePrimary
                   .get()
                   .orElseGet(
                       () ->
-                          "this node is a replica and takes no writes, its primary does: "
-                              + replicator.leaderAddress()));
-      together.forEach(write -> write.reply.completeExceptionally(refusal));
+                          "this node is a replica and does not accept writes; send them to the"
+                              + " primary at "
+                              + consensus.leaderAddress()));
+      batch.forEach(write -> write.reply.completeExceptionally(rejection));
     } else {
-      send(leader, together);
+      send(leader, batch);
     }
   }
 
-  /** Who must be back for there to be a leader; empty = there is about to be one. */
-  private String silent() {
+  /**
+   * Returns an error message suffix that names the unreachable members that prevent a leader from
+   * being available. Returns an empty string if a majority is reachable, so that an election can
+   * succeed.
+   */
+  private String unreachableMembersHint() {
     Optional<String> advice = unreachablePrimary.get();
     if (advice.isPresent()) {
       return "; " + advice.get();
     }
-    Membership membership = replicator.membership();
-    Set<String> silent =
+    Membership membership = consensus.membership();
+    Set<String> unreachable =
         membership
             .allVoters()
-            .filter(id -> !id.equals(replicator.self()) && !links.isUp(id))
+            .filter(id -> !id.equals(consensus.self()) && !transport.isUp(id))
             .collect(Collectors.toSet());
     Set<String> others = membership.allVoters().collect(Collectors.toSet());
-    others.removeAll(silent);
+    others.removeAll(unreachable);
     return membership.isMajority(others)
         ? ""
-        : ": " + membership.names(silent) + " cannot be reached";
+        : ": " + membership.names(unreachable) + " cannot be reached";
   }
 
-  private void send(String leader, List<Forwarded> together) {
-    List<Forwarded> frame = new ArrayList<>();
+  private void send(String leader, List<ForwardedWrite> batch) {
+    List<ForwardedWrite> frame = new ArrayList<>();
     int frameBytes = 0;
-    for (Forwarded write : together) {
+    for (ForwardedWrite write : batch) {
       int size = write.request.getSerializedSize();
       boolean full = frame.size() == FRAME_WRITES || frameBytes + size > FRAME_BYTES;
-      if (!frame.isEmpty() && (full || write.goesAlone() || frame.getFirst().goesAlone())) {
+      if (!frame.isEmpty() && (full || write.needsOwnFrame() || frame.getFirst().needsOwnFrame())) {
         sendFrame(leader, frame);
         frame = new ArrayList<>();
         frameBytes = 0;
@@ -190,135 +211,145 @@ public final class WriteForwarder implements WriteApi {
     }
   }
 
-  private void sendFrame(String leader, List<Forwarded> frame) {
+  private void sendFrame(String leader, List<ForwardedWrite> frame) {
     var forward = ForwardRequest.newBuilder();
-    List<Forwarded> sent = new ArrayList<>(frame.size());
+    List<ForwardedWrite> sent = new ArrayList<>(frame.size());
     Deadline last = frame.getFirst().deadline;
-    for (Forwarded write : frame) {
-      write.sent = true; // first: it may run out of time at any moment, and then tells by this
+    for (ForwardedWrite write : frame) {
+      write.sent = true; // set first: a concurrent timeout reads this flag
       if (!write.reply.isDone()) {
         sent.add(write);
         last = last.orLater(write.deadline);
-        long left = Math.max(1, write.deadline.remaining().toMillis());
+        long remainingMs = Math.max(1, write.deadline.remaining().toMillis());
         forward.addWrites(
-            write.request.toBuilder().setTimeoutMs((int) Math.min(left, Integer.MAX_VALUE)));
+            write.request.toBuilder().setTimeoutMs((int) Math.min(remainingMs, Integer.MAX_VALUE)));
       }
     }
     if (!sent.isEmpty()) {
-      Executor answering = sent.getFirst().answering;
+      Executor replyExecutor = sent.getFirst().replyExecutor;
       NodeThreads.whenDone(
-          links.ask(leader, LinkFrame.newBuilder().setForward(forward).build(), last),
-          (answer, failure) ->
-              Futures.answer(answering, () -> settle(leader, sent, answer, failure)));
+          transport.request(leader, LinkFrame.newBuilder().setForward(forward).build(), last),
+          (response, failure) ->
+              Futures.executeOrRun(
+                  replyExecutor, () -> handleResponse(leader, sent, response, failure)));
     }
   }
 
-  /** With the leader's answer, or what became of the frame. */
-  private void settle(
+  /**
+   * Completes or retries the writes of a frame, given the leader's response or the transport
+   * failure.
+   */
+  private void handleResponse(
       String leader,
-      List<Forwarded> frame,
-      @Nullable LinkFrame answer,
+      List<ForwardedWrite> frame,
+      @Nullable LinkFrame response,
       @Nullable Throwable failure) {
     List<ForwardResult> results =
-        answer == null ? List.of() : answer.getForwarded().getResultsList();
-    Throwable lost = failure == null ? null : lost(leader, Causes.of(failure));
-    List<Forwarded> unchanged = new ArrayList<>();
+        response == null ? List.of() : response.getForwarded().getResultsList();
+    Throwable frameFailure = failure == null ? null : translateFailure(leader, Causes.of(failure));
+    List<ForwardedWrite> retryable = new ArrayList<>();
     for (int i = 0; i < frame.size(); i++) {
-      Forwarded write = frame.get(i);
+      ForwardedWrite write = frame.get(i);
       ForwardResult result = i < results.size() ? results.get(i) : null;
       if (result != null && result.hasReply()) {
         write.reply.complete(result.getReply());
         continue;
       }
-      Throwable why =
+      Throwable cause =
           result != null
               ? new RequestException(result.getError())
-              : lost != null ? lost : lost(leader, new IllegalStateException("no result"));
-      if (why instanceof RequestException refused && isPassing(refused)) {
-        write.refusal = refused;
-        unchanged.add(write);
+              : frameFailure != null
+                  ? frameFailure
+                  : translateFailure(leader, new IllegalStateException("no result"));
+      if (cause instanceof RequestException rejected && isRetryable(rejected)) {
+        write.rejection = rejected;
+        retryable.add(write);
       } else {
-        write.reply.completeExceptionally(why);
+        write.reply.completeExceptionally(cause);
       }
     }
-    again(unchanged);
+    retryLater(retryable);
   }
 
-  private Throwable lost(String leader, Throwable failure) {
-    String name = replicator.membership().nameOf(leader);
+  private Throwable translateFailure(String leader, Throwable failure) {
+    String name = consensus.membership().nameOf(leader);
     return switch (failure) {
-      case RequestException refused -> refused;
-      case PeerConnectionException link when !link.sent() ->
-          RequestException.unavailable(
-              "leader " + name + " cannot be reached: " + link.getMessage());
-      case PeerConnectionException link when link.timedOut() ->
-          new TimeoutException(link.getMessage());
+      case RequestException rejected -> rejected;
+      case PeerConnectionException e when !e.sent() ->
+          RequestException.unavailable("leader " + name + " cannot be reached: " + e.getMessage());
+      case PeerConnectionException e when e.timedOut() -> new TimeoutException(e.getMessage());
       default ->
           RequestException.leadershipLost(
               "sent to leader "
                   + name
-                  + ", which did not answer ("
+                  + ", which did not respond ("
                   + failure.getMessage()
-                  + "): the write may still be applied; repeat it with the same session"
+                  + "): the write may still be applied; retry it with the same session"
                   + " sequence, or resolve it");
     };
   }
 
-  private static boolean isPassing(RequestException refused) {
-    ErrorCode code = refused.error().getCode();
-    return refused.error().getOutcome() == Outcome.NOT_APPLIED
+  private static boolean isRetryable(RequestException rejected) {
+    ErrorCode code = rejected.error().getCode();
+    return rejected.error().getOutcome() == Outcome.NOT_APPLIED
         && (code == ErrorCode.NOT_LEADER || code == ErrorCode.UNAVAILABLE);
   }
 
-  /** Only for what surely had no effect. */
-  private void again(List<Forwarded> together) {
-    List<Forwarded> waiting = new ArrayList<>(together.size());
+  /**
+   * Retries writes after a short delay, or fails those that are out of time. Must be called only
+   * for writes that definitely had no effect.
+   */
+  private void retryLater(List<ForwardedWrite> batch) {
+    List<ForwardedWrite> waiting = new ArrayList<>(batch.size());
     boolean last =
-        together.stream().anyMatch(write -> write.giveUp.remaining().compareTo(PAUSE) <= 0);
-    String silent = last ? silent() : "";
-    for (Forwarded write : together) {
+        batch.stream()
+            .anyMatch(write -> write.retryDeadline.remaining().compareTo(RETRY_DELAY) <= 0);
+    String unreachable = last ? unreachableMembersHint() : "";
+    for (ForwardedWrite write : batch) {
       write.sent = false;
-      if (write.giveUp.remaining().compareTo(PAUSE) <= 0) {
-        write.reply.completeExceptionally(write.notForwarded(replicator.leaderAddress(), silent));
+      if (write.retryDeadline.remaining().compareTo(RETRY_DELAY) <= 0) {
+        write.reply.completeExceptionally(
+            write.notForwarded(consensus.leaderAddress(), unreachable));
       } else if (!write.reply.isDone()) {
         waiting.add(write);
       }
     }
     if (!waiting.isEmpty()) {
-      NodeThreads.watch(watch.next(PAUSE).thenRun(() -> attempt(waiting)));
+      NodeThreads.watch(leaderChanges.next(RETRY_DELAY).thenRun(() -> attempt(waiting)));
     }
   }
 
   private RequestException notLeader(String message) {
-    return RequestException.notLeader(replicator.leaderAddress(), message);
+    return RequestException.notLeader(consensus.leaderAddress(), message);
   }
 
-  /** A write on its way. */
-  static final class Forwarded {
+  /** A write that is being forwarded to the leader. */
+  static final class ForwardedWrite {
     final WriteRequest request;
     final Deadline deadline;
-    final Deadline giveUp;
-    final Executor answering;
+    final Deadline retryDeadline;
+    final Executor replyExecutor;
     final CompletableFuture<WriteReply> reply = new CompletableFuture<>();
 
-    /** Why it is tried again. */
-    volatile RequestException refusal = RequestException.unavailable("not tried yet");
+    /** The error that caused the most recent retry. */
+    volatile RequestException rejection = RequestException.unavailable("not tried yet");
 
-    /** It may have left this node: set before it does. */
+    /** Whether the write may have been sent to the leader. Set before it is sent. */
     volatile boolean sent;
 
-    Forwarded(WriteRequest request, Deadline deadline, Executor answering) {
+    ForwardedWrite(WriteRequest request, Deadline deadline, Executor replyExecutor) {
       this.request = request;
       this.deadline = deadline;
-      this.answering = answering;
-      this.giveUp = deadline.orEarlier(Deadline.after(PATIENCE));
+      this.replyExecutor = replyExecutor;
+      this.retryDeadline = deadline.orEarlier(Deadline.after(RETRY_TIMEOUT));
     }
 
     /**
-     * Goes alone in its frame: a frame is answered when all its writes are, so they must take about
-     * the same time, and its answer must stay small.
+     * Returns whether the write needs its own frame. The leader responds to a frame only when all
+     * its writes have completed, so writes that share a frame must have similar latency and small
+     * results.
      */
-    boolean goesAlone() {
+    boolean needsOwnFrame() {
       Operation operation = request.getOperation();
       Concern concern = request.getConcern();
       return concern.getKind() != Concern.Kind.MAJORITY
@@ -328,18 +359,18 @@ public final class WriteForwarder implements WriteApi {
           || WriteApi.returnsValues(operation);
     }
 
-    private RequestException notForwarded(String leader, String silent) {
-      String why = "not forwarded: " + refusal.error().getMessage() + silent;
+    private RequestException notForwarded(String leader, String unreachable) {
+      String cause = "not forwarded: " + rejection.error().getMessage() + unreachable;
       return new RequestException(
-          RequestException.unavailable(why).error().toBuilder().setLeader(leader).build());
+          RequestException.unavailable(cause).error().toBuilder().setLeader(leader).build());
     }
 
-    private Throwable described(Throwable failure) {
+    private Throwable translateTimeout(Throwable failure) {
       return failure instanceof TimeoutException
           ? RequestException.timeout(
               sent ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
               sent
-                  ? "the leader did not answer in time: the write may still be applied"
+                  ? "the leader did not respond in time; the write may still be applied"
                   : "the write did not reach the leader in time")
           : failure;
     }

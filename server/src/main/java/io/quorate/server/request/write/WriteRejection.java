@@ -3,8 +3,8 @@ package io.quorate.server.request.write;
 import io.quorate.proto.v1.ErrorCode;
 
 /**
- * Why a leader takes no writes now.
+ * The reason why the leader currently rejects writes.
  *
- * @param growthOnly what needs no more space than it frees is taken all the same
+ * @param growthOnly whether only writes that increase disk usage are rejected
  */
-public record WriteRejection(ErrorCode code, String why, boolean growthOnly) {}
+public record WriteRejection(ErrorCode code, String reason, boolean growthOnly) {}

@@ -11,8 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What writers are answered. The writes of an entry are answered together, and nearly all of them
- * the same but for their results: what is the same is made once. Any thread.
+ * Builds the replies to writes. The writes in one log entry are acknowledged together and their
+ * replies usually differ only in the result, so the common part is built once and cached.
+ * Thread-safe.
  */
 public final class WriteReplies {
   private final ByteString group;
@@ -21,46 +22,48 @@ public final class WriteReplies {
 
   private record Shared(
       long term, long index, Concern concern, List<String> holders, WriteReply reply) {
-    boolean isFor(Proposer.Placed placed, Concern asked, List<String> acknowledgedBy) {
-      return term == placed.term()
-          && index == placed.entryIndex()
+    boolean isFor(
+        Proposer.ProposalResult proposal, Concern requested, List<String> acknowledgedBy) {
+      return term == proposal.term()
+          && index == proposal.entryIndex()
           && holders.equals(acknowledgedBy)
-          && concern.equals(asked);
+          && concern.equals(requested);
     }
   }
 
-  /** Replies of the node with that name. */
+  /** Creates a reply builder for the given group and node name. */
   public WriteReplies(String groupId, String node) {
     this.group = GroupIdCodec.bytes(groupId);
     this.node = ByteString.copyFromUtf8(node);
   }
 
-  WriteReply of(Proposer.Placed placed, Concern concern, List<String> holders) {
-    return shared(placed, concern, holders).toBuilder()
-        .setResult(ResultCodec.encode(placed.applied().result()))
-        .setDuplicate(placed.applied().duplicate())
-        .setTentative(placed.isTentative())
+  WriteReply of(Proposer.ProposalResult proposal, Concern concern, List<String> holders) {
+    return shared(proposal, concern, holders).toBuilder()
+        .setResult(ResultCodec.encode(proposal.applied().result()))
+        .setDuplicate(proposal.applied().duplicate())
+        .setTentative(proposal.isTentative())
         .build();
   }
 
-  private WriteReply shared(Proposer.Placed placed, Concern concern, List<String> holders) {
-    Shared known = last;
-    if (known == null || !known.isFor(placed, concern, holders)) {
+  private WriteReply shared(
+      Proposer.ProposalResult proposal, Concern concern, List<String> holders) {
+    Shared cached = last;
+    if (cached == null || !cached.isFor(proposal, concern, holders)) {
       WriteReply.Builder reply =
           WriteReply.newBuilder()
               .setToken(
                   Token.newBuilder()
                       .setGroup(group)
-                      .setEpoch(TermHistory.epochOf(placed.term()))
-                      .setTerm(placed.term())
-                      .setIndex(placed.entryIndex()))
+                      .setEpoch(TermHistory.epochOf(proposal.term()))
+                      .setTerm(proposal.term())
+                      .setIndex(proposal.entryIndex()))
               .setConcern(concern)
               .setNodeBytes(node);
-      // As bytes: text would be encoded again for each reply.
+      // Add the names as bytes, because strings would be re-encoded for every reply.
       holders.forEach(holder -> reply.addAcknowledgedByBytes(ByteString.copyFromUtf8(holder)));
-      known = new Shared(placed.term(), placed.entryIndex(), concern, holders, reply.build());
-      last = known;
+      cached = new Shared(proposal.term(), proposal.entryIndex(), concern, holders, reply.build());
+      last = cached;
     }
-    return known.reply;
+    return cached.reply;
   }
 }

@@ -24,123 +24,154 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** A write on any node: proposed when this node leads, forwarded when another does. */
+/**
+ * The entry point for writes on every node. Validates and proposes a write if this node is the
+ * leader, and forwards it otherwise.
+ */
 public final class WriteService implements WriteApi {
-  private final Consensus replicator;
+  private final Consensus consensus;
   private final Proposer proposer;
   private final WriteConcerns concerns;
-  private final WriteApi others;
-  private final WriteValidator checks;
+  private final WriteApi forwarder;
+  private final WriteValidator validator;
   private final WriteReplies replies;
-  private final Supplier<CompletableFuture<Void>> membersAsked;
-  private final Supplier<Optional<WriteRejection>> refusal;
+  private final Supplier<CompletableFuture<Void>> memberVersionsKnown;
+  private final Supplier<Optional<WriteRejection>> rejection;
 
-  /** Takes all writes, whatever they need. */
+  /**
+   * Creates a service that never rejects writes because of the leader's condition, such as full
+   * disks.
+   */
   public WriteService(
-      Consensus replicator,
+      Consensus consensus,
       Proposer proposer,
       WriteConcerns concerns,
-      WriteApi others,
-      WriteValidator checks,
+      WriteApi forwarder,
+      WriteValidator validator,
       WriteReplies replies,
-      Supplier<CompletableFuture<Void>> membersAsked) {
-    this(replicator, proposer, concerns, others, checks, replies, membersAsked, Optional::empty);
+      Supplier<CompletableFuture<Void>> memberVersionsKnown) {
+    this(
+        consensus,
+        proposer,
+        concerns,
+        forwarder,
+        validator,
+        replies,
+        memberVersionsKnown,
+        Optional::empty);
   }
 
   /**
-   * @param others takes writes while another node leads
-   * @param membersAsked completes once it is known which version of log entries the members apply:
-   *     older ones would give a new session an id counted from the log
-   * @param refusal asked once for all writes that come together; empty = they are taken
+   * Creates a service.
+   *
+   * @param forwarder handles writes while this node is not the leader
+   * @param memberVersionsKnown supplies a future that completes once the members' log entry
+   *     versions are known; older members would derive a new session's ID from the log
+   * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
+   *     per batch
    */
   public WriteService(
-      Consensus replicator,
+      Consensus consensus,
       Proposer proposer,
       WriteConcerns concerns,
-      WriteApi others,
-      WriteValidator checks,
+      WriteApi forwarder,
+      WriteValidator validator,
       WriteReplies replies,
-      Supplier<CompletableFuture<Void>> membersAsked,
-      Supplier<Optional<WriteRejection>> refusal) {
-    this.refusal = refusal;
-    this.replicator = replicator;
+      Supplier<CompletableFuture<Void>> memberVersionsKnown,
+      Supplier<Optional<WriteRejection>> rejection) {
+    this.rejection = rejection;
+    this.consensus = consensus;
     this.proposer = proposer;
     this.concerns = concerns;
-    this.others = others;
-    this.checks = checks;
+    this.forwarder = forwarder;
+    this.validator = validator;
     this.replies = replies;
-    this.membersAsked = membersAsked;
+    this.memberVersionsKnown = memberVersionsKnown;
   }
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, RequestContext call, Executor answering) {
-    if (!replicator.leadership().leads()) {
-      return others.writeAll(writes, call, answering);
+      List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
+    if (!consensus.leadership().isLeader()) {
+      return forwarder.writeAll(writes, call, replyExecutor);
     }
     List<CompletableFuture<WriteReply>> replies = new ArrayList<>(writes.size());
-    List<Proposer.Item> together = new ArrayList<>(writes.size());
-    Optional<WriteRejection> refused = refusal.get();
+    List<Proposer.Item> batch = new ArrayList<>(writes.size());
+    Optional<WriteRejection> currentRejection = rejection.get();
     for (WriteRequest write : writes) {
       try {
-        ProposedCommand proposed = IdGenerator.given(checks.decode(write));
-        if (refused.isPresent()
-            && (!refused.get().growthOnly() || SpaceGrowth.isIn(write.getOperation()))) {
-          throw RequestException.of(refused.get().code(), Outcome.NOT_APPLIED, refused.get().why());
+        ProposedCommand proposed = IdGenerator.assignId(validator.decode(write));
+        if (currentRejection.isPresent()
+            && (!currentRejection.get().growthOnly()
+                || SpaceGrowth.needsSpace(write.getOperation()))) {
+          throw RequestException.of(
+              currentRejection.get().code(), Outcome.NOT_APPLIED, currentRejection.get().reason());
         }
         Concern concern = concerns.of(write);
         concerns.check(concern);
         Deadline deadline = Deadline.ofRequest(write.getTimeoutMs()).orEarlier(call.deadline());
-        var item = new Proposer.Item(proposed, write.getSerializedSize() + 16, deadline, answering);
+        var item =
+            new Proposer.Item(proposed, write.getSerializedSize() + 16, deadline, replyExecutor);
         item.acceptsTentative =
-            write.getAcceptTentative() && WriteConcerns.leavesItToTheLeader(write);
-        if (dependsOnVersion(proposed.command()) && !membersAsked.get().isDone()) {
-          NodeThreads.watch(membersAsked.get().thenRun(() -> proposer.propose(List.of(item))));
+            write.getAcceptTentative() && WriteConcerns.requiresOnlyLeader(write);
+        if (dependsOnVersion(proposed.command()) && !memberVersionsKnown.get().isDone()) {
+          NodeThreads.watch(
+              memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
         } else {
-          together.add(item);
+          batch.add(item);
         }
-        replies.add(item.future.thenCompose(placed -> answer(placed, concern, deadline)));
+        replies.add(item.future.thenCompose(proposal -> awaitReply(proposal, concern, deadline)));
       } catch (RuntimeException failure) {
         replies.add(CompletableFuture.failedFuture(failure));
       }
     }
-    proposer.propose(together);
+    proposer.propose(batch);
     return replies;
   }
 
-  /** Of the entries that all members know. */
+  /**
+   * Returns whether the command can be proposed only after the log entry version that all members
+   * support is known.
+   */
   private static boolean dependsOnVersion(Command command) {
-    return command instanceof SessionOperation.Open || command.since() > 1;
+    return command instanceof SessionOperation.Open || command.minEntryVersion() > 1;
   }
 
-  /** A refusal changed nothing that members could hold, so it waits for no more than the commit. */
-  private CompletableFuture<WriteReply> answer(
-      Proposer.Placed placed, Concern asked, Deadline deadline) {
-    if (placed.isTentative()) {
+  /**
+   * Builds the reply once the write concern is satisfied. A rejected command changed no data, so it
+   * waits only for the default write concern.
+   */
+  private CompletableFuture<WriteReply> awaitReply(
+      Proposer.ProposalResult proposal, Concern requested, Deadline deadline) {
+    if (proposal.isTentative()) {
       return CompletableFuture.completedFuture(
-          replies.of(placed, WriteConcerns.LOCAL, concerns.leaderAlone()));
+          replies.of(proposal, WriteConcerns.LOCAL, concerns.leaderOnly()));
     }
-    AppliedCommand applied = placed.applied();
-    Concern concern = applied.result().isRefusal() ? concerns.ofMode() : asked;
+    AppliedCommand applied = proposal.applied();
+    Concern concern = applied.result().isRejection() ? concerns.defaultConcern() : requested;
     CompletableFuture<List<String>> holders = concerns.await(concern, applied.index(), deadline);
     return holders.isDone() && !holders.isCompletedExceptionally()
-        ? CompletableFuture.completedFuture(replies.of(placed, concern, holders.join()))
+        ? CompletableFuture.completedFuture(replies.of(proposal, concern, holders.join()))
         : holders.handle(
             (names, failure) -> {
               if (failure != null) {
-                throw withReply(Causes.of(failure), placed, concern);
+                throw withReply(Causes.of(failure), proposal, concern);
               }
-              return replies.of(placed, concern, names);
+              return replies.of(proposal, concern, names);
             });
   }
 
-  /** The write stays although its concern was not met: its caller must learn what it did. */
-  private RuntimeException withReply(Throwable failure, Proposer.Placed placed, Concern concern) {
+  /**
+   * Attaches the write's result to a write concern error, because the write remains applied and the
+   * caller needs its result.
+   */
+  private RuntimeException withReply(
+      Throwable failure, Proposer.ProposalResult proposal, Concern concern) {
     if (!(failure instanceof RequestException unmet)) {
       return new CompletionException(failure);
     }
     Error error = unmet.error();
-    WriteReply reply = replies.of(placed, concern, error.getAcknowledgedByList());
+    WriteReply reply = replies.of(proposal, concern, error.getAcknowledgedByList());
     return new RequestException(error.toBuilder().setWrite(reply).build());
   }
 }

@@ -16,12 +16,16 @@ import io.quorate.server.api.WriteApi;
 import java.util.List;
 
 /**
- * Decodes writes, and refuses what can never succeed.
+ * Decodes write requests and rejects those that can never succeed.
  *
- * @param valueBytes this node's limit, at most the format's
+ * @param valueBytes the maximum value size that this node accepts, which does not exceed the limit
+ *     of the log format
  */
 public record WriteValidator(int valueBytes) {
-  /** Throws RequestException; the outcome is NOT_APPLIED. */
+  /**
+   * Decodes a request, or throws a {@link RequestException} with outcome {@code NOT_APPLIED} if it
+   * is invalid.
+   */
   public ProposedCommand decode(WriteRequest request) {
     Operation operation = request.getOperation();
     checkValues(operation);
@@ -70,17 +74,17 @@ public record WriteValidator(int valueBytes) {
   }
 
   private void checkDocuments(PutDocuments put) {
-    put.getDocumentsList().forEach(each -> checkSize("document", each.getSerializedSize()));
+    put.getDocumentsList().forEach(document -> checkSize("document", document.getSerializedSize()));
   }
 
   private void checkValue(ByteString value) {
     checkSize("value", value.size());
   }
 
-  private void checkSize(String what, int size) {
+  private void checkSize(String label, int size) {
     if (size > valueBytes) {
       throw RequestException.tooLarge(
-          what
+          label
               + " of "
               + size
               + " bytes; this node accepts at most "
@@ -93,7 +97,7 @@ public record WriteValidator(int valueBytes) {
     switch (concern.getKind()) {
       case UNRECOGNIZED ->
           throw RequestException.invalid(
-              "concern of kind " + concern.getKindValue() + ", which this version does not know");
+              "write concern kind " + concern.getKindValue() + " is not supported by this version");
       case MEMBERS -> {
         if (concern.getMembers() == 0) {
           throw RequestException.invalid("concern MEMBERS needs at least 1 member; found 0");

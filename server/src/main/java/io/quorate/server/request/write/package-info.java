@@ -1,6 +1,6 @@
 /**
- * The way of a write on the server: validate, pack into entries on the leader or forward to it,
- * wait for the concern.
+ * The server's write path. The leader validates a write, batches it into a log entry, and replies
+ * once its write concern is satisfied. Other nodes forward writes to the leader.
  */
 @NullMarked
 package io.quorate.server.request.write;

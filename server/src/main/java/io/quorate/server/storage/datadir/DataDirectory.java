@@ -25,27 +25,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folder that holds everything a node knows, and the identity that lives and dies with it.
- * Thread-safe.
+ * Manages a node's data directory: its lock, its layout and the node identity stored in it. The
+ * identity is valid only as long as the directory keeps its Raft log. Thread-safe.
  */
 public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
-  /** What Ratis itself writes when it formats a directory: term 0, no vote. */
-  private static final byte[] NEVER_VOTED =
+  /** The {@code raft-meta} content that Ratis writes for a new directory: term 0 and no vote. */
+  private static final byte[] INITIAL_RAFT_META =
       "term=0\nvotedFor=\n".getBytes(StandardCharsets.ISO_8859_1);
 
-  /** A file: why the identity was removed from its cluster. */
+  /** The name of the file that records why this node was removed from its cluster. */
   private static final String REMOVED = "REMOVED";
 
   /** A file that holds the reason why the node halted. An operator deletes it to clear the halt. */
   private static final String HALTED = "HALTED";
 
-  /** To write down what a start finds. */
-  private static final long NEEDED_BYTES = 1 << 20;
+  /**
+   * The free space that startup needs for its own writes. With less, the ballast file is deleted.
+   */
+  private static final long MIN_STARTUP_BYTES = 1 << 20;
 
-  /** What belongs to an identity, in this layout and the first one. */
-  private static final List<String> PARTS =
+  /**
+   * The files and directories that belong to a node identity, in the current and the legacy layout.
+   */
+  private static final List<String> IDENTITY_ENTRIES =
       List.of(
           "groups",
           "raft",
@@ -62,8 +66,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   @GuardedBy("this")
   private NodeRecord record;
 
-  /** Why the cluster does not count this identity in any more. */
-  private volatile @Nullable String removed;
+  /** The reason why the cluster removed this node, or null if it is not known to be removed. */
+  private volatile @Nullable String removalReason;
 
   /** The epoch that the directory was in when it was opened, or null if it was in no group. */
   private final @Nullable String openedInEpoch;
@@ -76,21 +80,21 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Creates or opens the directory, takes its lock and settles its identity: a new one when it is
-   * empty or its log is gone.
+   * Creates or opens the data directory, locks it and loads the node identity. Creates a new
+   * identity if the directory is empty or its Raft log is missing.
    *
-   * @throws StartupException when it is in use, belongs to another node or cluster, or was written
-   *     by a newer version
+   * @throws StartupException if the directory is in use, belongs to another node or cluster, or was
+   *     written by a newer version
    */
   public static DataDirectory open(Path root, String cluster, String name) {
     try {
       DurableFiles.createDirectories(root);
       DirectoryLock lock = DirectoryLock.acquire(root);
       try {
-        if (Files.getFileStore(root).getUsableSpace() < NEEDED_BYTES) {
-          Files.deleteIfExists(root.resolve("ballast")); // held back for this
+        if (Files.getFileStore(root).getUsableSpace() < MIN_STARTUP_BYTES) {
+          Files.deleteIfExists(root.resolve("ballast")); // reserved for this case
         }
-        return new DataDirectory(root, lock, settle(root, cluster, name)).prepared();
+        return new DataDirectory(root, lock, loadOrCreateIdentity(root, cluster, name)).prepare();
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
@@ -100,57 +104,60 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
   }
 
-  private static NodeRecord settle(Path root, String cluster, String name) throws IOException {
+  private static NodeRecord loadOrCreateIdentity(Path root, String cluster, String name)
+      throws IOException {
     Path file = root.resolve("node.json");
     if (!Files.exists(file)) {
-      refuseOrphans(root);
+      rejectOrphanedData(root);
       return create(root, cluster, name, null);
     }
-    NodeRecord found = NodeRecord.parse(Files.readAllBytes(file), file);
-    refuseOther(root, "cluster", "cluster", found.cluster(), cluster);
-    refuseOther(root, "node", "node.name", found.name(), name);
-    found = inGroups(root, reinstate(root, found));
-    Optional<String> death = causeOfDeath(root, found);
-    if (death.isEmpty()) {
-      return found;
+    NodeRecord stored = NodeRecord.parse(Files.readAllBytes(file), file);
+    rejectMismatch(root, "cluster", "cluster", stored.cluster(), cluster);
+    rejectMismatch(root, "node", "node.name", stored.name(), name);
+    stored = upgradeLayout(root, restorePreviousIdentity(root, stored));
+    Optional<String> lossReason = identityLossReason(root, stored);
+    if (lossReason.isEmpty()) {
+      return stored;
     }
-    Path old = OldIdentities.of(root, found.nodeId());
+    Path old = OldIdentities.of(root, stored.nodeId());
     LOG.warn(
-        "The identity {} ends: {}. A node without its log and votes must not vote again, so it goes"
-            + " on as a new node that joins as a learner and catches up. What was there is kept in"
-            + " {} until the next identity ends; delete it sooner when you do not need it.",
-        found.nodeId(),
-        death.get(),
+        "Retiring node identity {}: {}. A node that has lost its log and votes must not vote again,"
+            + " so it rejoins as a learner with a new identity and catches up. The old data is kept"
+            + " in {} until the next identity is retired; you may delete it earlier.",
+        stored.nodeId(),
+        lossReason.get(),
         old);
-    setAside(root, old);
-    return create(root, cluster, name, found.nodeId());
+    moveAside(root, old);
+    return create(root, cluster, name, stored.nodeId());
   }
 
   /**
-   * Takes back a log that an earlier version set aside as damaged, unless the identity that
-   * replaced it has joined a cluster since. It may be the last copy.
+   * Restores an identity and its log that an earlier version moved aside as damaged, because that
+   * log may be the last copy. Does nothing if the replacement identity has already joined a
+   * cluster.
    */
-  private static NodeRecord reinstate(Path root, NodeRecord found) throws IOException {
-    if (found.formed() != null || found.previous() == null) {
-      return found;
+  private static NodeRecord restorePreviousIdentity(Path root, NodeRecord stored)
+      throws IOException {
+    if (stored.formed() != null || stored.previous() == null) {
+      return stored;
     }
-    Path old = OldIdentities.of(root, found.previous());
+    Path old = OldIdentities.of(root, stored.previous());
     Path file = old.resolve("node.json");
     if (!Files.exists(file)) {
-      return found;
+      return stored;
     }
     NodeRecord previous = NodeRecord.parse(Files.readAllBytes(file), file);
     GroupSpec group = previous.formed();
     if (group == null) {
-      return found;
+      return stored;
     }
-    if (Files.exists(folder(old, group.groupId()).damaged())
+    if (Files.exists(groupDirectory(old, group.groupId()).damagedMarker())
         && !holdsData(root.resolve("groups"))) {
       DurableFiles.deleteTree(root.resolve("groups"));
       DurableFiles.rename(old.resolve("groups"), root.resolve("groups"));
     }
-    if (!Files.exists(folder(root, group.groupId()).damaged())) {
-      return found;
+    if (!Files.exists(groupDirectory(root, group.groupId()).damagedMarker())) {
+      return stored;
     }
     LOG.warn("Restoring the identity {} and its log from {}", previous.nodeId(), old);
     DurableFiles.moveIfPresent(old.resolve("members"), root.resolve("members"));
@@ -158,15 +165,15 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return previous;
   }
 
-  /** As this version lays it out. */
-  private static NodeRecord inGroups(Path root, NodeRecord found) throws IOException {
-    NodeRecord record = found.withFormat(NodeRecord.FORMAT);
-    if (!record.equals(found)) {
+  /** Upgrades {@code node.json} and the directory layout to the current format. */
+  private static NodeRecord upgradeLayout(Path root, NodeRecord stored) throws IOException {
+    NodeRecord record = stored.withFormat(NodeRecord.FORMAT);
+    if (!record.equals(stored)) {
       DurableFiles.replace(root.resolve("node.json"), record.toJson());
     }
-    GroupSpec formed = record.formed();
-    if (formed != null && LegacyLayout.isIn(root)) {
-      LegacyLayout.leave(root, folder(root, formed.groupId()));
+    GroupSpec entered = record.formed();
+    if (entered != null && LegacyLayout.isUsedIn(root)) {
+      LegacyLayout.migrate(root, groupDirectory(root, entered.groupId()));
     }
     return record;
   }
@@ -175,15 +182,16 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       Path root, String cluster, String name, @Nullable String previous) throws IOException {
     NodeRecord created = NodeRecord.create(cluster, name, previous);
     DurableFiles.replace(root.resolve("node.json"), created.toJson());
-    LOG.info("New identity {} for {} of {} in {}", created.nodeId(), name, cluster, root);
+    LOG.info(
+        "New identity {} for node {} of cluster {} in {}", created.nodeId(), name, cluster, root);
     return created;
   }
 
   /**
-   * A log whose node.json is gone belonged to some identity; nobody can say which, so nobody may
-   * use it.
+   * Rejects a directory that has a log or state but no {@code node.json}. Such data is unsafe to
+   * use because the node that wrote it is unknown.
    */
-  private static void refuseOrphans(Path root) throws IOException {
+  private static void rejectOrphanedData(Path root) throws IOException {
     for (String part : List.of("groups", "raft", "state")) {
       if (!isEmpty(root.resolve(part))) {
         throw new StartupException(
@@ -191,24 +199,24 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
                 + root
                 + " has "
                 + part
-                + "/ but no node.json: it is not known whose data this is;"
+                + "/ but no node.json: the owner of this data is unknown;"
                 + " restore node.json"
-                + NodeRecord.OR_REJOIN);
+                + NodeRecord.REJOIN_ADVICE);
       }
     }
   }
 
-  private static void refuseOther(
-      Path root, String what, String key, String found, String expected) {
-    if (!found.equals(expected)) {
+  private static void rejectMismatch(
+      Path root, String kind, String key, String stored, String expected) {
+    if (!stored.equals(expected)) {
       throw StartupException.misconfigured(
           "data directory "
               + root
               + " belongs to "
-              + what
+              + kind
               + " \""
-              + found
-              + "\", the configuration says \""
+              + stored
+              + "\", but the configuration specifies \""
               + expected
               + "\"; correct "
               + key
@@ -216,44 +224,49 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
   }
 
-  private static Optional<String> causeOfDeath(Path root, NodeRecord record) throws IOException {
-    GroupSpec formed = record.formed();
-    if (formed == null) {
+  private static Optional<String> identityLossReason(Path root, NodeRecord record)
+      throws IOException {
+    GroupSpec entered = record.formed();
+    if (entered == null) {
       return Optional.empty();
     }
-    GroupDirectory group = folder(root, formed.groupId());
+    GroupDirectory group = groupDirectory(root, entered.groupId());
     // Earlier versions marked a log to be discarded. It is now verified and repaired instead.
-    DurableFiles.delete(group.damaged());
+    DurableFiles.delete(group.damagedMarker());
     return Files.exists(group.raftMeta()) || group.hasSegments()
         ? Optional.empty()
-        : Optional.of("its Raft log is gone (no " + group.raftMeta() + ")");
+        : Optional.of("its Raft log is missing (no " + group.raftMeta() + ")");
   }
 
-  /** node.json is overwritten last: a crash on the way finds the log gone and comes here again. */
-  private static void setAside(Path root, Path old) throws IOException {
+  /**
+   * Moves the current identity's data to {@code old}. The caller overwrites {@code node.json} last,
+   * so that a restart after a crash finds the log missing and repeats the move.
+   */
+  private static void moveAside(Path root, Path old) throws IOException {
     DurableFiles.createDirectories(old);
-    for (String part : PARTS) {
+    for (String part : IDENTITY_ENTRIES) {
       DurableFiles.moveIfPresent(root.resolve(part), old.resolve(part));
     }
     DurableFiles.replace(old.resolve("node.json"), Files.readAllBytes(root.resolve("node.json")));
   }
 
-  private DataDirectory prepared() throws IOException {
+  private DataDirectory prepare() throws IOException {
     if (Files.exists(root.resolve(REMOVED))) {
-      removed = Files.readString(root.resolve(REMOVED)).strip();
+      removalReason = Files.readString(root.resolve(REMOVED)).strip();
     }
-    if (formed().isEmpty()) {
-      List<Path> folders = List.of(groups(), root.resolve("raft"), root.resolve("state"));
-      if (folders.stream().anyMatch(DataDirectory::holdsData)) { // somebody put it there
-        setAside(root, OldIdentities.of(root, nodeId()));
+    if (enteredGroup().isEmpty()) {
+      List<Path> directories = List.of(groups(), root.resolve("raft"), root.resolve("state"));
+      if (directories.stream().anyMatch(DataDirectory::holdsData)) { // copied in by an operator
+        moveAside(root, OldIdentities.of(root, nodeId()));
       }
-      for (Path folder : folders) {
-        DurableFiles.deleteTree(folder);
+      for (Path directory : directories) {
+        DurableFiles.deleteTree(directory);
       }
     }
     DurableFiles.createDirectories(groups());
     OldIdentities.prune(root);
-    // A killed process may have renamed node.json, with a promise, and not fsynced the directory.
+    // A killed process may have recorded a ballot promise in node.json without an fsync of the
+    // directory after the rename.
     DurableFiles.sync(root);
     return this;
   }
@@ -269,45 +282,45 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   @Override
-  public synchronized boolean rejoins() {
+  public synchronized boolean isRejoining() {
     return record.previous() != null;
   }
 
   @Override
-  public synchronized Optional<GroupSpec> formed() {
+  public synchronized Optional<GroupSpec> enteredGroup() {
     return Optional.ofNullable(record.formed());
   }
 
   @Override
-  public synchronized boolean wasAmong(List<String> members) {
+  public synchronized boolean matchesInitialMembers(List<String> members) {
     Path file = members();
     try {
       if (Files.exists(file)) {
         return Files.readAllLines(file).equals(members);
       }
     } catch (IOException e) {
-      throw new StartupException(file + " cannot be read: " + e, e);
+      throw new StartupException("cannot read " + file + ": " + e, e);
     }
-    // Of a version that did not write it: the group itself says whom it was entered with.
-    GroupSpec formed = record.formed();
-    String own = record.name();
-    return formed != null
+    // Older versions did not write this file, so compare with the peers recorded in node.json.
+    GroupSpec entered = record.formed();
+    String ownName = record.name();
+    return entered != null
         && members.stream()
             .allMatch(
                 member ->
-                    member.equals(own)
-                        || formed.peers().stream()
+                    member.equals(ownName)
+                        || entered.peers().stream()
                             .anyMatch(peer -> member.equals(peer.name() + "=" + peer.grpc())));
   }
 
   @Override
-  public Optional<String> removed() {
-    return Optional.ofNullable(removed);
+  public Optional<String> removalReason() {
+    return Optional.ofNullable(removalReason);
   }
 
   @Override
   public synchronized void markRemoved(String reason) {
-    removed = reason;
+    removalReason = reason;
     write(root.resolve(REMOVED), reason + "\n");
   }
 
@@ -317,7 +330,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /** Returns the reason that {@link #markHalted} recorded, unless an operator has cleared it. */
-  public Optional<String> halted() throws IOException {
+  public Optional<String> haltReason() throws IOException {
     Path file = root.resolve(HALTED);
     return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();
   }
@@ -329,7 +342,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    *     be recorded, or if the node was removed from its cluster, which is permanent anyway
    */
   public String markHalted(String reason) {
-    if (removed != null) {
+    if (removalReason != null) {
       return reason;
     }
     Path file = root.resolve(HALTED);
@@ -368,64 +381,67 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   @Override
-  public synchronized void settle(List<String> members) {
-    if (!Files.exists(members()) || !wasAmong(members)) {
+  public synchronized void recordInitialMembers(List<String> members) {
+    if (!Files.exists(members()) || !matchesInitialMembers(members)) {
       writeMembers(root, members);
     }
   }
 
   @Override
   public synchronized void enter(GroupSpec group) {
-    GroupSpec formed = record.formed();
-    if (formed != null && !formed.groupId().equals(group.groupId())) {
+    GroupSpec entered = record.formed();
+    if (entered != null && !entered.groupId().equals(group.groupId())) {
       throw new IllegalStateException(
           "node "
               + record.nodeId()
               + " is in group "
-              + formed.groupId()
-              + " and was to enter "
+              + entered.groupId()
+              + " and cannot enter group "
               + group.groupId());
     }
     if (group.peer(record.nodeId()).isEmpty()) {
       throw new IllegalArgumentException(
           "group " + group.groupId() + " does not list node " + record.nodeId());
     }
-    if (formed == null) {
-      begin(folder(group.groupId()));
+    if (entered == null) {
+      initializeLog(groupDirectory(group.groupId()));
     }
     write(record.withFormed(group));
   }
 
-  /** With a log that has nothing in it, and a vote that was never given. */
-  static void begin(GroupDirectory folder) {
+  /** Creates an empty Raft log directory for a group, with term 0 and no vote. */
+  static void initializeLog(GroupDirectory directory) {
     try {
-      DurableFiles.createDirectories(folder.log());
-      DurableFiles.replace(folder.raftMeta(), NEVER_VOTED);
+      DurableFiles.createDirectories(directory.log());
+      DurableFiles.replace(directory.raftMeta(), INITIAL_RAFT_META);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make " + folder.root(), e);
+      throw new UncheckedIOException("cannot create " + directory.root(), e);
     }
   }
 
-  /** The take-over that this node has promised itself to last; at least its group's epoch. */
-  public synchronized Optional<Ballot> promised() {
-    GroupSpec formed = record.formed();
-    return formed == null
+  /**
+   * Returns the highest promotion ballot that this node has promised, which is at least the ballot
+   * of its current epoch. Returns empty if the node has not entered a group.
+   */
+  public synchronized Optional<Ballot> promisedBallot() {
+    GroupSpec entered = record.formed();
+    return entered == null
         ? Optional.empty()
-        : Optional.of(record.promised() == null ? Ballot.of(formed) : record.promised());
+        : Optional.of(record.promised() == null ? Ballot.of(entered) : record.promised());
   }
 
-  /** Durable on return. From then on this node takes part in nothing lower. */
+  /** Durably promises a ballot. The node must reject all lower ballots from now on. */
   public synchronized void promise(Ballot ballot) {
     write(record.withPromised(ballot));
   }
 
   /**
-   * The node's cluster has gone on to a later epoch, and this node with it; durable on return. Its
-   * log and state are still those of {@link #former}.
+   * Durably records that this node has entered a later epoch of its cluster. The log and state
+   * still belong to the epoch returned by {@link #formerGroup} until they are migrated.
    */
-  public synchronized void succeed(GroupSpec next) {
+  public synchronized void enterEpoch(GroupSpec next) {
     GroupSpec former =
-        former(root, record).orElseGet(() -> Objects.requireNonNull(record.formed()));
+        formerGroup(root, record).orElseGet(() -> Objects.requireNonNull(record.formed()));
     write(record.withFormer(former).withFormed(next).withPromised(Ballot.of(next)));
   }
 
@@ -439,70 +455,84 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
   }
 
-  /** The epoch whose log and state this node has, as long as they are not handed on. */
-  public synchronized Optional<GroupSpec> former() {
-    return former(root, record);
+  /**
+   * Returns the group of the earlier epoch that the local log and state still belong to, or empty
+   * if they have been migrated to the current epoch.
+   */
+  public synchronized Optional<GroupSpec> formerGroup() {
+    return formerGroup(root, record);
   }
 
-  private static Optional<GroupSpec> former(Path root, NodeRecord record) {
-    GroupSpec formed = record.formed();
+  private static Optional<GroupSpec> formerGroup(Path root, NodeRecord record) {
+    GroupSpec entered = record.formed();
     return Optional.ofNullable(record.former())
-        .filter(former -> formed != null && isBefore(formed, folder(root, formed.groupId())));
+        .filter(
+            former ->
+                entered != null
+                    && logPrecedesEpoch(entered, groupDirectory(root, entered.groupId())));
   }
 
-  /** Whoever hands the log on to an epoch writes its terms down last. */
-  private static boolean isBefore(GroupSpec epoch, GroupDirectory folder) {
+  /**
+   * Returns whether the log still belongs to an earlier epoch. The term in {@code raft-meta}
+   * decides this, because a migration updates it last.
+   */
+  private static boolean logPrecedesEpoch(GroupSpec epoch, GroupDirectory directory) {
     Properties vote = new Properties();
-    try (Reader file = Files.newBufferedReader(folder.raftMeta())) {
+    try (Reader file = Files.newBufferedReader(directory.raftMeta())) {
       vote.load(file);
       return TermHistory.epochOf(Long.parseLong(vote.getProperty("term"))) < epoch.epoch();
-    } catch (IOException | NumberFormatException damaged) {
-      return false; // whoever opens the log will say so
+    } catch (IOException | NumberFormatException e) {
+      return false; // reported when the log is opened
     }
   }
 
-  /** Brings this node's own addresses in the recorded group up to date with its configuration. */
-  public synchronized void refresh(PeerAddress self) {
-    GroupSpec formed = record.formed();
-    if (formed != null && !formed.withAddress(self).equals(formed)) {
-      enter(formed.withAddress(self));
+  /** Updates this node's addresses in the recorded group to match its configuration. */
+  public synchronized void updateOwnAddress(PeerAddress self) {
+    GroupSpec entered = record.formed();
+    if (entered != null && !entered.withAddress(self).equals(entered)) {
+      enter(entered.withAddress(self));
     }
   }
 
-  /** Ratis' storage directory: each group has a folder in it that is named by its id. */
+  /** Returns the Ratis storage directory, which has one subdirectory per group ID. */
   public Path groups() {
     return root.resolve("groups");
   }
 
-  public GroupDirectory folder(String groupId) {
-    return folder(root, groupId);
+  public GroupDirectory groupDirectory(String groupId) {
+    return groupDirectory(root, groupId);
   }
 
-  /** Of the servers that rehearse a fail-over; nothing in it has to be kept. */
-  public Path warmUp() {
+  /** Returns the scratch directory of the temporary servers used for failover warm-up. */
+  public Path warmUpDirectory() {
     return root.resolve("warm-up");
   }
 
-  /** Of the store's native library, which is made again when it is missing. */
+  /**
+   * Returns the directory of the RocksDB native library, which is extracted again if it is missing.
+   */
   public Path nativeLibrary() {
     return root.resolve("native");
   }
 
-  /** A file: space held back. */
+  /** Returns the ballast file, which reserves disk space for recovery from a full disk. */
   public Path ballast() {
     return root.resolve("ballast");
   }
 
-  private static GroupDirectory folder(Path root, String groupId) {
+  private static GroupDirectory groupDirectory(Path root, String groupId) {
     return new GroupDirectory(root.resolve("groups").resolve(groupId));
   }
 
-  /** More than what {@link #enter} prepares, which has never voted. */
-  private static boolean holdsData(Path folder) {
-    if (!Files.isDirectory(folder)) {
+  /**
+   * Returns whether the directory contains any file besides the {@code raft-meta} that {@link
+   * #enter} creates.
+   */
+  private static boolean holdsData(Path directory) {
+    if (!Files.isDirectory(directory)) {
       return false;
     }
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(directory)) {
       return files.anyMatch(file -> Files.isRegularFile(file) && !file.endsWith("raft-meta"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

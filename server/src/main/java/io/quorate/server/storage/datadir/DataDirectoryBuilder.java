@@ -10,17 +10,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * An empty folder that becomes the data directory of a node whose group begins with a state. {@code
- * node.json} comes last: a folder that is left half made is one that no node starts with.
+ * Turns an empty directory into the data directory of a node whose group starts from existing
+ * state, such as a restored backup. {@code node.json} is written last, so that no node can start
+ * from a half-built directory. Not thread-safe.
  */
 public final class DataDirectoryBuilder implements AutoCloseable {
-  /** What a file system has by itself, and the lock. */
-  private static final Set<String> NOTHING = Set.of("lost+found", "LOCK");
+  /** The entries that an empty directory may contain: the file system's own, and the lock file. */
+  private static final Set<String> IGNORED_ENTRIES = Set.of("lost+found", "LOCK");
 
   private final Path root;
   private final DirectoryLock lock;
   private final NodeRecord record;
-  private boolean kept;
+  private boolean committed;
 
   private DataDirectoryBuilder(Path root, DirectoryLock lock, NodeRecord record) {
     this.root = root;
@@ -29,15 +30,15 @@ public final class DataDirectoryBuilder implements AutoCloseable {
   }
 
   /**
-   * Makes the folder if there is none.
+   * Locks an empty directory, creating it if necessary, and generates a new node identity.
    *
-   * @throws RequestException REFUSED: there is something in it
-   * @throws io.quorate.server.api.StartupException a node runs there
+   * @throws RequestException with {@code REFUSED} if the directory is not empty
+   * @throws io.quorate.server.api.StartupException if a running node uses the directory
    */
   public static DataDirectoryBuilder create(Path root, String cluster, String name)
       throws IOException {
     DurableFiles.createDirectories(root);
-    requireEmpty(root); // also before there is a lock in it
+    requireEmpty(root); // check before creating the lock file
     DirectoryLock lock = DirectoryLock.acquire(root);
     try {
       requireEmpty(root);
@@ -48,25 +49,26 @@ public final class DataDirectoryBuilder implements AutoCloseable {
     }
   }
 
-  /** Throws RequestException REFUSED when there is something in the folder. */
+  /** Throws a {@code REFUSED} {@link RequestException} if the directory is not empty. */
   public static void requireEmpty(Path root) throws IOException {
     try (var entries = Files.list(root)) {
       List<String> found =
           entries
               .map(entry -> entry.getFileName().toString())
-              .filter(name -> !NOTHING.contains(name))
+              .filter(name -> !IGNORED_ENTRIES.contains(name))
               .sorted()
               .toList();
       if (!found.isEmpty()) {
         throw RequestException.refused(
-            "%s is not empty: it has %s. A backup is restored into an empty folder only: %s"
+            "%s is not empty: it contains %s. A backup can only be restored into an empty directory: %s"
                 .formatted(
                     root,
                     String.join(", ", found),
                     found.equals(List.of("groups"))
-                        ? "this looks like what an interrupted restore leaves. If it is, move it"
-                            + " aside and restore again"
-                        : "keep this one until you know that nobody needs it, and name another"));
+                        ? "this looks like the remains of an interrupted restore; if so, move it"
+                              + " aside and restore again"
+                        : "specify another directory, and keep this one until you are sure that it"
+                              + " is not needed"));
       }
     }
   }
@@ -75,37 +77,42 @@ public final class DataDirectoryBuilder implements AutoCloseable {
     return root;
   }
 
-  /** UUID text: the node's Raft peer id. */
+  /** Returns the node's UUID, which is also its Raft peer ID. */
   public String nodeId() {
     return record.nodeId();
   }
 
-  /** What will be there of the group; its state is put there by the caller. */
-  public GroupDirectory folder(String groupId) {
+  /** Returns the directory of a group. The caller must put the group's state into it. */
+  public GroupDirectory groupDirectory(String groupId) {
     return new GroupDirectory(root.resolve("groups").resolve(groupId));
   }
 
   /**
-   * The node is in the group, and at home among these members; durable on return.
+   * Durably records the node's group and its initial members.
    *
-   * @param members as {@link NodeIdentity#settle} takes them
+   * @param members the initial members, in the format of {@link NodeIdentity#recordInitialMembers}
    */
   public void enter(GroupSpec group, List<String> members) throws IOException {
-    DataDirectory.begin(folder(group.groupId()));
+    DataDirectory.initializeLog(groupDirectory(group.groupId()));
     DataDirectory.writeMembers(root, members);
     DurableFiles.replace(root.resolve("node.json"), record.withFormed(group).toJson());
   }
 
-  /** Everything is there, here and in the folders of the others. */
-  public void keep() {
-    kept = true;
+  /**
+   * Prevents {@link #close} from deleting the contents. Call this once the directories of all nodes
+   * are complete.
+   */
+  public void commit() {
+    committed = true;
   }
 
-  /** Lets a node start there, or leaves the folder as empty as it was. */
+  /**
+   * Releases the lock. Unless {@link #commit} was called, also deletes everything that was written.
+   */
   @Override
   public void close() throws IOException {
     try (lock) {
-      if (!kept) {
+      if (!committed) {
         Files.deleteIfExists(root.resolve("node.json"));
         DurableFiles.deleteTree(root.resolve("groups"));
         Files.deleteIfExists(root.resolve("members"));

@@ -13,8 +13,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to use a data directory; the operating system ends it with the process, however that
- * dies.
+ * An exclusive file lock on a data directory. The operating system releases the lock when the
+ * process exits for any reason.
  */
 final class DirectoryLock implements AutoCloseable {
   private final FileChannel channel;
@@ -23,7 +23,9 @@ final class DirectoryLock implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Fails with StartupException while another holder lives, in this process or another. */
+  /**
+   * Locks the directory. Throws {@link StartupException} if this or another process holds the lock.
+   */
   static DirectoryLock acquire(Path directory) throws IOException {
     Path file = directory.resolve("LOCK");
     FileChannel channel =
@@ -35,8 +37,8 @@ final class DirectoryLock implements AutoCloseable {
           "data directory "
               + directory
               + " is used by a running process (pid "
-              + holder(file)
-              + "); stop it, or give this node a data directory of its own");
+              + holderPid(file)
+              + "); stop it, or give this node a different data directory");
     }
     channel.truncate(0);
     channel.write(
@@ -53,18 +55,18 @@ final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  private static String holder(Path file) {
+  private static String holderPid(Path file) {
     try {
       String pid = Files.readString(file, StandardCharsets.US_ASCII).strip();
-      return pid.isEmpty() ? "not known" : pid;
+      return pid.isEmpty() ? "unknown" : pid;
     } catch (IOException e) {
-      return "not known";
+      return "unknown";
     }
   }
 
   /**
-   * Closing the channel releases the lock. The file stays: deleting it would let two processes lock
-   * two different files.
+   * Releases the lock by closing the channel. The lock file is not deleted, because two processes
+   * could then lock two different files.
    */
   @Override
   public void close() throws IOException {

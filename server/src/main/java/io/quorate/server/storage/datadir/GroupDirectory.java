@@ -10,9 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** What this node keeps of one group: {@code groups/GROUP/} in its data directory. */
+/**
+ * The directory {@code groups/GROUP/} in the data directory, which holds this node's files for one
+ * Raft group.
+ */
 public record GroupDirectory(Path root) {
-  /** The log, and the vote. Ratis makes this name. */
+  /** Returns the directory of the Raft log and vote. Ratis prescribes its name. */
   public Path log() {
     return root.resolve("current");
   }
@@ -21,29 +24,37 @@ public record GroupDirectory(Path root) {
     return root.resolve("state");
   }
 
-  /** A file: index of the last checkpoint of another member that became the state. */
+  /**
+   * Returns the file that records the log index of the last checkpoint installed from another
+   * member.
+   */
   public Path installedCheckpoint() {
     return root.resolve("installed-checkpoint");
   }
 
-  /** From here on an empty log is right for a state at this index, and for no other. */
+  /**
+   * Records that a checkpoint was installed. An empty log is valid from now on only if the state is
+   * at exactly this index.
+   */
   public void markInstalled(long index) throws IOException {
     DurableFiles.replace(
         installedCheckpoint(), Long.toString(index).getBytes(StandardCharsets.UTF_8));
   }
 
   /**
-   * Whether this node keeps the group's log and none of its data. What it was at first counts: a
-   * state that lacks data must never be taken for one that has it.
+   * Returns whether this node is a witness, which stores the group's log but no data. The role at
+   * the first start is permanent, because a state without data must never be mistaken for a
+   * complete one.
    *
-   * @param intended what the configuration says; counts while there is no state
+   * @param configuredAsWitness whether the configuration asks for a witness; used only while the
+   *     directory has no state or log
    */
-  public boolean isWitness(boolean intended) throws IOException {
-    Path mark = root.resolve("witness");
-    if (intended && Files.notExists(mark) && isNew()) {
-      DurableFiles.replace(mark, new byte[0]);
+  public boolean isWitness(boolean configuredAsWitness) throws IOException {
+    Path marker = root.resolve("witness");
+    if (configuredAsWitness && Files.notExists(marker) && isNew()) {
+      DurableFiles.replace(marker, new byte[0]);
     }
-    return Files.exists(mark);
+    return Files.exists(marker);
   }
 
   private boolean isNew() throws IOException {
@@ -59,23 +70,26 @@ public record GroupDirectory(Path root) {
     }
   }
 
-  /** The state of a backup that this node has copied, whole, for a restore in place. */
+  /** Returns the directory of the fully downloaded backup state for an in-place restore. */
   public Path restored() {
     return root.resolve("restored").resolve("whole");
   }
 
-  /** The last entry of that state; empty = there is none, or it is damaged. */
-  public Optional<TermIndex> restoredEnd() {
+  /**
+   * Returns the last log position applied to the downloaded backup state, or empty if that state is
+   * missing or corrupt.
+   */
+  public Optional<TermIndex> restoredPosition() {
     try {
       return Files.exists(restored())
           ? Optional.of(Checkpoint.read(restored()).applied())
           : Optional.empty();
-    } catch (CorruptStateException damaged) {
+    } catch (CorruptStateException e) {
       return Optional.empty();
     }
   }
 
-  /** Deletes that state, also one that is being copied. */
+  /** Deletes the downloaded backup state, including a partial download. */
   public void discardRestored() throws IOException {
     DurableFiles.deleteTree(root.resolve("restored"));
   }
@@ -84,8 +98,10 @@ public record GroupDirectory(Path root) {
     return log().resolve("raft-meta");
   }
 
-  /** The file with which earlier versions marked a log that they considered damaged. */
-  Path damaged() {
+  /**
+   * Returns the marker file that earlier versions created for a log that they considered damaged.
+   */
+  Path damagedMarker() {
     return root.resolve("DAMAGED");
   }
 }

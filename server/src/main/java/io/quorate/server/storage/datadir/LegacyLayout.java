@@ -12,38 +12,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Until 0.1.0 a data directory was that of its only group: {@code raft/GROUP/} beside {@code
- * state/}. Here they move into {@code groups/GROUP/}, by renaming. A crash on the way is carried on
- * from at the next start.
+ * Migrates a data directory from the single-group layout used up to 0.1.0, with {@code raft/GROUP/}
+ * next to {@code state/}, to {@code groups/GROUP/}. The migration only renames files, and resumes
+ * at the next startup after a crash.
  */
 final class LegacyLayout {
   private static final Logger LOG = LoggerFactory.getLogger(LegacyLayout.class);
 
   private LegacyLayout() {}
 
-  static boolean isIn(Path root) {
+  static boolean isUsedIn(Path root) {
     return Files.exists(root.resolve("raft")) || Files.exists(root.resolve("state"));
   }
 
   /**
-   * Its node.json must say already that it is of format 2: an older version would take the log for
-   * lost, and end the identity.
+   * Moves the files into the group's directory. The caller must first upgrade {@code node.json} to
+   * format 2; otherwise an older version would consider the log lost and retire the node identity.
    */
-  static void leave(Path root, GroupDirectory group) throws IOException {
+  static void migrate(Path root, GroupDirectory group) throws IOException {
     Path raft = root.resolve("raft");
     DurableFiles.createDirectories(root.resolve("groups"));
     move(raft.resolve(group.root().getFileName()), group.root());
     DurableFiles.createDirectories(group.root());
-    move(raft.resolve("DAMAGED"), group.damaged());
+    move(raft.resolve("DAMAGED"), group.damagedMarker());
     move(root.resolve("installed-checkpoint"), group.installedCheckpoint());
     move(root.resolve("transfer"), group.root().resolve("transfer"));
     move(root.resolve("state"), group.state());
     try {
       Files.deleteIfExists(raft);
-    } catch (DirectoryNotEmptyException somebodys) {
+    } catch (DirectoryNotEmptyException e) {
       DurableFiles.moveIfPresent(raft, group.root().resolve("raft"));
     }
-    LOG.info("The data of group {} is now in {}", group.root().getFileName(), group.root());
+    LOG.info("Moved the data of group {} to {}", group.root().getFileName(), group.root());
   }
 
   private static void move(Path from, Path to) throws IOException {
@@ -52,11 +52,11 @@ final class LegacyLayout {
     }
     if (Files.exists(to)) {
       throw new StartupException(
-          "there are both %s and %s, where it belongs from this version on: one of them may be a copy that was not finished; delete that one"
+          "both %s and its new location %s exist; one of them may be a copy that was not finished; delete the incomplete one"
               .formatted(from, to));
     }
     try {
-      if (Files.isSymbolicLink(from)) { // a relative one would point nowhere from there
+      if (Files.isSymbolicLink(from)) { // moving would break a relative link
         Files.createSymbolicLink(to, from.toRealPath());
         DurableFiles.sync(Objects.requireNonNull(to.getParent()));
         DurableFiles.delete(from);
@@ -65,7 +65,7 @@ final class LegacyLayout {
       }
     } catch (FileSystemException e) {
       throw new StartupException(
-          "%s belongs in %s from this version on, and cannot be renamed (%s): it is on a file system of its own. Nothing is lost: copy its content there, delete it here, and start this node again"
+          "cannot move %s to its new location %s (%s) because it is on a separate file system; no data is lost: copy its contents to the new location, delete the original, and restart this node"
               .formatted(from, to, e.getMessage()),
           e);
     }

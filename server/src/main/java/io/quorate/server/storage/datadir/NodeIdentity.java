@@ -5,43 +5,50 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The identity that a data directory gave this node. Thread-safe. */
+/** The node identity and group membership that are stored in a data directory. Thread-safe. */
 public interface NodeIdentity {
-  /** The data directory, for messages. */
+  /** Returns the path of the data directory, for use in messages. */
   Path directory();
 
-  /** UUID text: this node's Raft peer id. */
+  /** Returns this node's UUID, which is also its Raft peer ID. */
   String nodeId();
 
   /**
-   * Whether the directory held an earlier identity whose log was lost: then this one may join a
-   * cluster and never found one.
+   * Returns whether this identity replaces an earlier one whose log was lost. Such a node may join
+   * a cluster but must never bootstrap one.
    */
-  boolean rejoins();
-
-  /** The group that this identity entered, as it was then: later changes are in its log. */
-  Optional<GroupSpec> formed();
+  boolean isRejoining();
 
   /**
-   * Whether this directory was at home among these initial members ("name=host:port", sorted) the
-   * last time.
+   * Returns the group as it was when this node entered it, or empty if the node has not entered
+   * one. Later membership changes are in the Raft log.
    */
-  boolean wasAmong(List<String> members);
+  Optional<GroupSpec> enteredGroup();
 
-  /** It is at home among these initial members; durable on return. */
-  void settle(List<String> members);
+  /**
+   * Returns whether the given initial members (sorted {@code name=host:port} strings) are the ones
+   * last recorded for this data directory.
+   */
+  boolean matchesInitialMembers(List<String> members);
 
-  /** Why this identity is no member of its group any more, for good; empty as far as is known. */
-  Optional<String> removed();
+  /** Durably records that this data directory belongs to the cluster with these initial members. */
+  void recordInitialMembers(List<String> members);
 
-  /** The cluster says that it removed or replaced this identity; durable on return. */
+  /**
+   * Returns the reason why this node was permanently removed from its group, or empty if no removal
+   * is known.
+   */
+  Optional<String> removalReason();
+
+  /** Durably records that the cluster has removed or replaced this node. */
   void markRemoved(String reason);
 
   /**
-   * Enters the group for good; durable on return. An identity enters one group in its life.
+   * Durably records that this node belongs to the group. A node identity can only ever belong to
+   * one group.
    *
-   * @throws java.io.UncheckedIOException when it could not be made durable: the node must stop, for
-   *     nobody knows what a restart will find
+   * @throws java.io.UncheckedIOException if the write fails; the node must then stop, because the
+   *     state on disk is unknown
    */
   void enter(GroupSpec group);
 }

@@ -17,15 +17,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of node.json.
+ * The contents of {@code node.json}. The component names determine the stored JSON field names.
  *
- * @param nodeId UUID text: the Raft peer id
- * @param created wall clock, ISO 8601
- * @param previous the identity whose log this directory lost; null = there was none
- * @param formed the group that was entered; null = not yet a member of anything
- * @param former of an earlier epoch, whose log and state are to go on in {@code formed}; null =
- *     none
- * @param promised the highest take-over that this node has promised itself to; null = none
+ * @param nodeId the node's UUID, which is also its Raft peer ID
+ * @param created the wall-clock creation time, in ISO 8601 format
+ * @param previous the ID of the earlier identity whose log this directory lost, or null
+ * @param formed the group that the node has entered, or null if it has not entered one
+ * @param former the group of an earlier epoch whose log and state are carried over into {@code
+ *     formed}, or null
+ * @param promised the highest promotion ballot that this node has promised, or null
  */
 record NodeRecord(
     int format,
@@ -37,10 +37,10 @@ record NodeRecord(
     @Nullable GroupSpec formed,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable GroupSpec former,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Ballot promised) {
-  /** 2: groups have folders of their own. */
+  /** The current format version. Version 2 introduced one directory per group. */
   static final int FORMAT = 2;
 
-  static final String OR_REJOIN =
+  static final String REJOIN_ADVICE =
       ", or move the data directory aside to rejoin as a new node. Keep it until the node has"
           + " caught up: it may be the last copy";
 
@@ -51,7 +51,7 @@ record NodeRecord(
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
           .build();
 
-  /** A new, random identity that belongs to nothing yet. */
+  /** Creates an identity with a random ID that does not belong to a group yet. */
   static NodeRecord create(String cluster, String name, @Nullable String previous) {
     return new NodeRecord(
         FORMAT,
@@ -65,9 +65,9 @@ record NodeRecord(
         null);
   }
 
-  NodeRecord withFormat(int newer) {
+  NodeRecord withFormat(int newFormat) {
     return new NodeRecord(
-        newer, nodeId, cluster, name, created, previous, formed, former, promised);
+        newFormat, nodeId, cluster, name, created, previous, formed, former, promised);
   }
 
   NodeRecord withFormed(GroupSpec group) {
@@ -88,35 +88,41 @@ record NodeRecord(
     try {
       return JSON.writeValueAsBytes(this);
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("a node record is always representable", e);
+      throw new IllegalStateException("cannot serialize the node record", e);
     }
   }
 
   /**
-   * Fails with StartupException on anything that is not a complete record of a format that this
-   * version knows.
+   * Parses {@code node.json}. Throws {@link StartupException} if the record is malformed,
+   * incomplete or in an unsupported format.
    */
-  static NodeRecord parse(byte[] json, Object where) {
+  static NodeRecord parse(byte[] json, Object location) {
     try {
       JsonNode tree = JSON.readTree(new String(json, StandardCharsets.UTF_8));
       int format = tree.path("format").asInt(0);
       if (format > FORMAT) {
         throw new StartupException(
-            where
+            location
                 + " has format "
                 + format
-                + ", this version knows formats up to "
+                + ", but this version supports formats up to "
                 + FORMAT
                 + ": it was written by a newer Quorate; start that version or newer");
       }
       NodeRecord record = JSON.treeToValue(tree, NodeRecord.class);
       if (format < 1 || record.nodeId == null || record.cluster == null || record.name == null) {
-        throw new StartupException(where + " is incomplete: " + tree + "; restore it" + OR_REJOIN);
+        throw new StartupException(
+            location + " is incomplete: " + tree + "; restore it" + REJOIN_ADVICE);
       }
       return record;
     } catch (JsonProcessingException e) {
       throw new StartupException(
-          where + " is not readable (" + e.getOriginalMessage() + "); restore it" + OR_REJOIN, e);
+          location
+              + " is not readable ("
+              + e.getOriginalMessage()
+              + "); restore it"
+              + REJOIN_ADVICE,
+          e);
     }
   }
 }

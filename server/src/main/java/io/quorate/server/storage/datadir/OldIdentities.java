@@ -15,14 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What ended identities left in the data directory, {@code old-ID/}: the newest is kept for whoever
- * wants to look into it, the others would only fill the disk.
+ * Manages the {@code old-ID/} directories that hold the data of retired node identities. The newest
+ * is kept for inspection, and the others are deleted to save disk space.
  */
 final class OldIdentities {
   private static final Logger LOG = LoggerFactory.getLogger(OldIdentities.class);
   private static final Pattern NAME = Pattern.compile("old-\\p{XDigit}{8}(-\\p{XDigit}{4,12}){4}");
 
-  private record Left(Path directory, FileTime changed) {}
+  private record OldDirectory(Path directory, FileTime modified) {}
 
   private OldIdentities() {}
 
@@ -30,24 +30,28 @@ final class OldIdentities {
     return root.resolve("old-" + id);
   }
 
-  /** Deletes all but the newest; what cannot be deleted stays until the next start. */
+  /**
+   * Deletes all {@code old-ID/} directories except the newest. A failed deletion is retried at the
+   * next startup.
+   */
   static void prune(Path root) throws IOException {
-    List<Left> left = new ArrayList<>();
+    List<OldDirectory> directories = new ArrayList<>();
     try (Stream<Path> entries = Files.list(root)) {
       for (Path entry : entries.toList()) {
         if (NAME.matcher(entry.getFileName().toString()).matches()
             && Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
-          left.add(new Left(entry, Files.getLastModifiedTime(entry)));
+          directories.add(new OldDirectory(entry, Files.getLastModifiedTime(entry)));
         }
       }
     }
-    left.sort(Comparator.comparing(Left::changed).reversed());
-    for (Left older : left.subList(Math.min(1, left.size()), left.size())) {
+    directories.sort(Comparator.comparing(OldDirectory::modified).reversed());
+    for (OldDirectory older :
+        directories.subList(Math.min(1, directories.size()), directories.size())) {
       try {
         DurableFiles.deleteTree(older.directory);
-        LOG.info("Deleted {}: {} is newer", older.directory, left.getFirst().directory);
+        LOG.info("Deleted {}: {} is newer", older.directory, directories.getFirst().directory);
       } catch (IOException e) {
-        LOG.warn("{} is not needed and cannot be deleted: {}", older.directory, e.toString());
+        LOG.warn("Cannot delete the obsolete directory {}: {}", older.directory, e.toString());
       }
     }
   }

@@ -1,28 +1,29 @@
 /**
- * Who this node is: its data directory, the UUID that was created with it, and the group it belongs
- * to.
+ * Manages a node's data directory, the UUID that was created with it, and the group that the node
+ * belongs to.
  *
  * <pre>
- * DIR/LOCK             held exclusively by the running process; its pid
- * DIR/node.json        the identity, replaced atomically
- * DIR/groups/GROUP/    what is here of one group:
- *     current/         Ratis' log and raft-meta
+ * DIR/LOCK             locked by the running process; contains its pid
+ * DIR/node.json        the node identity, replaced atomically
+ * DIR/groups/GROUP/    the files of one Raft group:
+ *     current/         the Ratis log and raft-meta
  *     damaged-log/     damaged segments, kept for the operator
- *     state/           the engine
- *     transfer/        a checkpoint on its way in
- *     installed-checkpoint   index of the last one that became the state
- * DIR/checkpoints/     those on their way out
- * DIR/native           the store's native library, out of its jar
- * DIR/ballast          space kept back for the day the disk is full
- * DIR/old-ID/          what an identity that is no more left behind; a start deletes all but the newest
+ *     state/           the state machine's data
+ *     transfer/        a checkpoint that is being received
+ *     installed-checkpoint   the index of the last installed checkpoint
+ * DIR/checkpoints/     checkpoints that are being sent
+ * DIR/native           the RocksDB native library, extracted from its jar
+ * DIR/ballast          reserved space, released when the disk is full
+ * DIR/old-ID/          data of a retired identity; startup keeps only the newest
  * </pre>
  *
- * <p><b>An identity lives exactly as long as its memory of votes and log.</b> A voter that forgot
- * what it voted for may vote twice in one term, and one that forgot entries may elect a leader that
- * lacks an acknowledged write. So raft-meta is made <em>before</em> node.json says that a group was
- * entered, and from then on a group without raft-meta or segments was wiped. A wiped log ends the
- * identity; the directory goes on under a new UUID, as a new peer that joins as a learner. The
- * state alone may be lost: it is rebuilt from the log or from a checkpoint, and the identity stays.
+ * <p><b>An identity is valid only as long as its votes and log are preserved.</b> A voter that has
+ * lost its vote may vote twice in one term, and a voter that has lost entries may elect a leader
+ * that lacks an acknowledged write. Therefore {@code raft-meta} is created <em>before</em> {@code
+ * node.json} records the group, and a recorded group with neither {@code raft-meta} nor segments
+ * must have been wiped. In that case the identity is retired, and the node rejoins as a learner
+ * with a new UUID. Losing only the state does not affect the identity, because the state is rebuilt
+ * from the log or from a checkpoint.
  */
 @NullMarked
 package io.quorate.server.storage.datadir;

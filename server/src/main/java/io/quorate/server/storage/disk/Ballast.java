@@ -11,19 +11,19 @@ import java.nio.file.StandardOpenOption;
 import java.util.Random;
 
 /**
- * A file that only takes up room, to be given back when the disk is full. Its content does not
- * compress: its blocks are real.
+ * A file that reserves disk space and is deleted when the disk is full. It contains random bytes,
+ * so that it occupies real blocks even on a compressing file system.
  */
 final class Ballast {
   private static final int BLOCK_BYTES = 1 << 20;
 
   private final Path file;
-  private final Path unfinished;
+  private final Path tempFile;
   private final long sizeBytes;
 
   Ballast(Path file, long sizeBytes) {
     this.file = file;
-    this.unfinished = file.resolveSibling(file.getFileName() + ".tmp");
+    this.tempFile = file.resolveSibling(file.getFileName() + ".tmp");
     this.sizeBytes = sizeBytes;
   }
 
@@ -31,12 +31,15 @@ final class Ballast {
     return sizeBytes == 0 || Files.exists(file);
   }
 
-  /** Bytes that it lacks. */
+  /** Returns the number of bytes needed to create the ballast file, or 0 if it exists. */
   long missingBytes() {
     return isPresent() ? 0 : sizeBytes;
   }
 
-  /** Throws when there is no room for it, and takes none then. */
+  /**
+   * Creates the file unless it exists. If there is not enough space, throws and leaves no partial
+   * file.
+   */
   void create() throws IOException {
     if (isPresent()) {
       return;
@@ -46,29 +49,29 @@ final class Ballast {
     try {
       try (FileChannel channel =
           FileChannel.open(
-              unfinished,
+              tempFile,
               StandardOpenOption.CREATE,
               StandardOpenOption.TRUNCATE_EXISTING,
               StandardOpenOption.WRITE)) {
-        for (long left = sizeBytes; left > 0; left -= block.length) {
-          int length = (int) Math.min(left, block.length);
+        for (long remaining = sizeBytes; remaining > 0; remaining -= block.length) {
+          int length = (int) Math.min(remaining, block.length);
           DurableFiles.writeFully(channel, ByteBuffer.wrap(block, 0, length));
-          channel.force(true); // piece by piece: the log's next sync must not wait for all of it
+          channel.force(true); // per block, to keep log fsyncs fast
         }
       }
-      Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(unfinished);
+      Files.deleteIfExists(tempFile);
     }
   }
 
   void release() throws IOException {
     Files.deleteIfExists(file);
-    removeUnfinished();
+    deleteTempFile();
   }
 
-  /** What a process that was killed has left of one. */
-  void removeUnfinished() throws IOException {
-    Files.deleteIfExists(unfinished);
+  /** Deletes the partial file that a killed process may have left behind. */
+  void deleteTempFile() throws IOException {
+    Files.deleteIfExists(tempFile);
   }
 }

@@ -12,26 +12,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the space on the disk of the data and holds the ballast. Space is judged as if the
- * ballast were in place, so that giving it back does not look like recovery; FULL ends only when
- * the ballast fits again. A daemon thread looks every {@link DiskSpaceConfig#pollInterval}.
+ * Monitors the free space on the data disk and manages the ballast file. Free space is evaluated as
+ * if the ballast existed, so that releasing it is not mistaken for recovery: the disk stays {@code
+ * FULL} until the ballast fits again. A daemon thread polls every {@link
+ * DiskSpaceConfig#pollInterval}.
  */
 public final class DiskGuard implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
 
-  /** Less would be used up while the log and the state are opened. */
-  private static final long LEAST_RESERVE = 4 << 20;
+  /**
+   * The minimum free bytes for a retry on a full disk. Opening the log and state would use up less
+   * than this immediately.
+   */
+  private static final long MIN_RESERVE_BYTES = 4 << 20;
 
-  /** A node that starts needs its processor and its disk for other things than the ballast. */
+  /**
+   * The delay before the ballast is created, so that it does not compete with startup for CPU and
+   * I/O.
+   */
   private static final Duration BALLAST_DELAY = Duration.ofSeconds(5);
 
   /**
-   * Told of every change, on the guard's thread or on that of {@link DiskGuard#release}, with the
-   * guard's lock held: hand off.
+   * Receives changes of the disk space state. It is called with the guard's lock held, on the
+   * polling thread or the caller of {@link DiskGuard#release}, and must not block.
    */
   @FunctionalInterface
   public interface Listener {
-    void changed(DiskSpace space, long usableBytes);
+    void onChange(DiskSpace space, long usableBytes);
   }
 
   private final Ballast ballast;
@@ -39,20 +46,25 @@ public final class DiskGuard implements AutoCloseable {
   private final UsableSpace usableSpace;
   private final Listener listener;
 
-  private final ScheduledExecutorService thread = NodeThreads.scheduler("disk-guard");
+  private final ScheduledExecutorService scheduler = NodeThreads.scheduler("disk-guard");
 
   private volatile DiskSpace space = DiskSpace.OK;
   private volatile long usableBytes;
 
-  /** Set by release(): somebody met "no space left", whatever the file system reports. */
+  /**
+   * Whether {@link #release} has reported a full disk, which overrides the free space reported by
+   * the file system.
+   */
   @GuardedBy("this")
   private boolean released;
 
-  /** The ballast is made when it is missing and there is room. */
+  /** Whether polling creates the ballast file when it is missing and there is enough space. */
   @GuardedBy("this")
-  private boolean keepsBallast;
+  private boolean ballastEnabled;
 
-  /** Looks once, then goes on looking, and after some seconds keeps the ballast. */
+  /**
+   * Checks the free space once and starts polling. The ballast file is created a few seconds later.
+   */
   public DiskGuard(Path dataDir, DiskSpaceConfig config, Listener listener) throws IOException {
     this(dataDir, config, UsableSpace.of(Files.createDirectories(dataDir)), listener);
   }
@@ -63,15 +75,16 @@ public final class DiskGuard implements AutoCloseable {
     this.config = config;
     this.usableSpace = usableSpace;
     this.listener = listener;
-    ballast.removeUnfinished();
+    ballast.deleteTempFile();
     poll();
     long period = config.pollInterval().toMillis();
-    var _ = thread.scheduleWithFixedDelay(this::poll, period, period, TimeUnit.MILLISECONDS);
-    var _ = thread.schedule(this::keepBallast, BALLAST_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = scheduler.scheduleWithFixedDelay(this::poll, period, period, TimeUnit.MILLISECONDS);
+    var _ =
+        scheduler.schedule(this::enableBallast, BALLAST_DELAY.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  synchronized void keepBallast() {
-    keepsBallast = true;
+  synchronized void enableBallast() {
+    ballastEnabled = true;
     poll();
   }
 
@@ -79,23 +92,24 @@ public final class DiskGuard implements AutoCloseable {
     return space;
   }
 
-  /** What a disk that is FULL has left; -1 = it is not FULL. */
+  /** Returns the usable bytes left on a {@code FULL} disk, or -1 if the disk is not full. */
   public long spareBytes() {
     return space == DiskSpace.FULL ? usableBytes : -1;
   }
 
   /**
-   * Whether somebody who met "no space left" may try again: the disk is not FULL any more, or what
-   * the ballast gave is there in good part.
+   * Returns whether an operation that failed with "no space left" may be retried: either the disk
+   * is no longer {@code FULL}, or enough of the space released by the ballast is still free.
    */
   public boolean hasReserve() {
     return space != DiskSpace.FULL
-        || usableBytes >= Math.max(config.ballastBytes() / 2, LEAST_RESERVE);
+        || usableBytes >= Math.max(config.ballastBytes() / 2, MIN_RESERVE_BYTES);
   }
 
   /**
-   * Gives the ballast back and declares the disk FULL until the ballast fits again. For whoever is
-   * told FULL, and for whoever meets "no space left on device" before the next look.
+   * Deletes the ballast and marks the disk {@code FULL} until the ballast fits again. Call this
+   * when notified of {@code FULL}, or when a write fails with "no space left on device" before the
+   * next poll.
    */
   public synchronized void release() {
     try {
@@ -106,7 +120,7 @@ public final class DiskGuard implements AutoCloseable {
       usableBytes = 0;
     }
     released = true;
-    change(DiskSpace.FULL, usableBytes);
+    transitionTo(DiskSpace.FULL, usableBytes);
   }
 
   synchronized void poll() {
@@ -118,11 +132,11 @@ public final class DiskGuard implements AutoCloseable {
       return;
     }
     usableBytes = usable;
-    DiskSpace next = judge(usable - ballast.missingBytes());
-    if (next != DiskSpace.FULL && !ballast.isPresent() && (keepsBallast || released)) {
+    DiskSpace next = classify(usable - ballast.missingBytes());
+    if (next != DiskSpace.FULL && !ballast.isPresent() && (ballastEnabled || released)) {
       next = restoreBallast(next);
     }
-    change(next, usable);
+    transitionTo(next, usable);
   }
 
   @GuardedBy("this")
@@ -137,7 +151,7 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  private DiskSpace judge(long bytes) {
+  private DiskSpace classify(long bytes) {
     long fullMargin = space == DiskSpace.FULL ? config.marginBytes() : 0;
     if (bytes < config.fullBytes() + fullMargin) {
       return DiskSpace.FULL;
@@ -146,22 +160,22 @@ public final class DiskGuard implements AutoCloseable {
     return bytes < config.lowBytes() + lowMargin ? DiskSpace.LOW : DiskSpace.OK;
   }
 
-  private void change(DiskSpace next, long usable) {
+  private void transitionTo(DiskSpace next, long usable) {
     if (next == space) {
       return;
     }
     space = next;
     try {
-      listener.changed(next, usable);
+      listener.onChange(next, usable);
     } catch (RuntimeException e) {
-      // Must not end the schedule: nobody would watch the disk from then on.
-      LOG.error("a listener failed on {}", next, e);
+      // An uncaught exception would cancel the polling task.
+      LOG.error("disk space listener failed on state {}", next, e);
     }
   }
 
-  /** Leaves the ballast for the next start. */
+  /** Stops polling. The ballast file is kept for the next startup. */
   @Override
   public void close() {
-    thread.shutdownNow();
+    scheduler.shutdownNow();
   }
 }

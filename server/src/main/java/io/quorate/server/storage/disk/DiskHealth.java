@@ -1,10 +1,10 @@
 package io.quorate.server.storage.disk;
 
-/** Whether the disk of the data takes writes. */
+/** Describes whether the data disk accepts writes. */
 public enum DiskHealth {
   HEALTHY,
-  /** A write and its fsync have been taking longer than allowed, and may never end. */
+  /** A probe write and its fsync have exceeded the stall timeout and may never complete. */
   STALLED,
-  /** Writes fail. */
+  /** Writes to the disk fail with an I/O error. */
   FAILING
 }

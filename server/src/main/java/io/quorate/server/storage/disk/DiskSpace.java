@@ -1,10 +1,12 @@
 package io.quorate.server.storage.disk;
 
-/** How much room there is on the disk of the data. */
+/** Classifies the free space on the data disk. */
 public enum DiskSpace {
   OK,
-  /** Time to warn somebody. */
+  /** Free space is low enough to warn the operator. */
   LOW,
-  /** What is left is for deletes, and for what the cluster needs to go on. */
+  /**
+   * The remaining space is reserved for deletes and for the writes that keep the cluster running.
+   */
   FULL
 }

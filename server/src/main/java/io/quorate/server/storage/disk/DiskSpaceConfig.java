@@ -3,14 +3,15 @@ package io.quorate.server.storage.disk;
 import java.time.Duration;
 
 /**
- * When the disk counts as low or full. All sizes in bytes.
+ * The free-space thresholds at which the disk is considered low or full. All sizes are in bytes.
  *
- * @param ballastBytes size of the file that is given back when the disk is full; 0 = none
- * @param lowBytes usable bytes below which it is LOW
- * @param fullBytes usable bytes below which it is FULL, with the ballast in place; less than
- *     lowBytes
- * @param marginBytes by how much a limit must be exceeded for the state to go back
- * @param pollInterval between two looks
+ * @param ballastBytes the size of the file that is deleted when the disk is full; 0 disables it
+ * @param lowBytes the usable space below which the disk is {@code LOW}
+ * @param fullBytes the usable space, with the ballast in place, below which the disk is {@code
+ *     FULL}; at most {@code lowBytes}
+ * @param marginBytes the hysteresis: how far free space must exceed a threshold before the state
+ *     improves
+ * @param pollInterval the time between two checks of the free space
  */
 public record DiskSpaceConfig(
     long ballastBytes, long lowBytes, long fullBytes, long marginBytes, Duration pollInterval) {

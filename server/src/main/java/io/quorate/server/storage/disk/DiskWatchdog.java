@@ -15,40 +15,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out that the disk hangs or fails: one daemon thread writes and fsyncs a block over and
- * over, in place, so that it needs no new space; a second one, which never touches the disk, looks
- * how long the first has been at it. A hung fsync therefore blocks nothing but the first.
+ * Detects a stalled or failing disk. A probe thread repeatedly overwrites and fsyncs one block,
+ * which needs no new space. A watcher thread, which never touches the disk, measures how long the
+ * current write has taken. A hung fsync therefore blocks only the probe thread.
  *
- * <p>Time is counted in looks: while the whole process stands still nobody looks, and no time
- * passes. Otherwise a node that was paused would blame its disk for it.
+ * <p>Elapsed time is accumulated per watcher poll, with a cap, so that a pause of the whole process
+ * is not mistaken for a disk stall.
  */
 public final class DiskWatchdog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatchdog.class);
   private static final int BLOCK_BYTES = 4096;
 
   /**
-   * Told of every change, on the watching thread: hand off, what it does not see while you work
-   * goes unseen.
+   * Receives changes of disk health on the watcher thread. It must not block, because the disk is
+   * not monitored during the call.
    */
   @FunctionalInterface
   public interface Listener {
     /**
-     * The health is another one.
+     * Called when the health of the disk changes.
      *
-     * @param reason for people; of HEALTHY how long the last write took
-     * @param sinceNanos of System.nanoTime: of STALLED when the write that hangs was begun
+     * @param reason a human-readable explanation; for {@code HEALTHY}, the duration of the last
+     *     write
+     * @param sinceNanos the {@link System#nanoTime} of the change; for {@code STALLED}, the start
+     *     of the hung write
      */
-    void changed(DiskHealth health, String reason, long sinceNanos);
+    void onChange(DiskHealth health, String reason, long sinceNanos);
   }
 
-  /** One write that has reached the disk when it returns. */
+  /** Performs one write and returns once it is durable. */
   @FunctionalInterface
   interface Probe {
     void write() throws IOException;
   }
 
-  /** What the probing thread is at. */
-  private record Attempt(long startNanos, boolean done, long tookNanos, String failure) {}
+  /** The status of the current or most recent probe write. */
+  private record Attempt(long startNanos, boolean done, long durationNanos, String failure) {}
 
   private final Probe probe;
   private final Duration interval;
@@ -61,14 +63,16 @@ public final class DiskWatchdog implements AutoCloseable {
   private volatile DiskHealth health = DiskHealth.HEALTHY;
   private volatile boolean closed;
 
-  // Only touched by the watcher.
+  // Accessed only by the watcher thread.
   private long watchedStartNanos;
   private long hangingNanos;
 
   /**
-   * @param dataDir gets a file {@code probe}
-   * @param interval between two probes
-   * @param threshold a probe that takes longer means STALLED
+   * Starts monitoring the disk of a data directory.
+   *
+   * @param dataDir the directory in which the file {@code probe} is written
+   * @param interval the time between two probes
+   * @param threshold the probe duration beyond which the disk is {@code STALLED}
    */
   public DiskWatchdog(Path dataDir, Duration interval, Duration threshold, Listener listener) {
     this(
@@ -80,7 +84,7 @@ public final class DiskWatchdog implements AutoCloseable {
   }
 
   /**
-   * Probes often enough that a stall is found within one and a half times the threshold at most.
+   * Starts a watchdog that probes often enough to detect a stall within 1.5 times the threshold.
    */
   public static DiskWatchdog of(Path dataDir, Duration threshold, Listener listener) {
     return new DiskWatchdog(dataDir, threshold.dividedBy(4), threshold, listener);
@@ -106,14 +110,14 @@ public final class DiskWatchdog implements AutoCloseable {
     return health;
   }
 
-  /** Whether the last write reached the disk in time, and the one under way is not late. */
+  /** Returns whether the last probe write succeeded and the current one is not overdue. */
   public boolean canWrite() {
     return health == DiskHealth.HEALTHY;
   }
 
-  /** How long the last finished probe took. */
-  public Duration lastWrite() {
-    return Duration.ofNanos(attempt.tookNanos());
+  /** Returns the duration of the last completed probe write. */
+  public Duration lastWriteDuration() {
+    return Duration.ofNanos(attempt.durationNanos());
   }
 
   private static void writeBlock(Path file) throws IOException {
@@ -129,7 +133,7 @@ public final class DiskWatchdog implements AutoCloseable {
   private void probe() {
     while (!closed) {
       long start = nanoTime.getAsLong();
-      attempt = new Attempt(start, false, attempt.tookNanos(), "");
+      attempt = new Attempt(start, false, attempt.durationNanos(), "");
       String failure = "";
       try {
         probe.write();
@@ -154,47 +158,49 @@ public final class DiskWatchdog implements AutoCloseable {
   }
 
   /**
-   * @param passedNanos since the last look, as far as this process ran
+   * Updates the disk health from the status of the current probe.
+   *
+   * @param elapsedNanos the time since the last check, excluding process pauses
    */
-  private void check(long passedNanos) {
+  private void check(long elapsedNanos) {
     Attempt now = attempt;
     if (now.startNanos() != watchedStartNanos) {
       watchedStartNanos = now.startNanos();
       hangingNanos = 0;
     }
     if (!now.done()) {
-      hangingNanos += passedNanos;
-      // An attempt just begun says nothing yet about a disk that was bad.
+      hangingNanos += elapsedNanos;
+      // Keep the previous health until this probe completes or exceeds the threshold.
       if (hangingNanos > threshold.toNanos()) {
-        change(
+        transitionTo(
             DiskHealth.STALLED,
             "a write of %d bytes has been hanging for %d ms"
                 .formatted(BLOCK_BYTES, toMillis(hangingNanos)),
             nanoTime.getAsLong() - hangingNanos);
       }
     } else if (!now.failure().isEmpty()) {
-      change(
+      transitionTo(
           DiskHealth.FAILING,
           "a write of %d bytes failed: %s".formatted(BLOCK_BYTES, now.failure()),
           now.startNanos());
     } else {
-      change(
+      transitionTo(
           DiskHealth.HEALTHY,
-          "a write took %d ms".formatted(toMillis(now.tookNanos())),
-          now.startNanos() + now.tookNanos());
+          "a write took %d ms".formatted(toMillis(now.durationNanos())),
+          now.startNanos() + now.durationNanos());
     }
   }
 
-  private void change(DiskHealth next, String reason, long sinceNanos) {
+  private void transitionTo(DiskHealth next, String reason, long sinceNanos) {
     if (next == health) {
       return;
     }
     health = next;
     try {
-      listener.changed(next, reason, sinceNanos);
+      listener.onChange(next, reason, sinceNanos);
     } catch (RuntimeException e) {
-      // Must not end the watch.
-      LOG.error("a listener failed on {}", next, e);
+      // An uncaught exception would stop the watcher thread.
+      LOG.error("disk health listener failed on state {}", next, e);
     }
   }
 
@@ -202,7 +208,7 @@ public final class DiskWatchdog implements AutoCloseable {
     return TimeUnit.NANOSECONDS.toMillis(nanos);
   }
 
-  /** Does not wait for a probe that hangs. */
+  /** Stops both threads without waiting for a hung probe write. */
   @Override
   public void close() {
     closed = true;

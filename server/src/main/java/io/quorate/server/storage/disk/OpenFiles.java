@@ -13,37 +13,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps file descriptors free for the vote, the log and the state, which cannot be written without.
- * When few are left, a new connection takes the place of the oldest one, of any port, that has not
- * said anything yet, or is closed if there is none. Thread-safe.
+ * Reserves file descriptors for writing the Raft vote, the log and the state. When few descriptors
+ * are left, a new connection evicts the oldest connection on any port that has not sent data yet.
+ * If there is none, the new connection is closed. Thread-safe.
  */
 public final class OpenFiles {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
 
-  /** Counting takes longer the more are open. */
-  private static final long COUNT_NANOS = Duration.ofMillis(100).toNanos();
+  /**
+   * How long a count of open descriptors is reused, because counting gets slower as more are open.
+   */
+  private static final long COUNT_INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** A new connection has this long to speak. Otherwise, in a rush, none would get to it. */
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(1).toNanos();
+  /**
+   * How long a new connection is protected from eviction. Without this, a burst of connections
+   * would evict each other before any could send data.
+   */
+  private static final long GRACE_PERIOD_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private static final long WARN_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long WARN_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** Everywhere else than on Unix there is no limit. */
-  private static final OpenFiles OURS =
+  /** The instance for this process. It has no descriptor limit on systems other than Unix. */
+  private static final OpenFiles INSTANCE =
       ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
           ? new OpenFiles(unix::getMaxFileDescriptorCount, () -> count(unix), System::nanoTime)
           : new OpenFiles(() -> Long.MAX_VALUE, () -> 0, System::nanoTime);
 
-  /** Who opened a connection. Clients leave some descriptors to other nodes. */
+  /**
+   * The kind of peer that opened a connection. Clients are rejected earlier, which leaves
+   * descriptors for other nodes.
+   */
   public enum Caller {
     CLIENT(4),
     NODE(8);
 
-    /** One descriptor in so many must stay free. */
-    private final int share;
+    /** The divisor of the descriptor limit that gives the number of descriptors to keep free. */
+    private final int reserveDivisor;
 
-    Caller(int share) {
-      this.share = share;
+    Caller(int reserveDivisor) {
+      this.reserveDivisor = reserveDivisor;
     }
   }
 
@@ -51,7 +59,7 @@ public final class OpenFiles {
   private final LongSupplier count;
   private final LongSupplier nanoTime;
 
-  /** At the last count, and the connections since. */
+  /** The number of open descriptors at the last count, plus the connections admitted since. */
   @GuardedBy("this")
   private long open;
 
@@ -61,88 +69,97 @@ public final class OpenFiles {
   @GuardedBy("this")
   private long warnedAt;
 
-  /** What closes each connection that has not said anything yet, and since when; oldest first. */
+  /**
+   * Maps the close action of each connection that has not sent data yet to its accept time, oldest
+   * first.
+   */
   @GuardedBy("this")
-  private final SequencedMap<Runnable, Long> silent = new LinkedHashMap<>();
+  private final SequencedMap<Runnable, Long> idleConnections = new LinkedHashMap<>();
 
   /**
-   * @param limit of open descriptors, which may be changed from outside
-   * @param count how many are open now
+   * Creates a tracker with the given sources of descriptor counts.
+   *
+   * @param limit the supplier of the descriptor limit, which may change at run time
+   * @param count the supplier of the current number of open descriptors
    */
   public OpenFiles(LongSupplier limit, LongSupplier count, LongSupplier nanoTime) {
     this.limit = limit;
     this.count = count;
     this.nanoTime = nanoTime;
-    this.countedAt = nanoTime.getAsLong() - COUNT_NANOS;
-    this.warnedAt = nanoTime.getAsLong() - WARN_NANOS;
+    this.countedAt = nanoTime.getAsLong() - COUNT_INTERVAL_NANOS;
+    this.warnedAt = nanoTime.getAsLong() - WARN_INTERVAL_NANOS;
   }
 
   private static long count(UnixOperatingSystemMXBean unix) {
     try {
       return unix.getOpenFileDescriptorCount();
-    } catch (InternalError noneLeftToCountThemWith) {
+    } catch (InternalError outOfDescriptors) {
       return unix.getMaxFileDescriptorCount();
     }
   }
 
-  /** The one that all ports share. */
+  /** Returns the instance that all listening ports of this process share. */
   public static OpenFiles ofThisProcess() {
-    return OURS;
+    return INSTANCE;
   }
 
-  /** How many descriptors the process may have. */
+  /** Returns the maximum number of file descriptors that the process may open. */
   public long limit() {
     return limit.getAsLong();
   }
 
   /**
-   * A connection was accepted. It is closed at once, or another one, when there is no room.
+   * Registers an accepted connection. If too few descriptors are left, immediately closes either
+   * this connection or an idle one.
    *
-   * @param close closes it, on any thread and without blocking
+   * @param close the action that closes the connection; it must be thread-safe and must not block
    */
-  public void arrived(Caller caller, Runnable close) {
-    place(caller, close).ifPresent(Runnable::run);
+  public void onAccepted(Caller caller, Runnable close) {
+    admit(caller, close).ifPresent(Runnable::run);
   }
 
-  /** Answers what closes the connection that has to go: the new one or a silent one. */
-  private synchronized Optional<Runnable> place(Caller caller, Runnable close) {
+  /**
+   * Returns the close action of the connection to drop (the new one or an idle one), or empty if
+   * there is room.
+   */
+  private synchronized Optional<Runnable> admit(Caller caller, Runnable close) {
     long now = nanoTime.getAsLong();
-    Optional<Runnable> leaves = Optional.empty();
+    Optional<Runnable> evicted = Optional.empty();
     if (hasRoom(caller, now)) {
       open++;
     } else {
-      Map.Entry<Runnable, Long> oldest = silent.firstEntry();
-      if (oldest == null || now - oldest.getValue() < PATIENCE_NANOS) {
+      Map.Entry<Runnable, Long> oldest = idleConnections.firstEntry();
+      if (oldest == null || now - oldest.getValue() < GRACE_PERIOD_NANOS) {
         return Optional.of(close);
       }
-      silent.remove(oldest.getKey());
-      leaves = Optional.of(oldest.getKey());
+      idleConnections.remove(oldest.getKey());
+      evicted = Optional.of(oldest.getKey());
     }
-    silent.put(close, now);
-    return leaves;
+    idleConnections.put(close, now);
+    return evicted;
   }
 
-  /** The connection has said something, and keeps its place, or it has ended. */
-  public synchronized void settled(Runnable close) {
-    silent.remove(close);
+  /** Exempts a connection from eviction, because it has sent data or has closed. */
+  public synchronized void onActiveOrClosed(Runnable close) {
+    idleConnections.remove(close);
   }
 
   @GuardedBy("this")
   private boolean hasRoom(Caller caller, long now) {
-    if (now - countedAt >= COUNT_NANOS) {
+    if (now - countedAt >= COUNT_INTERVAL_NANOS) {
       open = count.getAsLong();
       countedAt = now;
     }
-    long most = limit.getAsLong();
-    boolean room = open < most - most / caller.share;
-    if (!room && now - warnedAt >= WARN_NANOS) {
+    long max = limit.getAsLong();
+    boolean room = open < max - max / caller.reserveDivisor;
+    if (!room && now - warnedAt >= WARN_INTERVAL_NANOS) {
       warnedAt = now;
       LOG.warn(
           "{} of {} file descriptors (ulimit -n) are in use; the rest is reserved for the log and"
-              + " the state. New connections are closed or replace silent ones. Raise the limit, or"
-              + " find out who opens so many connections",
+              + " the state. New connections are closed or replace idle ones. Raise the limit, or"
+              + " find the client that opens so many connections",
           open,
-          most);
+          max);
     }
     return room;
   }

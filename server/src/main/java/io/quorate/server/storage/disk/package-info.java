@@ -1,8 +1,8 @@
 /**
- * What a node knows of its disk: is there space ({@link io.quorate.server.storage.disk.DiskGuard}),
- * does it answer ({@link io.quorate.server.storage.disk.DiskWatchdog}), and are there file
- * descriptors to write to it ({@link io.quorate.server.storage.disk.OpenFiles}). Nothing here acts
- * on the node: listeners do.
+ * Monitors a node's disk resources: free space ({@link io.quorate.server.storage.disk.DiskGuard}),
+ * stalled or failing writes ({@link io.quorate.server.storage.disk.DiskWatchdog}) and file
+ * descriptors ({@link io.quorate.server.storage.disk.OpenFiles}). These classes only detect
+ * problems; their listeners decide how the node reacts.
  */
 @NullMarked
 package io.quorate.server.storage.disk;

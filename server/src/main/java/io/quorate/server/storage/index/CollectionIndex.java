@@ -3,7 +3,7 @@ package io.quorate.server.storage.index;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.Bytes;
 import io.quorate.document.IndexedContent;
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.engine.DocumentChanges;
 import io.quorate.engine.View;
 import java.io.IOException;
@@ -44,130 +44,151 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An index of one kind of content of a collection, by key. Written by one thread.
+ * A Lucene index over one kind of content (vectors or text) of a collection, addressed by key. Only
+ * one thread at a time writes to it.
  *
- * <p>What belongs into it is always asked of a state, never taken from an event: so it does no harm
- * to look at a key twice. Changes tell which keys to look at. When they are not known, all are
- * looked at, little by little.
+ * <p>Indexed content is always read from a view of the state, never from a change record, so
+ * reindexing a key is idempotent. The change log only determines which keys to reindex. If the
+ * changes are unknown, an incremental sweep reindexes all keys.
  *
- * <p>Of two refreshes the older one is kept, for searches that took their state before the newer.
+ * <p>The snapshot before the latest refresh stays open for searches whose view of the state
+ * predates that refresh.
  *
- * @param <C> what searches need beside what Lucene has
+ * @param <C> the auxiliary data that searches need in addition to the Lucene index
  */
 abstract class CollectionIndex<C> implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CollectionIndex.class);
 
-  /** Field of each key, as a term and as a value. */
+  /** The name of the Lucene field that stores each key, both as a term and as a doc value. */
   static final String KEY = "key";
 
-  /** Changed documents that wait; with more the change log is not read on. */
-  private static final int WAITING = 20_000;
+  /** The number of pending document changes at which reading the change log pauses. */
+  private static final int MAX_PENDING = 20_000;
 
-  private static final int TOGETHER = 500;
-  private static final long LONGEST_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final long REST_NANOS = Duration.ofSeconds(2).toNanos();
-  private static final long COMMIT_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final int BATCH_SIZE = 500;
+  private static final long MAX_BATCH_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long QUIET_PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long COMMIT_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /** With a commit that only says that nothing has changed. */
-  private static final long MARK_NANOS = Duration.ofMinutes(5).toNanos();
+  /** The minimum interval between commits that only advance the position of an unchanged index. */
+  private static final long POSITION_COMMIT_INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
 
-  private final Path folder;
+  private final Path directory;
 
-  /** Keeps the files of a commit while they are linked. */
+  /** Protects the files of a commit from deletion while they are being hard-linked. */
   private final SnapshotDeletionPolicy commits =
       new SnapshotDeletionPolicy(new KeepOnlyLastCommitDeletionPolicy());
 
   final IndexWriter writer;
   private DirectoryReader reader;
 
-  /** What the index is equal to, but for {@link #fresh}. */
-  IndexPosition mark;
+  /**
+   * The position of the state that the index reflects, except for the keys in {@link
+   * #unrefreshedKeys}.
+   */
+  IndexPosition position;
 
-  /** Of the state that is followed; -1 = none yet. */
+  /**
+   * The generation of the state that this index follows, or -1 before the first one is attached.
+   */
   private long generation = -1;
 
-  /** Changes that were looked at, of which these documents still wait. */
-  private long read;
+  /** The counter of the last change read from the change log. Its document may still be pending. */
+  private long lastReadChange;
 
-  /** Some that were not read are trimmed. */
+  /** Whether the change log was trimmed past changes that this index has not read. */
   private boolean hasGap;
 
-  private final ArrayDeque<Touched> touched = new ArrayDeque<>();
+  private final ArrayDeque<DocumentUpdate> pending = new ArrayDeque<>();
 
-  /** Keys that were put in (true) or taken out since the last refresh. */
-  final Map<Bytes, Boolean> fresh = new HashMap<>();
+  /** The keys that were added (true) or removed (false) since the last refresh. */
+  final Map<Bytes, Boolean> unrefreshedKeys = new HashMap<>();
 
-  /** All keys up to {@link #swept} have been looked at; null = the first are next. */
+  /**
+   * Whether a sweep of all keys is in progress. It has covered the keys up to {@link
+   * #lastSweptKey}, which is null at the start.
+   */
   private boolean isSweeping;
 
-  private @Nullable Bytes swept;
-  private long seen;
-  private long sweepBeganNanos;
+  private @Nullable Bytes lastSweptKey;
+  private long sweptKeyCount;
+  private long sweepStartNanos;
 
   private volatile long documents;
   private volatile Progress progress = new Progress(0, Duration.ZERO);
 
   private long refreshedNanos = System.nanoTime();
-  private long floodedNanos = System.nanoTime() - REST_NANOS;
+  private long lastBurstNanos = System.nanoTime() - QUIET_PERIOD_NANOS;
   private long committedNanos = System.nanoTime();
 
   private boolean isComplete;
   private boolean hasRoom = true;
 
-  private volatile @Nullable IndexSnapshot<C> now;
-  private volatile @Nullable IndexSnapshot<C> before;
+  private volatile @Nullable IndexSnapshot<C> currentSnapshot;
+  private volatile @Nullable IndexSnapshot<C> previousSnapshot;
   private volatile boolean isDamaged;
 
-  CollectionIndex(Path folder, IndexWriterConfig config) throws IOException {
-    this.folder = folder;
+  CollectionIndex(Path directory, IndexWriterConfig config) throws IOException {
+    this.directory = directory;
     config
         .setIndexDeletionPolicy(commits)
         .setCommitOnClose(false)
         .setMaxFullFlushMergeWaitMillis(0)
         .setMergeScheduler(new SharedMergeScheduler());
-    this.writer = new IndexWriter(FSDirectory.open(folder), config);
+    this.writer = new IndexWriter(FSDirectory.open(directory), config);
     DirectoryReader opened = null;
     try {
-      this.mark = IndexPosition.of(writer);
+      this.position = IndexPosition.of(writer);
       opened = DirectoryReader.open(writer);
       this.reader = opened;
       for (LeafReaderContext leaf : reader.leaves()) {
-        leaf.reader().checkIntegrity(); // which Lucene does of its own accord only when it merges
+        leaf.reader().checkIntegrity(); // Lucene only checks during merges
       }
     } catch (IOException | RuntimeException e) {
-      IOUtils.closeWhileHandlingException(opened); // else its files stay mapped
-      writer.rollback(); // gives the lock back
+      IOUtils.closeWhileHandlingException(opened); // unmaps its files
+      writer.rollback(); // releases the write lock
       throw e;
     }
   }
 
   abstract IndexedContent content();
 
-  /** What a change of a document may have put in or taken out. */
-  abstract List<Bytes> keys(Touched document);
+  /** Returns the index keys that a document change may have added or removed. */
+  abstract List<Bytes> keys(DocumentUpdate document);
 
-  /** The next keys that the state has. */
-  abstract List<Bytes> keys(View view, @Nullable Bytes after, int most);
+  /**
+   * Returns up to {@code limit} keys from the state that follow {@code after}, or the first keys if
+   * it is null.
+   */
+  abstract List<Bytes> keys(View view, @Nullable Bytes after, int limit);
 
-  /** Makes the index have of a key what the state has, and notes it in {@link #fresh}. */
-  abstract void settle(View view, Bytes key) throws IOException;
+  /**
+   * Updates the index entry of a key to match the state, and records any change in {@link
+   * #unrefreshedKeys}.
+   */
+  abstract void reindex(View view, Bytes key) throws IOException;
 
-  abstract C companion(DirectoryReader of);
+  abstract C auxiliaryData(DirectoryReader of);
 
-  /** May begin merges for which there was no time while documents poured in. */
+  /** Optionally starts segment merges that were deferred during heavy indexing. */
   void compact(DirectoryReader reader) throws IOException {}
 
-  /** Makes searches better, for a while; true when nothing is left to do. */
+  /**
+   * Works on improving search quality for up to the given time. Returns true if no work remains.
+   */
   boolean improve(DirectoryReader reader, long nanos) throws IOException {
     return true;
   }
 
-  /** For a state with so many changes; the caller gives its reader back. Any thread. */
-  final @Nullable IndexSnapshot<C> open(long ofGeneration, long changes) {
-    for (IndexSnapshot<C> each : Arrays.asList(now, before)) {
+  /**
+   * Returns a snapshot usable with a state of the given generation and change count, or null if
+   * there is none. The caller must release the snapshot's reader. Thread-safe.
+   */
+  final @Nullable IndexSnapshot<C> acquireSnapshot(long stateGeneration, long changes) {
+    for (IndexSnapshot<C> each : Arrays.asList(currentSnapshot, previousSnapshot)) {
       if (each != null
-          && each.generation() == ofGeneration
-          && each.mark().asOf() <= changes
+          && each.generation() == stateGeneration
+          && each.position().asOf() <= changes
           && each.reader().tryIncRef()) {
         return each;
       }
@@ -175,100 +196,105 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return null;
   }
 
-  /** How many documents are in it, and how long the others will take. Any thread. */
+  /** The number of indexed documents and the estimated time to index the rest. */
   record Progress(long documents, Duration remaining) {}
 
   final Progress progress() {
     return progress;
   }
 
-  /** How many the collection has, more or less. */
-  final void documents(long count) {
+  /** Sets the approximate number of documents in the collection, for progress reports. */
+  final void setDocumentCount(long count) {
     documents = count;
   }
 
-  /** Whether the disk has any, for what need not be written. */
-  final void room(boolean hasRoom) {
+  /** Sets whether the disk has space for optional writes such as merges. */
+  final void setHasRoom(boolean hasRoom) {
     this.hasRoom = hasRoom;
   }
 
-  private Progress measure() {
+  private Progress estimateProgress() {
     if (!isSweeping) {
-      return new Progress(Math.max(0, documents - touched.size()), Duration.ZERO);
+      return new Progress(Math.max(0, documents - pending.size()), Duration.ZERO);
     }
-    long left = Math.max(0, documents - seen);
-    Duration taken = Duration.ofNanos(System.nanoTime() - sweepBeganNanos);
+    long left = Math.max(0, documents - sweptKeyCount);
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - sweepStartNanos);
     return new Progress(
-        Math.min(seen, documents),
-        seen == 0 ? Duration.ZERO : taken.multipliedBy(left).dividedBy(seen));
+        Math.min(sweptKeyCount, documents),
+        sweptKeyCount == 0 ? Duration.ZERO : elapsed.multipliedBy(left).dividedBy(sweptKeyCount));
   }
 
-  /** Told by a search that could not read it. */
-  final void damaged() {
+  /** Marks the index as corrupt after a search failed to read it. */
+  final void markDamaged() {
     isDamaged = true;
   }
 
-  /** Whether a search could not read it. */
+  /** Returns whether a search has failed to read the index. */
   boolean isDamaged() {
     return isDamaged;
   }
 
-  /** Begins with a state that was opened. False while that has not come to where the index is. */
-  boolean meet(View view, long ofGeneration) throws IOException {
-    if (ofGeneration == generation) {
+  /**
+   * Attaches the index to a newly opened state. Returns false while that state has not caught up
+   * with the position of the index.
+   */
+  boolean attach(View view, long stateGeneration) throws IOException {
+    if (stateGeneration == generation) {
       return true;
     }
-    withdraw();
-    boolean isKnown = mark.isUnknown() || mark.isOfHistoryOf(view);
-    if (isKnown && !mark.isReachedBy(view)) {
+    unpublish();
+    boolean isKnown = position.isUnknown() || position.isInHistoryOf(view);
+    if (isKnown && !position.isReachedBy(view)) {
       return false;
     }
-    touched.clear();
-    read = mark.changes();
-    generation = ofGeneration;
-    for (Bytes key : List.copyOf(fresh.keySet())) {
-      settle(view, key); // what was done to them may be lost
+    pending.clear();
+    lastReadChange = position.changes();
+    generation = stateGeneration;
+    for (Bytes key : List.copyOf(unrefreshedKeys.keySet())) {
+      reindex(view, key); // the new state may lack these updates
     }
-    if (!isKnown || mark.isUnknown()) {
-      sweep(view);
+    if (!isKnown || position.isUnknown()) {
+      startSweep(view);
     }
     return true;
   }
 
-  /** Where to read on in the change log; 0 = not now. */
-  long wanted() {
-    return touched.size() < WAITING && !hasGap ? read + 1 : 0;
+  /**
+   * Returns the counter of the next change to read from the change log, or 0 if reading is paused.
+   */
+  long nextChangeToRead() {
+    return pending.size() < MAX_PENDING && !hasGap ? lastReadChange + 1 : 0;
   }
 
-  /** What was read, without a gap in itself. */
-  void see(List<ChangeRecord> changes) {
-    if (wanted() == 0 || changes.getLast().counter() <= read) {
+  /** Queues the documents affected by a contiguous run of change records for indexing. */
+  void onChanges(List<ChangeRecord> changes) {
+    if (nextChangeToRead() == 0 || changes.getLast().counter() <= lastReadChange) {
       return;
     }
-    if (changes.getFirst().counter() > read + 1) {
+    if (changes.getFirst().counter() > lastReadChange + 1) {
       hasGap = true;
       return;
     }
-    for (Touched each : DocumentChanges.of(content().name(), changes)) {
-      if (each.change() > read) {
-        touched.add(each);
+    for (DocumentUpdate each : DocumentChanges.of(content().name(), changes)) {
+      if (each.change() > lastReadChange) {
+        pending.add(each);
       }
     }
-    read = changes.getLast().counter();
+    lastReadChange = changes.getLast().counter();
   }
 
-  /** Looks at all keys, as nobody knows which have changed. */
-  private void sweep(View view) throws IOException {
-    LOG.info("all documents are looked at for the index in {}", folder);
-    withdraw();
+  /** Starts a sweep that reindexes all keys, because the changed keys are unknown. */
+  private void startSweep(View view) throws IOException {
+    LOG.info("scanning all documents for the index in {}", directory);
+    unpublish();
     hasGap = false;
-    touched.clear();
-    read = view.operations();
+    pending.clear();
+    lastReadChange = view.operations();
     isSweeping = true;
-    swept = null;
-    seen = 0;
-    sweepBeganNanos = System.nanoTime();
-    mark = mark.unknown();
+    lastSweptKey = null;
+    sweptKeyCount = 0;
+    sweepStartNanos = System.nanoTime();
+    position = position.unknown();
   }
 
   boolean isSweeping() {
@@ -276,49 +302,51 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Goes on a little, if it is time.
+   * Performs one bounded step of indexing work, if any is due.
    *
-   * @return whether there is more to do at once
+   * @return whether more work should follow immediately
    */
-  boolean goOn(View view) throws IOException {
+  boolean step(View view) throws IOException {
     if (hasGap) {
-      sweep(view);
+      startSweep(view);
     }
     if (isSweeping) {
-      sweepOn(view);
-      progress = measure();
+      continueSweep(view);
+      progress = estimateProgress();
       commitIfDue();
       return true;
     }
-    boolean isRested = System.nanoTime() - refreshedNanos > REST_NANOS;
-    if (touched.size() >= TOGETHER) {
-      putIn(view);
-      floodedNanos = System.nanoTime();
-    } else if (!touched.isEmpty() && isRested) {
-      putIn(view);
-    } else if (isRested && !reader.isCurrent()) {
-      refresh(mark.at(view, read)); // with what has been merged
+    boolean isRefreshDue = System.nanoTime() - refreshedNanos > QUIET_PERIOD_NANOS;
+    if (pending.size() >= BATCH_SIZE) {
+      indexPending(view);
+      lastBurstNanos = System.nanoTime();
+    } else if (!pending.isEmpty() && isRefreshDue) {
+      indexPending(view);
+    } else if (isRefreshDue && !reader.isCurrent()) {
+      refresh(position.at(view, lastReadChange)); // picks up completed merges
     }
-    progress = measure();
-    // What is improved of a segment is lost when it is merged away.
-    boolean isCalm = System.nanoTime() - floodedNanos > REST_NANOS && isMerged();
-    isComplete = improve(reader, REST_NANOS / (isCalm ? 10 : 1_000)) && isCalm;
-    IndexSnapshot<C> last = now;
-    C companion = companion(reader);
+    progress = estimateProgress();
+    // Improving a segment is wasted work if the segment is then merged away.
+    boolean isQuiet = System.nanoTime() - lastBurstNanos > QUIET_PERIOD_NANOS && isMerged();
+    isComplete = improve(reader, QUIET_PERIOD_NANOS / (isQuiet ? 10 : 1_000)) && isQuiet;
+    IndexSnapshot<C> last = currentSnapshot;
+    C auxiliary = auxiliaryData(reader);
     if (last == null
-        || last.changes() != read
-        || !last.mark().equals(mark)
-        || !last.companion().equals(companion)) {
-      now = new IndexSnapshot<>(reader, generation, mark, read, List.copyOf(touched), companion);
+        || last.changes() != lastReadChange
+        || !last.position().equals(position)
+        || !last.auxiliaryData().equals(auxiliary)) {
+      currentSnapshot =
+          new IndexSnapshot<>(
+              reader, generation, position, lastReadChange, List.copyOf(pending), auxiliary);
     }
-    if (touched.isEmpty()
-        && mark.asOf() < view.operations()
-        && System.nanoTime() - committedNanos > MARK_NANOS) {
-      mark = mark.at(view, read);
+    if (pending.isEmpty()
+        && position.asOf() < view.operations()
+        && System.nanoTime() - committedNanos > POSITION_COMMIT_INTERVAL_NANOS) {
+      position = position.at(view, lastReadChange);
       commit();
     }
     commitIfDue();
-    return isCalm ? !isComplete : touched.size() >= TOGETHER;
+    return isQuiet ? !isComplete : pending.size() >= BATCH_SIZE;
   }
 
   private boolean isMerged() throws IOException {
@@ -328,24 +356,26 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return writer.getMergingSegments().isEmpty() && reader.isCurrent();
   }
 
-  /** Whether few documents wait, and nothing is left to improve. */
+  /** Returns whether few documents are pending and no merges or improvements remain. */
   final boolean isComplete() {
     return isComplete;
   }
 
-  /** Whether nothing is left to do before the next change. */
+  /** Returns whether the index has no work until the state changes again. */
   boolean isIdle() throws IOException {
-    return !isSweeping && isComplete && touched.isEmpty() && !writer.hasUncommittedChanges();
+    return !isSweeping && isComplete && pending.isEmpty() && !writer.hasUncommittedChanges();
   }
 
-  /** The next keys of the state, and those of the index that lie between them. */
-  private void sweepOn(View view) throws IOException {
-    List<Bytes> next = keys(view, swept, TOGETHER);
+  /**
+   * Reindexes the next batch of keys from the state, along with the indexed keys in the same range.
+   */
+  private void continueSweep(View view) throws IOException {
+    List<Bytes> next = keys(view, lastSweptKey, BATCH_SIZE);
     var known = new HashSet<>(next);
     Terms terms = MultiTerms.getTerms(reader, KEY);
     if (terms != null) {
       TermsEnum in = terms.iterator();
-      BytesRef from = swept == null ? new BytesRef() : new BytesRef(swept.array());
+      BytesRef from = lastSweptKey == null ? new BytesRef() : new BytesRef(lastSweptKey.array());
       BytesRef end = next.isEmpty() ? null : new BytesRef(next.getLast().array());
       if (in.seekCeil(from) != TermsEnum.SeekStatus.END) {
         for (BytesRef term = in.term();
@@ -356,44 +386,48 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       }
     }
     for (Bytes key : known) {
-      settle(view, key);
+      reindex(view, key);
     }
     if (next.isEmpty()) {
       isSweeping = false;
-      refresh(mark.at(view, touched.isEmpty() ? read : touched.getFirst().change() - 1));
-      commit(); // also when it has lacked nothing: else each start would sweep it again
+      refresh(
+          position.at(view, pending.isEmpty() ? lastReadChange : pending.getFirst().change() - 1));
+      commit(); // even if unchanged, or each start would sweep again
     } else {
-      swept = next.getLast();
-      seen += next.size();
-      if (fresh.size() > WAITING) {
-        refresh(mark);
+      lastSweptKey = next.getLast();
+      sweptKeyCount += next.size();
+      if (unrefreshedKeys.size() > MAX_PENDING) {
+        refresh(position);
       }
     }
   }
 
-  /** The next of the documents that wait. They wait until the index has been refreshed. */
-  private void putIn(View view) throws IOException {
-    long began = System.nanoTime();
+  /**
+   * Indexes the next batch of pending documents. They remain pending until the reader has been
+   * refreshed.
+   */
+  private void indexPending(View view) throws IOException {
+    long startNanos = System.nanoTime();
     int done = 0;
-    long next = read + 1;
-    for (Touched each : touched) {
-      if (System.nanoTime() - began > LONGEST_NANOS) {
+    long next = lastReadChange + 1;
+    for (DocumentUpdate each : pending) {
+      if (System.nanoTime() - startNanos > MAX_BATCH_NANOS) {
         next = each.change();
         break;
       }
       for (Bytes key : keys(each)) {
-        settle(view, key);
+        reindex(view, key);
       }
       done++;
     }
-    refresh(mark.at(view, next - 1));
+    refresh(position.at(view, next - 1));
     for (; done > 0; done--) {
-      touched.remove();
+      pending.remove();
     }
   }
 
-  /** A document of Lucene's with this key. */
-  static Document keyed(Bytes key) {
+  /** Creates a Lucene document with the given key. */
+  static Document newDocument(Bytes key) {
     var document = new Document();
     var bytes = new BytesRef(key.array());
     document.add(new StringField(KEY, bytes, Field.Store.NO));
@@ -405,35 +439,38 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return new Term(KEY, new BytesRef(key.array()));
   }
 
-  final boolean isIn(Bytes key) throws IOException {
-    Boolean changed = fresh.get(key);
+  final boolean contains(Bytes key) throws IOException {
+    Boolean changed = unrefreshedKeys.get(key);
     return changed == null ? find(key) != null : changed;
   }
 
-  /** Where Lucene has a document. */
-  private record Place(LeafReader segment, int document) {}
+  /** The location of a Lucene document: its segment and its ID within that segment. */
+  private record Location(LeafReader segment, int document) {}
 
-  /** What the last refresh has of a key. */
-  private @Nullable Place find(Bytes key) throws IOException {
+  /** Returns the location of a key as of the last refresh, or null if it is not indexed. */
+  private @Nullable Location find(Bytes key) throws IOException {
     for (LeafReaderContext leaf : reader.leaves()) {
-      Bits exists = leaf.reader().getLiveDocs();
-      PostingsEnum found = leaf.reader().postings(term(key), PostingsEnum.NONE);
-      for (int id = found == null ? DocIdSetIterator.NO_MORE_DOCS : found.nextDoc();
+      Bits liveDocs = leaf.reader().getLiveDocs();
+      PostingsEnum postings = leaf.reader().postings(term(key), PostingsEnum.NONE);
+      for (int id = postings == null ? DocIdSetIterator.NO_MORE_DOCS : postings.nextDoc();
           id != DocIdSetIterator.NO_MORE_DOCS;
-          id = found.nextDoc()) {
-        if (exists == null || exists.get(id)) {
-          return new Place(leaf.reader(), id);
+          id = postings.nextDoc()) {
+        if (liveDocs == null || liveDocs.get(id)) {
+          return new Location(leaf.reader(), id);
         }
       }
     }
     return null;
   }
 
-  /** What the last refresh has of a key in a field of such values. */
-  final @Nullable BytesRef found(Bytes key, String field) throws IOException {
-    Place place = find(key);
-    BinaryDocValues values = place == null ? null : place.segment().getBinaryDocValues(field);
-    return place != null && values != null && values.advanceExact(place.document())
+  /**
+   * Returns a key's binary doc value in the given field as of the last refresh, or null if it has
+   * none.
+   */
+  final @Nullable BytesRef docValue(Bytes key, String field) throws IOException {
+    Location location = find(key);
+    BinaryDocValues values = location == null ? null : location.segment().getBinaryDocValues(field);
+    return location != null && values != null && values.advanceExact(location.document())
         ? values.binaryValue()
         : null;
   }
@@ -441,62 +478,63 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private void refresh(IndexPosition next) throws IOException {
     DirectoryReader newer = DirectoryReader.openIfChanged(reader, writer);
     if (newer != null) {
-      IndexSnapshot<C> older = before;
-      before = now; // keeps its reader open
-      now = null;
+      IndexSnapshot<C> older = previousSnapshot;
+      previousSnapshot = currentSnapshot; // keeps its reader open
+      currentSnapshot = null;
       if (older != null) {
         older.reader().decRef();
       }
-      if (before == null) {
+      if (previousSnapshot == null) {
         reader.decRef();
       }
       reader = newer;
     }
-    fresh.clear();
-    mark = next;
+    unrefreshedKeys.clear();
+    position = next;
     refreshedNanos = System.nanoTime();
   }
 
-  /** Nobody searches it from now on. */
-  private void withdraw() throws IOException {
-    now = null;
-    IndexSnapshot<C> older = before;
-    before = null;
+  /** Withdraws the published snapshots, so that new searches do not use this index. */
+  private void unpublish() throws IOException {
+    currentSnapshot = null;
+    IndexSnapshot<C> older = previousSnapshot;
+    previousSnapshot = null;
     if (older != null) {
       older.reader().decRef();
     }
   }
 
   private void commitIfDue() throws IOException {
-    if (writer.hasUncommittedChanges() && System.nanoTime() - committedNanos > COMMIT_NANOS) {
+    if (writer.hasUncommittedChanges()
+        && System.nanoTime() - committedNanos > COMMIT_INTERVAL_NANOS) {
       commit();
     }
   }
 
   private void commit() throws IOException {
-    mark.write(writer);
+    position.write(writer);
     writer.commit();
     committedNanos = System.nanoTime();
   }
 
   /**
-   * Links the files of the last commit into another folder, under names that begin like this. Any
-   * thread.
+   * Hard-links the files of the last commit into another directory, with a prefix added to their
+   * names. Thread-safe.
    *
-   * @return the links; empty = there is no commit yet
+   * @return the links, or an empty list if there is no commit yet
    */
-  final List<Path> link(Path into, String prefix) throws IOException {
+  final List<Path> link(Path target, String prefix) throws IOException {
     IndexCommit commit;
     try {
       commit = commits.snapshot();
-    } catch (IllegalStateException none) {
+    } catch (IllegalStateException e) {
       return List.of();
     }
     try {
       var links = new ArrayList<Path>();
       for (String each : commit.getFileNames()) {
-        Path link = into.resolve(prefix + each);
-        ReceivedIndexes.link(folder.resolve(each), link);
+        Path link = target.resolve(prefix + each);
+        ReceivedIndexes.link(directory.resolve(each), link);
         links.add(link);
       }
       return links;
@@ -505,20 +543,20 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     }
   }
 
-  /** Keeps what it has for the next start. */
+  /** Commits uncommitted changes for the next startup and closes the index. */
   @Override
   public void close() throws IOException {
     try {
-      if (!fresh.isEmpty()) {
-        mark = mark.unknown(); // a step was broken off
+      if (!unrefreshedKeys.isEmpty()) {
+        position = position.unknown(); // a step was interrupted
       }
       if (writer.hasUncommittedChanges()) {
         commit();
       }
     } finally {
-      withdraw();
+      unpublish();
       reader.decRef();
-      writer.rollback(); // ends merges that are under way
+      writer.rollback(); // aborts running merges
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.server.storage.index;
 
-import io.quorate.server.storage.index.UnreachableVectors.Lone;
+import io.quorate.server.storage.index.UnreachableVectors.EntryPoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,63 +18,73 @@ import org.apache.lucene.util.Bits;
 import org.apache.lucene.util.FixedBitSet;
 
 /**
- * One search in the graph of one segment: from its entry, and once more from those {@link
- * UnreachableVectors} that are nearer than what was found.
+ * Searches the HNSW graph of one segment for one query vector. The first pass starts at the graph's
+ * entry point. A second pass starts at any {@link UnreachableVectors} that are closer than the
+ * first results.
  */
 final class GraphSearch {
-  /** A lone vector counts if it would be among so many hits, also where fewer are wanted. */
-  private static final int HITS = 10;
+  /**
+   * The minimum number of top hits that an unreachable vector is compared with, even if the query
+   * asks for fewer.
+   */
+  private static final int MIN_HITS = 10;
 
   private static final KnnSearchStrategy FROM_ENTRY = KnnSearchStrategy.Hnsw.DEFAULT;
 
   private final LeafReader segment;
   private final VectorSimilarityFunction similarity;
-  private final List<Lone> lone;
-  private final float[] wanted;
+  private final List<EntryPoint> unreachable;
+  private final float[] target;
   private final int candidates;
 
   GraphSearch(
       LeafReaderContext leaf,
       VectorSimilarityFunction similarity,
-      List<Lone> lone,
-      float[] wanted,
+      List<EntryPoint> unreachable,
+      float[] target,
       int candidates) {
     this.segment = leaf.reader();
     this.similarity = similarity;
-    this.lone = lone;
-    this.wanted = wanted;
+    this.unreachable = unreachable;
+    this.target = target;
     this.candidates = candidates;
   }
 
-  /** All that exist. */
+  /** Returns a filter that accepts all documents that are not deleted. */
   AcceptDocs live() {
     return AcceptDocs.fromLiveDocs(segment.getLiveDocs(), segment.maxDoc());
   }
 
-  /** Documents of the segment in no order, some of them twice; the {@code most} nearest as well. */
-  List<ScoreDoc> nearest(int most, AcceptDocs accepted) throws IOException {
+  /**
+   * Returns unordered candidate documents, possibly with duplicates, that include the {@code limit}
+   * nearest ones.
+   */
+  List<ScoreDoc> nearest(int limit, AcceptDocs accepted) throws IOException {
     ScoreDoc[] found = walk(collector(FROM_ENTRY), accepted);
     var all = new ArrayList<>(Arrays.asList(found));
-    List<Lone> missed = missed(found, Math.max(most, HITS));
+    List<EntryPoint> missed = missed(found, Math.max(limit, MIN_HITS));
     if (!missed.isEmpty()) {
-      all.addAll(Arrays.asList(walk(collector(from(missed)), accepted)));
+      all.addAll(Arrays.asList(walk(collector(seededWith(missed)), accepted)));
     }
-    Bits wantedOnes = accepted.bits();
-    for (Lone each : missed) { // of many that seem equally near, a walk keeps some only
-      if (wantedOnes == null || wantedOnes.get(each.document)) {
+    Bits acceptedBits = accepted.bits();
+    for (EntryPoint each : missed) { // a graph search may drop ties
+      if (acceptedBits == null || acceptedBits.get(each.document)) {
         all.add(new ScoreDoc(each.document, score(each)));
       }
     }
     return all;
   }
 
-  /** Whether {@link #nearest} with as many candidates finds it; in a part of the time. */
-  boolean leadsTo(int document) throws IOException {
+  /**
+   * Returns whether {@link #nearest} would find the document with the same number of candidates.
+   * Stops early, and is therefore faster.
+   */
+  boolean reaches(int document) throws IOException {
     var first = new UntilFound(document, collector(FROM_ENTRY));
     ScoreDoc[] found = walk(first, live());
-    List<Lone> missed = first.isFound ? List.of() : missed(found, HITS);
+    List<EntryPoint> missed = first.isFound ? List.of() : missed(found, MIN_HITS);
     if (!missed.isEmpty()) {
-      found = walk(new UntilFound(document, collector(from(missed))), live());
+      found = walk(new UntilFound(document, collector(seededWith(missed))), live());
     }
     return Arrays.stream(found).anyMatch(each -> each.doc == document);
   }
@@ -84,46 +94,50 @@ final class GraphSearch {
   }
 
   private ScoreDoc[] walk(KnnCollector collector, AcceptDocs accepted) throws IOException {
-    segment.searchNearestVectors(VectorIndex.VECTOR, wanted, collector, accepted);
+    segment.searchNearestVectors(VectorIndex.VECTOR, target, collector, accepted);
     return collector.topDocs().scoreDocs;
   }
 
-  /** Those that would be among so many hits, and were not found. */
-  private List<Lone> missed(ScoreDoc[] found, int hits) {
-    float least = found.length < hits ? Float.NEGATIVE_INFINITY : found[hits - 1].score;
-    var missed = new ArrayList<Lone>();
-    for (Lone each : lone) {
-      if (score(each) >= least && Arrays.stream(found).noneMatch(hit -> hit.doc == each.document)) {
+  /**
+   * Returns the unreachable vectors that rank among the top {@code hits} but are not in {@code
+   * found}.
+   */
+  private List<EntryPoint> missed(ScoreDoc[] found, int hits) {
+    float minScore = found.length < hits ? Float.NEGATIVE_INFINITY : found[hits - 1].score;
+    var missed = new ArrayList<EntryPoint>();
+    for (EntryPoint each : unreachable) {
+      if (score(each) >= minScore
+          && Arrays.stream(found).noneMatch(hit -> hit.doc == each.document)) {
         missed.add(each);
       }
     }
     return missed;
   }
 
-  private float score(Lone other) {
-    return similarity.compare(wanted, other.numbers);
+  private float score(EntryPoint other) {
+    return similarity.compare(target, other.components);
   }
 
-  private KnnSearchStrategy from(List<Lone> seeds) {
+  private KnnSearchStrategy seededWith(List<EntryPoint> seeds) {
     var ordinals = new FixedBitSet(segment.maxDoc());
     seeds.forEach(each -> ordinals.set(each.ordinal));
     return new KnnSearchStrategy.Seeded(
         new BitSetIterator(ordinals, seeds.size()), seeds.size(), FROM_ENTRY);
   }
 
-  /** Ends a walk as soon as it has come to one document. */
+  /** A collector that stops the graph search as soon as it visits a given document. */
   private static final class UntilFound extends KnnCollector.Decorator {
-    private final int wanted;
+    private final int target;
     private boolean isFound;
 
-    UntilFound(int wanted, KnnCollector collector) {
+    UntilFound(int target, KnnCollector collector) {
       super(collector);
-      this.wanted = wanted;
+      this.target = target;
     }
 
     @Override
     public boolean collect(int document, float similarity) {
-      isFound |= document == wanted;
+      isFound |= document == target;
       return super.collect(document, similarity);
     }
 

@@ -3,7 +3,7 @@ package io.quorate.server.storage.index;
 import org.apache.lucene.codecs.KnnVectorsFormat;
 import org.apache.lucene.codecs.lucene104.Lucene104Codec;
 
-/** Lucene's, but for vectors. */
+/** Lucene's default codec, with a vector format that allows more dimensions. */
 final class HighDimensionCodec extends Lucene104Codec {
   private final KnnVectorsFormat vectors = new WideVectors();
 

@@ -11,15 +11,15 @@ import java.util.Set;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** Shows where the words of a search are. */
+/** Builds excerpts of a document's text in which the terms of a search query are highlighted. */
 final class Highlighter {
-  private static final int CHARACTERS = 200;
+  private static final int EXCERPT_CHARS = 200;
 
-  /** Before the first word. */
-  private static final int BEFORE = 40;
+  /** The number of context characters shown before the first match in an excerpt. */
+  private static final int LEADING_CONTEXT_CHARS = 40;
 
-  /** Of a text; its rest is not looked at. */
-  private static final int READ = 50_000;
+  /** The number of leading characters of a text that are searched for matches. */
+  private static final int MAX_ANALYZED_CHARS = 50_000;
 
   private final List<String> fields;
   private final TextAnalyzer analyzer;
@@ -31,7 +31,10 @@ final class Highlighter {
     analyzer.queryTokens(wanted.text()).forEach(token -> this.wanted.add(token.term()));
   }
 
-  /** Of the first value with one of the words, for each field that has one. */
+  /**
+   * Returns one excerpt for each searched field that matches, taken from the field's first matching
+   * value.
+   */
   List<Excerpt> of(SortedMap<String, List<String>> texts) {
     var excerpts = new ArrayList<Excerpt>();
     for (String field : fields) {
@@ -48,28 +51,31 @@ final class Highlighter {
 
   private @Nullable Excerpt excerpt(String field, String text) {
     List<Token> found =
-        analyzer.tokens(text.substring(0, Math.min(READ, text.length()))).stream()
+        analyzer.tokens(text.substring(0, Math.min(MAX_ANALYZED_CHARS, text.length()))).stream()
             .filter(token -> wanted.contains(token.term()))
             .toList();
     if (found.isEmpty()) {
       return null;
     }
     Token first = found.getFirst();
-    int most = 0;
+    int maxDistinctTerms = 0;
     for (int i = 0; i < found.size(); i++) {
-      var different = new HashSet<String>();
-      int limit = found.get(i).start() + CHARACTERS;
+      var distinctTerms = new HashSet<String>();
+      int limit = found.get(i).start() + EXCERPT_CHARS;
       for (int j = i; j < found.size() && found.get(j).end() < limit; j++) {
-        different.add(found.get(j).term());
+        distinctTerms.add(found.get(j).term());
       }
-      if (different.size() > most) {
-        most = different.size();
+      if (distinctTerms.size() > maxDistinctTerms) {
+        maxDistinctTerms = distinctTerms.size();
         first = found.get(i);
       }
     }
-    int start = first.start() <= BEFORE ? 0 : wordAt(text, first.start() - BEFORE, first.start());
-    int end = Math.max(first.end(), start + CHARACTERS);
-    end = end >= text.length() ? text.length() : lastGap(text, first.end(), end);
+    int start =
+        first.start() <= LEADING_CONTEXT_CHARS
+            ? 0
+            : nextWordStart(text, first.start() - LEADING_CONTEXT_CHARS, first.start());
+    int end = Math.max(first.end(), start + EXCERPT_CHARS);
+    end = end >= text.length() ? text.length() : lastBoundary(text, first.end(), end);
     var excerpt = Excerpt.newBuilder().setField(field);
     int matchStart = start;
     int shown = start;
@@ -78,25 +84,25 @@ final class Highlighter {
         continue;
       }
       if (token.start() >= shown) { // otherwise it overlaps the current match and extends it
-        piece(excerpt, text.substring(matchStart, shown), true);
-        piece(excerpt, text.substring(shown, token.start()), false);
+        addFragment(excerpt, text.substring(matchStart, shown), true);
+        addFragment(excerpt, text.substring(shown, token.start()), false);
         matchStart = token.start();
       }
       shown = Math.max(shown, token.end());
     }
-    piece(excerpt, text.substring(matchStart, shown), true);
-    piece(excerpt, text.substring(shown, end), false);
+    addFragment(excerpt, text.substring(matchStart, shown), true);
+    addFragment(excerpt, text.substring(shown, end), false);
     return excerpt.build();
   }
 
-  private static void piece(Excerpt.Builder excerpt, String text, boolean match) {
+  private static void addFragment(Excerpt.Builder excerpt, String text, boolean match) {
     if (!text.isEmpty()) {
       excerpt.addPieces(Piece.newBuilder().setText(text).setMatch(match));
     }
   }
 
-  /** Where the next word begins. */
-  private static int wordAt(String text, int from, int latest) {
+  /** Returns the start of the first word after {@code from}, but no later than {@code latest}. */
+  private static int nextWordStart(String text, int from, int latest) {
     for (int i = from; i < latest; i++) {
       if (Character.isWhitespace(text.charAt(i))) {
         return i + 1;
@@ -106,7 +112,7 @@ final class Highlighter {
   }
 
   /** Returns the last whitespace in a range; without any, the last character boundary. */
-  private static int lastGap(String text, int earliest, int latest) {
+  private static int lastBoundary(String text, int earliest, int latest) {
     for (int i = latest; i >= earliest; i--) {
       if (Character.isWhitespace(text.charAt(i))) {
         return i;

@@ -43,7 +43,10 @@ final class IcuAnalysis {
           DefaultICUTokenizerConfig.WORD_KATAKANA,
           DefaultICUTokenizerConfig.WORD_HANGUL);
 
-  /** In UTF-16 units. Normalization can expand a token beyond Lucene's limit of 32,766 bytes. */
+  /**
+   * The maximum term length in UTF-16 units. Normalization can expand a token beyond Lucene's limit
+   * of 32,766 bytes.
+   */
   private static final int MAX_TERM_LENGTH = 8_192;
 
   private IcuAnalysis() {}

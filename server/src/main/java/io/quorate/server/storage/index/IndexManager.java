@@ -35,120 +35,138 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The indexes of one kind of content, one for each collection that has enough of it, made and kept
- * by one thread. One that cannot be read or written is deleted and made anew: at once, then after
- * longer and longer pauses.
+ * Builds and maintains, in the background, the indexes of one kind of content: one index for each
+ * collection that is large enough. An index that cannot be read or written is deleted and rebuilt,
+ * first immediately and then with exponential backoff.
  *
- * @param <T> the content
+ * @param <T> the type of the indexed content
  */
 final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IndexManager.class);
 
-  private static final int CHANGES = 10_000;
-  private static final Duration LOOK = Duration.ofMillis(50);
-  private static final long LIST_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final long HURRY_NANOS = Duration.ofSeconds(5).toNanos();
-  private static final int LONGEST_PAUSE_S = 60;
-  private static final int PATIENCE_S = 10;
+  private static final int CHANGE_BATCH_SIZE = 10_000;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final long RECONCILE_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long BOOST_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final int MAX_BACKOFF_SECONDS = 60;
+  private static final int CLOSE_TIMEOUT_SECONDS = 10;
 
-  /** Opens an index, whose folder may be empty. */
+  /** Opens an index in a directory, which may be empty. */
   interface Opener<T, I> {
-    I open(T content, Path folder) throws IOException;
+    I open(T content, Path directory) throws IOException;
   }
 
   /**
-   * What is kept.
+   * Describes a kind of index.
    *
-   * @param name for threads and messages
-   * @param least documents for which an index is worth it
-   * @param isPatient others get the processors first, until searches {@linkplain #miss miss} it
+   * @param name the name used for threads, directories and messages
+   * @param minDocuments the minimum number of documents for which an index is built
+   * @param isLowPriority whether indexing runs at low CPU priority until searches {@linkplain
+   *     #reportMiss miss} the index
    */
   record Kind<T, I>(
-      String name, Class<T> content, int least, boolean isPatient, Opener<T, I> opener) {}
+      String name,
+      Class<T> content,
+      int minDocuments,
+      boolean isLowPriority,
+      Opener<T, I> opener) {}
 
   private final Kind<T, I> kind;
-  private final Path folder;
+  private final Path directory;
   private final ReceivedIndexes received;
   private final StateAccess state;
   private final BooleanSupplier diskIsFull;
   private final Map<Long, I> indexes = new ConcurrentHashMap<>();
-  private final Consumer<CorruptStateException> corrupt;
+  private final Consumer<CorruptStateException> onCorruption;
 
-  /** Takes the states: with what it holds meanwhile nobody must wait for a slow thread. */
-  private final PeriodicTask thread;
+  /**
+   * Polls the state and opens views of it. It runs at normal priority, because other threads may
+   * wait for the locks that it takes.
+   */
+  private final PeriodicTask poller;
 
-  /** Does the work, with what others leave of the processors. */
+  /** Runs the indexing work, at low CPU priority if the kind of index asks for that. */
   private final ExecutorService worker;
 
-  /** Does it instead while searches miss an index: a thread cannot get its priority back. */
-  private final ExecutorService hurrier;
+  /**
+   * Runs the indexing work at normal priority while searches miss an index. A second thread is
+   * needed because a lowered thread priority cannot be raised again.
+   */
+  private final ExecutorService boostedWorker;
 
   private volatile boolean closing;
-  private volatile long hurriesUntilNanos = System.nanoTime();
+  private volatile long boostUntilNanos = System.nanoTime();
 
-  // Only touched by one thread at a time.
-  private Seen seen = new Seen(TermIndex.NONE, -1);
-  private boolean isLowered;
-  private long listedNanos = System.nanoTime() - LIST_NANOS;
+  // Accessed by only one thread at a time.
+  private StateVersion indexedVersion = new StateVersion(TermIndex.NONE, -1);
+  private boolean isPriorityLowered;
+  private long lastReconcileNanos = System.nanoTime() - RECONCILE_INTERVAL_NANOS;
   private final Map<Long, Failure> failures = new HashMap<>();
 
-  private record Seen(TermIndex applied, long generation) {}
+  private record StateVersion(TermIndex applied, long generation) {}
 
-  /** How often an index has failed, and when to try again. */
+  /** The number of times that an index has failed, and the time of the next attempt. */
   private record Failure(int count, long untilNanos) {
     static Failure after(@Nullable Failure before) {
       int count = before == null ? 1 : before.count + 1;
-      long seconds = Math.min(LONGEST_PAUSE_S, (1L << Math.min(count, 10)) - 2);
+      long seconds = Math.min(MAX_BACKOFF_SECONDS, (1L << Math.min(count, 10)) - 2);
       return new Failure(count, System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
     }
 
-    boolean isOver() {
+    boolean isRetryDue() {
       return System.nanoTime() - untilNanos >= 0;
     }
   }
 
   /**
-   * @param group its folder, in which one is this keeper's
-   * @param diskIsFull then no index is made anew, as it would take the room that is kept for the
-   *     log
-   * @param corrupt told when the state is found to be damaged
+   * Starts managing the indexes of one kind.
+   *
+   * @param groupDirectory the group's directory, in which this manager uses one subdirectory
+   * @param diskIsFull whether the disk is full; no index is rebuilt then, because the remaining
+   *     space is reserved for the log
+   * @param onCorruption the callback to invoke if the state is found to be corrupt
    */
   IndexManager(
       Kind<T, I> kind,
-      Path group,
+      Path groupDirectory,
       StateAccess state,
       BooleanSupplier diskIsFull,
-      Consumer<CorruptStateException> corrupt) {
+      Consumer<CorruptStateException> onCorruption) {
     this.kind = kind;
-    this.folder = group.resolve(kind.name);
-    this.received = new ReceivedIndexes(group, kind.name);
+    this.directory = groupDirectory.resolve(kind.name);
+    this.received = new ReceivedIndexes(groupDirectory, kind.name);
     this.state = state;
     this.diskIsFull = diskIsFull;
-    this.corrupt = corrupt;
+    this.onCorruption = onCorruption;
     this.worker = executor("quorate-" + kind.name + "-work");
-    this.hurrier = executor("quorate-" + kind.name + "-hurry");
-    this.thread = new PeriodicTask("quorate-" + kind.name, LOOK, this::look);
+    this.boostedWorker = executor("quorate-" + kind.name + "-hurry");
+    this.poller = new PeriodicTask("quorate-" + kind.name, POLL_INTERVAL, this::poll);
   }
 
   private static ExecutorService executor(String name) {
     return Executors.newSingleThreadExecutor(NodeThreads.platform().name(name).factory());
   }
 
-  /** Of a collection, by its number. Any thread. */
+  /**
+   * Returns the index of the collection with the given number, or null if it has none. Thread-safe.
+   */
   @Nullable I get(long collection) {
     return indexes.get(collection);
   }
 
   /**
-   * A search has done much of an index's work itself. Many such would leave nothing of the
-   * processors to the worker, and so go on for ever. Any thread.
+   * Reports that a search had to scan many unindexed documents, and temporarily raises the priority
+   * of indexing. Otherwise such searches could starve the indexer of CPU indefinitely. Thread-safe.
    */
-  void miss() {
-    hurriesUntilNanos = System.nanoTime() + HURRY_NANOS;
+  void reportMiss() {
+    boostUntilNanos = System.nanoTime() + BOOST_NANOS;
   }
 
-  /** Of a collection; empty = there is no index. Any thread. */
+  /**
+   * Returns the indexing progress of a collection, or an empty stream if it has no index.
+   * Thread-safe.
+   */
   Stream<IndexProgress> progress(long collection) {
     I index = indexes.get(collection);
     return Stream.ofNullable(index)
@@ -162,45 +180,52 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Links the files of all indexes into a folder, for another node. One that cannot be linked is
-   * left out: it is made anew there. Any thread.
+   * Hard-links the files of all indexes into a directory, to be sent to another node. An index that
+   * cannot be linked is skipped, and the receiver rebuilds it. Thread-safe.
    *
    * @return the links of each index
    */
-  List<List<Path>> link(Path into) {
+  List<List<Path>> link(Path target) {
     var links = new ArrayList<List<Path>>();
     indexes.forEach(
         (collection, index) -> {
           try {
-            links.add(index.link(into, ReceivedIndexes.name(kind.name, collection, "")));
-          } catch (IOException e) { // it is just being closed, say
-            LOG.warn("the index of {} {} is not sent: {}", kind.name, collection, e.toString());
+            links.add(index.link(target, ReceivedIndexes.name(kind.name, collection, "")));
+          } catch (IOException e) { // for example, it is being closed
+            LOG.warn(
+                "cannot send the {} index of collection {}: {}",
+                kind.name,
+                collection,
+                e.toString());
           }
         });
     return links;
   }
 
-  private void look() throws Exception {
-    var current = new Seen(state.applied(), state.generation()); // before the view
+  private void poll() throws Exception {
+    var current = new StateVersion(state.applied(), state.generation()); // read before the view
     boolean isDamaged = indexes.values().stream().anyMatch(CollectionIndex::isDamaged);
-    boolean isToList = System.nanoTime() - listedNanos > LIST_NANOS;
-    if ((current.equals(seen) && !isDamaged) || (indexes.isEmpty() && !isToList)) {
+    boolean shouldReconcile = System.nanoTime() - lastReconcileNanos > RECONCILE_INTERVAL_NANOS;
+    if ((current.equals(indexedVersion) && !isDamaged) || (indexes.isEmpty() && !shouldReconcile)) {
       return;
     }
-    if (kind.isPatient && !isLowered && !indexes.isEmpty()) { // most nodes never have an index
+    if (kind.isLowPriority
+        && !isPriorityLowered
+        && !indexes.isEmpty()) { // most nodes have no index
       worker.execute(Niceness::lower);
-      isLowered = true;
+      isPriorityLowered = true;
     }
     try (View view = state.view()) {
       if (state.generation() != current.generation) {
-        return; // nobody knows of which one the view is
+        return; // the view's generation is uncertain
       }
-      ExecutorService chosen = System.nanoTime() - hurriesUntilNanos < 0 ? hurrier : worker;
-      boolean isDone = chosen.submit(() -> follow(view, current.generation, isToList)).get();
+      ExecutorService chosen = System.nanoTime() - boostUntilNanos < 0 ? boostedWorker : worker;
+      boolean isDone =
+          chosen.submit(() -> catchUp(view, current.generation, shouldReconcile)).get();
       if (isDone) {
-        seen = current;
+        indexedVersion = current;
       }
-    } catch (RequestException notNow) {
+    } catch (RequestException unavailable) {
       // The state is being opened or replaced.
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof StateReplacedException)) {
@@ -209,82 +234,92 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
   }
 
-  /** True when nothing is left to do before the state changes. */
-  private boolean follow(View view, long generation, boolean isToList) throws IOException {
-    if (isToList) {
-      listedNanos = System.nanoTime(); // also when that fails: it is tried a second later
+  /**
+   * Advances all indexes toward the given view. Returns true if no work remains until the state
+   * changes.
+   */
+  private boolean catchUp(View view, long generation, boolean shouldReconcile) throws IOException {
+    if (shouldReconcile) {
+      lastReconcileNanos = System.nanoTime(); // on failure, retry in a second
     }
-    boolean isDone = isToList && list(view.read(IndexedContent::all), generation);
-    var met = new HashMap<Long, I>();
+    boolean isDone = shouldReconcile && reconcile(view.read(IndexedContent::all), generation);
+    var attached = new HashMap<Long, I>();
     indexes.forEach(
         (collection, index) -> {
-          if (tries(collection, () -> index.meet(view, generation))) {
-            met.put(collection, index);
+          if (runStep(collection, () -> index.attach(view, generation))) {
+            attached.put(collection, index);
           }
         });
-    read(view, met.values());
+    readChanges(view, attached.values());
     boolean isBusy = false;
     boolean hasRoom = !diskIsFull.getAsBoolean();
     boolean maySweep = hasRoom;
-    for (var each : met.entrySet()) {
+    for (var each : attached.entrySet()) {
       I index = each.getValue();
       if (closing) {
         return true;
       }
-      index.room(hasRoom);
-      if (maySweep || !index.isSweeping()) { // one after the other: it takes memory
+      index.setHasRoom(hasRoom);
+      if (maySweep || !index.isSweeping()) { // one sweep at a time, to save memory
         maySweep &= !index.isSweeping();
-        isBusy |= tries(each.getKey(), () -> index.goOn(view));
+        isBusy |= runStep(each.getKey(), () -> index.step(view));
       }
-      isDone &= tries(each.getKey(), index::isIdle);
+      isDone &= runStep(each.getKey(), index::isIdle);
     }
     if (isBusy) {
-      thread.wake();
+      poller.wake();
     }
-    return isDone && met.size() == indexes.size();
+    return isDone && attached.size() == indexes.size();
   }
 
-  /** Shows the changes to all indexes together: most are of keys. */
-  private void read(View view, Collection<I> all) {
+  /**
+   * Reads the change log once for all indexes, since most of its records are unrelated key-value
+   * changes.
+   */
+  private void readChanges(View view, Collection<I> all) {
     while (true) {
       long next =
           all.stream()
-              .mapToLong(CollectionIndex::wanted)
+              .mapToLong(CollectionIndex::nextChangeToRead)
               .filter(wanted -> wanted > 0)
               .min()
               .orElse(Long.MAX_VALUE);
       if (next > view.operations()) {
         return;
       }
-      List<ChangeRecord> changes = view.changeSummaries(next, CHANGES);
+      List<ChangeRecord> changes = view.changeSummaries(next, CHANGE_BATCH_SIZE);
       if (changes.isEmpty()) {
         return;
       }
-      all.forEach(index -> index.see(changes));
+      all.forEach(index -> index.onChanges(changes));
     }
   }
 
-  /** Something that an index does. */
+  /** An index operation that may fail. */
   private interface Step {
     boolean run() throws IOException;
   }
 
-  /** False also when it failed, and the index is gone. */
-  private boolean tries(long collection, Step step) {
+  /**
+   * Runs a step and returns its result. If the index fails, closes it, schedules a rebuild and
+   * returns false.
+   */
+  private boolean runStep(long collection, Step step) {
     try {
       I index = indexes.get(collection);
       if (index != null && index.isDamaged()) {
-        throw new IOException("a search could not read it");
+        throw new IOException("a search failed to read the index");
       }
       return step.run();
     } catch (StateReplacedException replaced) {
       throw replaced;
     } catch (CorruptStateException damage) {
-      corrupt.accept(damage);
+      onCorruption.accept(damage);
       return false;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       if (!closing) {
-        LOG.warn("the index of {} {} is made anew: {}", kind.name, collection, e.toString());
+        LOG.warn(
+            "rebuilding the {} index of collection {}: {}", kind.name, collection, e.toString());
         failures.compute(collection, (id, failure) -> Failure.after(failure));
         close(collection);
       }
@@ -293,19 +328,20 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Has an index of all content that is worth it, and no other.
+   * Opens an index for each collection that is large enough, and removes all other indexes.
    *
-   * @return false when one has failed and is tried again later
+   * @return false if an index has failed and will be retried later
    */
-  private boolean list(List<IndexedContent> all, long generation) throws IOException {
+  private boolean reconcile(List<IndexedContent> all, long generation) throws IOException {
     var wanted = new HashMap<Long, T>();
     for (IndexedContent each : all) {
-      int least = indexes.containsKey(each.collection()) ? kind.least / 2 : kind.least;
-      if (kind.content.isInstance(each) && each.documents() >= least) {
+      int minDocuments =
+          indexes.containsKey(each.collection()) ? kind.minDocuments / 2 : kind.minDocuments;
+      if (kind.content.isInstance(each) && each.documents() >= minDocuments) {
         wanted.put(each.collection(), kind.content.cast(each));
       }
     }
-    takeReceived(wanted, generation);
+    adoptReceived(wanted, generation);
     indexes.forEach(
         (collection, index) -> {
           T now = wanted.get(collection);
@@ -315,70 +351,76 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         });
     for (T each : wanted.values()) {
       Failure failure = failures.get(each.collection());
-      if (!indexes.containsKey(each.collection()) && (failure == null || failure.isOver())) {
+      if (!indexes.containsKey(each.collection()) && (failure == null || failure.isRetryDue())) {
         open(each, failure != null);
       }
       I index = indexes.get(each.collection());
       if (index != null) {
-        index.documents(each.documents());
+        index.setDocumentCount(each.documents());
       }
     }
-    deleteAllBut(wanted.values().stream().map(each -> folder.resolve(each.label())).toList());
+    deleteAllBut(wanted.values().stream().map(each -> directory.resolve(each.label())).toList());
     return indexes.keySet().containsAll(wanted.keySet());
   }
 
-  /** What has come with the state is nearer to it than what this node had, if it has a mark. */
-  private void takeReceived(Map<Long, T> wanted, long generation) throws IOException {
+  /**
+   * Adopts the indexes that arrived with a full sync. They are closer to the new state than the
+   * local indexes, provided that their position is known.
+   */
+  private void adoptReceived(Map<Long, T> wanted, long generation) throws IOException {
     Map<Long, Path> all = received.all();
     if (all.isEmpty() || state.generation() != generation) {
-      return; // they came while the state was closed, and are for the next one
+      return; // the indexes belong to the next state generation
     }
     for (var each : all.entrySet()) {
       T content = wanted.get(each.getKey());
-      Path files = content == null ? null : folder.resolve(content.label());
-      if (files != null && isToTake(each.getValue(), files)) {
+      Path files = content == null ? null : directory.resolve(content.label());
+      if (files != null && shouldAdopt(each.getValue(), files)) {
         close(each.getKey());
         DurableFiles.deleteTree(files);
-        Files.createDirectories(folder);
+        Files.createDirectories(directory);
         Files.move(each.getValue(), files);
         failures.remove(each.getKey());
-        LOG.info("received the index of {} {} with the state", kind.name, each.getKey());
+        LOG.info("received the {} index of collection {} in a full sync", kind.name, each.getKey());
       } else {
         DurableFiles.deleteTree(each.getValue());
       }
     }
   }
 
-  private boolean isToTake(Path index, Path instead) {
+  private boolean shouldAdopt(Path index, Path localIndex) {
     try {
-      return !IndexPosition.of(index).isUnknown() || !Files.exists(instead);
+      return !IndexPosition.of(index).isUnknown() || !Files.exists(localIndex);
     } catch (IOException e) {
-      LOG.warn("an index of {} that came with the state is not taken: {}", kind.name, e.toString());
+      LOG.warn("discarding a {} index received in a full sync: {}", kind.name, e.toString());
       return false;
     }
   }
 
-  private void open(T content, boolean anew) throws IOException {
-    Path files = folder.resolve(content.label());
-    if (anew) {
+  private void open(T content, boolean rebuild) throws IOException {
+    Path files = directory.resolve(content.label());
+    if (rebuild) {
       DurableFiles.deleteTree(files);
     }
-    tries(
+    runStep(
         content.collection(),
         () -> indexes.put(content.collection(), kind.opener.open(content, files)) == null);
   }
 
-  private void deleteAllBut(List<Path> folders) throws IOException {
-    if (Files.isDirectory(folder)) {
-      try (var found = Files.list(folder)) {
-        for (Path left : found.filter(each -> !folders.contains(each)).toList()) {
-          DurableFiles.deleteTree(left);
+  private void deleteAllBut(List<Path> directories) throws IOException {
+    if (Files.isDirectory(directory)) {
+      try (var found = Files.list(directory)) {
+        for (Path obsolete : found.filter(each -> !directories.contains(each)).toList()) {
+          DurableFiles.deleteTree(obsolete);
         }
       }
     }
   }
 
-  /** Its files are deleted with the next list, if it is not wanted then. */
+  /**
+   * Closes a collection's index. The next reconciliation deletes its files if the index is no
+   * longer needed.
+   */
   private void close(long collection) {
     I index = indexes.remove(collection);
     try {
@@ -386,23 +428,25 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         index.close();
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn("the index of {} {} was not closed: {}", kind.name, collection, e.toString());
+      LOG.warn(
+          "cannot close the {} index of collection {}: {}", kind.name, collection, e.toString());
     }
   }
 
-  /** Keeps what the indexes have for the next start. */
+  /** Stops indexing and commits all indexes for the next startup. */
   @Override
   public void close() {
     closing = true;
-    thread.close();
+    poller.close();
     worker.shutdown();
-    hurrier.shutdown();
+    boostedWorker.shutdown();
     try {
-      if (worker.awaitTermination(PATIENCE_S, TimeUnit.SECONDS)
-          && hurrier.awaitTermination(PATIENCE_S, TimeUnit.SECONDS)) {
+      if (worker.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          && boostedWorker.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         List.copyOf(indexes.keySet()).forEach(this::close);
       } else {
-        LOG.warn("indexes of {} are still being written and are made anew", kind.name);
+        LOG.warn(
+            "the {} indexes are still being written at shutdown and will be rebuilt", kind.name);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -11,22 +11,26 @@ import org.apache.lucene.index.SegmentInfos;
 import org.apache.lucene.store.FSDirectory;
 
 /**
- * Which state an index is of; kept with its files.
+ * Identifies the version of the state that an index reflects. It is stored in the Lucene commit
+ * data.
  *
- * @param changes all that these did to its content is in the index
- * @param asOf changes of the state that it may know of
- * @param epoch and {@code applied} are where that state was in the log
- * @param scale what vectors are multiplied with before they go in; 0 = not chosen yet
+ * @param changes the change counter up to which all changes are in the index
+ * @param asOf the change counter of the newest state that the index may contain data from
+ * @param epoch the epoch of that state
+ * @param applied the last log position applied to that state
+ * @param scale the factor applied to vectors before they are indexed, or 0 if not chosen yet
  */
 record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, float scale) {
-  /** Of fields and what they mean, for all indexes. Those of another one are made anew. */
+  /** The format version of the index fields. An index with a different version is rebuilt. */
   private static final String FORMAT = "2";
 
-  /** Of an index that has nothing yet. */
+  /** The position of an empty index. */
   static final IndexPosition NONE = new IndexPosition(0, 0, 0, TermIndex.NONE, 0);
 
   /**
-   * @throws IOException the index has another format
+   * Reads the position of an open index.
+   *
+   * @throws IOException if the index has a different format version
    */
   static IndexPosition of(IndexWriter writer) throws IOException {
     var data = new HashMap<String, String>();
@@ -38,12 +42,12 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   }
 
   /**
-   * Of an index that is not open.
+   * Reads the position of the closed index in a directory.
    *
-   * @throws IOException it has another format, or there is none that can be read
+   * @throws IOException if the index is missing, unreadable or has a different format version
    */
-  static IndexPosition of(Path folder) throws IOException {
-    try (var files = FSDirectory.open(folder)) {
+  static IndexPosition of(Path directory) throws IOException {
+    try (var files = FSDirectory.open(directory)) {
       return read(SegmentInfos.readLatestCommit(files).getUserData());
     }
   }
@@ -51,7 +55,7 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   private static IndexPosition read(Map<String, String> data) throws IOException {
     String format = data.get("format");
     if (!FORMAT.equals(format)) {
-      throw new IOException("it has format %s instead of %s".formatted(format, FORMAT));
+      throw new IOException("the index has format %s, expected %s".formatted(format, FORMAT));
     }
     return new IndexPosition(
         Long.parseLong(data.get("changes")),
@@ -74,16 +78,21 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
             .entrySet());
   }
 
-  /** The same index after it was made equal to this state. */
+  /**
+   * Returns the position of this index after it has caught up with the view, up to the given
+   * change.
+   */
   IndexPosition at(View view, long upTo) {
     return new IndexPosition(upTo, view.operations(), view.epoch(), view.applied(), scale);
   }
 
-  IndexPosition scaled(float by) {
-    return new IndexPosition(changes, asOf, epoch, applied, by);
+  IndexPosition scaled(float factor) {
+    return new IndexPosition(changes, asOf, epoch, applied, factor);
   }
 
-  /** Nobody knows which vectors the index has. */
+  /**
+   * Returns a position that marks the contents of the index as unknown but keeps the vector scale.
+   */
   IndexPosition unknown() {
     return NONE.scaled(scale);
   }
@@ -92,13 +101,16 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
     return applied.equals(TermIndex.NONE);
   }
 
-  /** Whether the state is at least as new; it may be on its way there. */
+  /**
+   * Returns whether the view is at least as recent as this position. A state that is replaying its
+   * log may not be yet.
+   */
   boolean isReachedBy(View view) {
     return view.applied().index() >= applied.index() && view.operations() >= asOf;
   }
 
-  /** False when the state has another history, in which this one's end is lost. */
-  boolean isOfHistoryOf(View view) {
+  /** Returns false if the view's history has diverged and no longer contains this position. */
+  boolean isInHistoryOf(View view) {
     return view.onHistory(epoch, applied.term(), applied.index());
   }
 }

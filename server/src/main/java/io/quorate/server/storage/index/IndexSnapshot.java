@@ -1,22 +1,23 @@
 package io.quorate.server.storage.index;
 
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
 import java.util.List;
 import org.apache.lucene.index.DirectoryReader;
 
 /**
- * What searches see of an index. Any thread.
+ * A point-in-time view of an index for searches. Thread-safe.
  *
- * @param generation of the state that was followed
- * @param mark which state it is of; of an older one than {@link IndexPosition#asOf} some content
- *     may be missing
- * @param changes that were looked at
- * @param touched the documents that those had changed after the content was put in, oldest first
+ * @param generation the generation of the state that the index follows
+ * @param position the position of the index; content of a state older than {@link
+ *     IndexPosition#asOf} may be missing
+ * @param changes the counter of the last change read from the change log
+ * @param touched the documents that those changes modified and that are not indexed yet, oldest
+ *     first
  */
 record IndexSnapshot<C>(
     DirectoryReader reader,
     long generation,
-    IndexPosition mark,
+    IndexPosition position,
     long changes,
-    List<Touched> touched,
-    C companion) {}
+    List<DocumentUpdate> touched,
+    C auxiliaryData) {}

@@ -24,20 +24,20 @@ import org.apache.lucene.search.TermStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scores words by documents that exist, and orders equal scores by id: so the same documents are
- * found in the same order whatever segments they lie in.
+ * A full-text searcher that computes scores from live documents only and breaks ties by document
+ * ID. Results are therefore identical on all nodes, regardless of segment layout.
  */
 final class LiveSearcher extends IndexSearcher {
   /**
-   * A segment of the reader, which has them in this order, without some documents, which must be in
-   * their order, too.
+   * The term statistics of one segment, and the sorted IDs of the documents to hide in it. The
+   * searcher needs one instance per segment, in the reader's order.
    */
   static final class Segment {
-    private final LiveTermStatistics counts;
+    private final LiveTermStatistics statistics;
     private final int[] hidden;
 
-    Segment(LiveTermStatistics counts, int... hidden) {
-      this.counts = counts;
+    Segment(LiveTermStatistics statistics, int... hidden) {
+      this.statistics = statistics;
       this.hidden = hidden;
     }
   }
@@ -45,7 +45,9 @@ final class LiveSearcher extends IndexSearcher {
   private final List<Segment> segments;
 
   /**
-   * @param pause called now and then; what it throws ends the search
+   * Creates a searcher over the segments of a reader.
+   *
+   * @param pause a callback that is invoked periodically and may throw to abort the search
    */
   LiveSearcher(IndexReader reader, List<Segment> segments, Runnable pause) {
     super(reader);
@@ -60,65 +62,66 @@ final class LiveSearcher extends IndexSearcher {
 
   @Override
   public CollectionStatistics collectionStatistics(String field) throws IOException {
-    LiveTermStatistics.Lengths having = LiveTermStatistics.Lengths.NONE;
+    LiveTermStatistics.Lengths fieldLengths = LiveTermStatistics.Lengths.NONE;
     long documents = 0;
     for (Segment each : segments) {
-      having = having.plus(each.counts.lengths(field, each.hidden));
-      documents += each.counts.documents() - each.hidden.length;
+      fieldLengths = fieldLengths.plus(each.statistics.lengths(field, each.hidden));
+      documents += each.statistics.documents() - each.hidden.length;
     }
-    // Also where nobody has the field any more: Lucene asks as long as deleted documents have it.
+    // Lucene requires positive counts even if only deleted documents still have the field.
     documents = Math.max(1, documents);
-    long holders = Math.max(1, having.documents());
-    // A word is as rare as among all documents, also in a field that few of them have; else it
-    // would count for little there.
-    // What Lucene divides for the average length must then be as much larger.
-    long words = Math.max(having.words(), holders) * documents / holders;
+    long documentsWithField = Math.max(1, fieldLengths.documents());
+    // Compute term rarity (IDF) against all documents, so that matches in a rarely used field are
+    // not underweighted. Scale the total term count by the same factor to preserve the average
+    // field length.
+    long words =
+        Math.max(fieldLengths.words(), documentsWithField) * documents / documentsWithField;
     return new CollectionStatistics(field, documents, documents, words, documents);
   }
 
   @Override
-  public TermStatistics termStatistics(Term word, int documents, long occurrences)
+  public TermStatistics termStatistics(Term term, int documents, long occurrences)
       throws IOException {
     long all = 0;
     for (Segment each : segments) {
-      all += each.counts.having(word, each.hidden);
+      all += each.statistics.docFreq(term, each.hidden);
     }
-    all = Math.max(1, all); // Lucene refuses words that nobody has
-    return new TermStatistics(word.bytes(), all, all);
+    all = Math.max(1, all); // Lucene rejects a frequency of 0
+    return new TermStatistics(term.bytes(), all, all);
   }
 
   /**
-   * The best ones first.
+   * Returns the top hits, best first.
    *
-   * @param accepts asked only of those that are good enough
+   * @param filter a filter that is evaluated only for documents with a competitive score
    */
-  List<SearchHit> best(Query query, int most, Predicate<Bytes> accepts) throws IOException {
-    var best = new Best(most, accepts);
+  List<SearchHit> topHits(Query query, int limit, Predicate<Bytes> filter) throws IOException {
+    var collector = new TopHitsCollector(limit, filter);
     search(
         query,
-        new CollectorManager<Best, Best>() {
+        new CollectorManager<TopHitsCollector, TopHitsCollector>() {
           @Override
-          public Best newCollector() {
-            return best;
+          public TopHitsCollector newCollector() {
+            return collector;
           }
 
           @Override
-          public Best reduce(Collection<Best> all) {
-            return best;
+          public TopHitsCollector reduce(Collection<TopHitsCollector> all) {
+            return collector;
           }
         });
-    return List.copyOf(best.found);
+    return List.copyOf(collector.found);
   }
 
-  /** The best of all segments, one after the other. */
-  private final class Best implements Collector {
-    private final int most;
-    private final Predicate<Bytes> accepts;
+  /** Collects the top hits across all segments, which are searched sequentially. */
+  private final class TopHitsCollector implements Collector {
+    private final int limit;
+    private final Predicate<Bytes> filter;
     private final TreeSet<SearchHit> found = new TreeSet<>(SearchHit.ORDER);
 
-    Best(int most, Predicate<Bytes> accepts) {
-      this.most = most;
-      this.accepts = accepts;
+    TopHitsCollector(int limit, Predicate<Bytes> filter) {
+      this.limit = limit;
+      this.filter = filter;
     }
 
     @Override
@@ -136,33 +139,33 @@ final class LiveSearcher extends IndexSearcher {
         @Override
         public void setScorer(Scorable next) throws IOException {
           scorer = next;
-          skipWorse(next);
+          updateMinScore(next);
         }
 
         @Override
         public void collect(int document) throws IOException {
           Scorable current = Objects.requireNonNull(scorer);
           double score = current.score();
-          if ((found.size() == most && score < found.last().score())
+          if ((found.size() == limit && score < found.last().score())
               || Arrays.binarySearch(hidden, document) >= 0) {
             return;
           }
           var next = new SearchHit(score, keys.of(document));
-          if ((found.size() == most && SearchHit.ORDER.compare(next, found.last()) >= 0)
-              || !accepts.test(next.id())) {
+          if ((found.size() == limit && SearchHit.ORDER.compare(next, found.last()) >= 0)
+              || !filter.test(next.id())) {
             return;
           }
           found.add(next);
-          if (found.size() > most) {
+          if (found.size() > limit) {
             found.removeLast();
           }
-          skipWorse(current);
+          updateMinScore(current);
         }
       };
     }
 
-    private void skipWorse(Scorable scorer) throws IOException {
-      if (found.size() == most) {
+    private void updateMinScore(Scorable scorer) throws IOException {
+      if (found.size() == limit) {
         scorer.setMinCompetitiveScore((float) found.last().score());
       }
     }

@@ -18,15 +18,18 @@ import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.SmallFloat;
 
 /**
- * What scores of words depend on, counted in those documents of a segment that exist. Lucene itself
- * counts deleted ones until they are merged away, which is at another time on every node. Any
- * thread, while the segment is open.
+ * Computes the term statistics for scoring from the live documents of one segment. Lucene's own
+ * statistics include deleted documents until a merge, which happens at a different time on each
+ * node. Thread-safe while the segment is open.
  */
 final class LiveTermStatistics {
-  /** Terms that are remembered. */
-  private static final int TERMS = 10_000;
+  /** The maximum number of terms whose document frequency is cached. */
+  private static final int MAX_CACHED_TERMS = 10_000;
 
-  /** How many documents have a field, and how many words they have there, as roughly as scores. */
+  /**
+   * The number of documents that have a field, and the total number of terms in it, at the
+   * precision of Lucene's norms.
+   */
   record Lengths(long documents, long words) {
     static final Lengths NONE = new Lengths(0, 0);
 
@@ -40,25 +43,26 @@ final class LiveTermStatistics {
   }
 
   private final LeafReader segment;
-  private final int[] dead;
+  private final int[] deletedDocs;
 
   /**
-   * By field; of all documents, shared by what a segment was before and after some were deleted.
+   * The lengths of each field, including deleted documents. Shared by all readers of the same
+   * segment.
    */
   private final Map<String, Lengths> all;
 
   private final Map<String, Lengths> live = new ConcurrentHashMap<>();
-  private final Map<Term, Integer> having = new ConcurrentHashMap<>();
+  private final Map<Term, Integer> docFreqCache = new ConcurrentHashMap<>();
 
   private LiveTermStatistics(LeafReader segment, Map<String, Lengths> all) {
     this.segment = segment;
     this.all = all;
-    Bits exists = segment.getLiveDocs();
-    this.dead = new int[segment.numDeletedDocs()];
+    Bits liveDocs = segment.getLiveDocs();
+    this.deletedDocs = new int[segment.numDeletedDocs()];
     int next = 0;
-    for (int id = 0; next < dead.length; id++) {
-      if (exists != null && !exists.get(id)) {
-        dead[next++] = id;
+    for (int id = 0; next < deletedDocs.length; id++) {
+      if (liveDocs != null && !liveDocs.get(id)) {
+        deletedDocs[next++] = id;
       }
     }
   }
@@ -68,7 +72,8 @@ final class LiveTermStatistics {
   }
 
   /**
-   * @param known may be of the same segment, and is then used
+   * Returns the statistics of a segment, reusing cached values if {@code known} has an instance for
+   * the same segment.
    */
   static LiveTermStatistics of(LeafReader segment, List<LiveTermStatistics> known) {
     for (LiveTermStatistics each : known) {
@@ -87,17 +92,19 @@ final class LiveTermStatistics {
   }
 
   /**
-   * @param hidden documents that do not count either, in their order
+   * Returns the lengths of a field across the live documents.
+   *
+   * @param hidden the sorted IDs of additional documents to exclude
    */
   Lengths lengths(String field, int[] hidden) throws IOException {
     Lengths found = live.get(field);
     if (found == null) {
-      Lengths whole = all.get(field);
-      if (whole == null) {
-        whole = lengths(field);
-        all.put(field, whole);
+      Lengths total = all.get(field);
+      if (total == null) {
+        total = lengths(field);
+        all.put(field, total);
       }
-      found = whole.minus(lengthsOf(field, dead));
+      found = total.minus(lengthsOf(field, deletedDocs));
       live.put(field, found);
     }
     return found.minus(lengthsOf(field, hidden));
@@ -135,26 +142,27 @@ final class LiveTermStatistics {
     return SmallFloat.byte4ToInt((byte) norms.longValue());
   }
 
-  /** How many documents have the word, without the hidden ones. */
-  int having(Term word, int[] hidden) throws IOException {
-    Integer found = having.get(word);
+  /** Returns the number of live documents that contain the term, excluding the hidden ones. */
+  int docFreq(Term term, int[] hidden) throws IOException {
+    Integer found = docFreqCache.get(term);
     if (found == null) {
-      found = segment.docFreq(word) - countIn(word, dead);
-      if (having.size() >= TERMS) {
-        having.clear();
+      found = segment.docFreq(term) - countIn(term, deletedDocs);
+      if (docFreqCache.size() >= MAX_CACHED_TERMS) {
+        docFreqCache.clear();
       }
-      having.put(word, found);
+      docFreqCache.put(term, found);
     }
-    return found - countIn(word, hidden);
+    return found - countIn(term, hidden);
   }
 
-  private int countIn(Term word, int[] documents) throws IOException {
-    PostingsEnum holders = documents.length == 0 ? null : segment.postings(word, PostingsEnum.NONE);
+  private int countIn(Term term, int[] documents) throws IOException {
+    PostingsEnum postings =
+        documents.length == 0 ? null : segment.postings(term, PostingsEnum.NONE);
     int count = 0;
     int at = -1;
-    for (int i = 0; holders != null && i < documents.length; i++) {
+    for (int i = 0; postings != null && i < documents.length; i++) {
       if (at < documents[i]) {
-        at = holders.advance(documents[i]);
+        at = postings.advance(documents[i]);
       }
       if (at == documents[i]) {
         count++;
@@ -163,30 +171,30 @@ final class LiveTermStatistics {
     return count;
   }
 
-  /** Where the documents with these keys are that exist, in their order. */
+  /** Returns the sorted Lucene document IDs of the live documents with the given keys. */
   int[] find(Iterable<String> ids) throws IOException {
     Terms keys = segment.terms(CollectionIndex.KEY);
     if (keys == null) {
       return new int[0];
     }
-    Bits exists = segment.getLiveDocs();
+    Bits liveDocs = segment.getLiveDocs();
     TermsEnum terms = keys.iterator();
-    PostingsEnum holders = null;
+    PostingsEnum postings = null;
     var found = new ArrayList<Integer>();
     for (String id : ids) {
       if (terms.seekExact(new BytesRef(id))) {
-        holders = terms.postings(holders, PostingsEnum.NONE);
-        for (int at = holders.nextDoc();
+        postings = terms.postings(postings, PostingsEnum.NONE);
+        for (int at = postings.nextDoc();
             at != DocIdSetIterator.NO_MORE_DOCS;
-            at = holders.nextDoc()) {
-          if (exists == null || exists.get(at)) {
+            at = postings.nextDoc()) {
+          if (liveDocs == null || liveDocs.get(at)) {
             found.add(at);
           }
         }
       }
     }
-    int[] places = found.stream().mapToInt(Integer::intValue).toArray();
-    Arrays.sort(places);
-    return places;
+    int[] docIds = found.stream().mapToInt(Integer::intValue).toArray();
+    Arrays.sort(docIds);
+    return docIds;
   }
 }

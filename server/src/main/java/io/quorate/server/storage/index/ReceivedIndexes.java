@@ -11,72 +11,83 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Indexes that come with a full sync. On their way all files lie in one folder, by names like
- * {@code vectors-7-_0.cfs}: the kind of content, the collection's number, and Lucene's name, which
- * has no hyphen. Here each index has a folder of its own, until its keeper takes it.
+ * Stages the indexes that arrive with a full sync. In transit, all files share one directory and
+ * have names such as {@code vectors-7-_0.cfs}: the kind of content, the collection number and
+ * Lucene's file name, which has no hyphen. Each index is unpacked into its own directory until its
+ * {@link IndexManager} adopts it.
  */
 final class ReceivedIndexes {
   private static final Pattern NAME = Pattern.compile("([a-z]+)-([0-9]+)-([A-Za-z0-9_.]+)");
 
-  private final Path folder;
+  private final Path directory;
 
   /**
-   * @param group the folder of the group
-   * @param kind of content
+   * Creates a handle to the received indexes of one kind.
+   *
+   * @param groupDirectory the group's directory
+   * @param kind the name of the kind of content
    */
-  ReceivedIndexes(Path group, String kind) {
-    this.folder = all(group).resolve(kind);
+  ReceivedIndexes(Path groupDirectory, String kind) {
+    this.directory = all(groupDirectory).resolve(kind);
   }
 
-  private static Path all(Path group) {
-    return group.resolve("received");
+  private static Path all(Path groupDirectory) {
+    return groupDirectory.resolve("received");
   }
 
   static String name(String kind, long collection, String file) {
     return kind + "-" + collection + "-" + file;
   }
 
-  static boolean isName(String file) {
+  static boolean isIndexFileName(String file) {
     return NAME.matcher(file).matches();
   }
 
-  /** Replaces what was received before, if there is anything new. */
-  static void unpack(Path from, Path group) throws IOException {
-    var emptied = new HashSet<Path>();
+  /**
+   * Unpacks the index files in a directory. If there are any, they replace all previously received
+   * indexes.
+   */
+  static void unpack(Path from, Path groupDirectory) throws IOException {
+    var createdDirectories = new HashSet<Path>();
     try (var files = Files.list(from)) {
       for (Path file : files.toList()) {
         Matcher name = NAME.matcher(file.getFileName().toString());
         if (name.matches()) {
-          if (emptied.isEmpty()) {
-            DurableFiles.deleteTree(all(group));
+          if (createdDirectories.isEmpty()) {
+            DurableFiles.deleteTree(all(groupDirectory));
           }
-          Path index = all(group).resolve(name.group(1)).resolve(name.group(2));
-          if (emptied.add(index)) {
+          Path index = all(groupDirectory).resolve(name.group(1)).resolve(name.group(2));
+          if (createdDirectories.add(index)) {
             Files.createDirectories(index);
           }
           link(file, index.resolve(name.group(3)));
         }
       }
     } catch (IOException e) {
-      DurableFiles.deleteTree(all(group)); // a part of an index is of no use
+      DurableFiles.deleteTree(all(groupDirectory)); // a partial index is useless
       throw e;
     }
   }
 
-  /** The files of an index never change, so both may have the same ones. */
+  /**
+   * Hard-links a file, or copies it if that fails. Sharing is safe because index files are
+   * immutable.
+   */
   static void link(Path from, Path to) throws IOException {
     try {
       Files.createLink(to, from);
-    } catch (IOException | UnsupportedOperationException e) { // another file system, say
+    } catch (IOException | UnsupportedOperationException e) { // for example, across file systems
       Files.copy(from, to);
     }
   }
 
-  /** Folders of those that nobody has taken yet, by the numbers of their collections. */
+  /**
+   * Returns the directories of the indexes that have not been adopted yet, by collection number.
+   */
   Map<Long, Path> all() throws IOException {
     var all = new TreeMap<Long, Path>();
-    if (Files.isDirectory(folder)) {
-      try (var found = Files.list(folder)) {
+    if (Files.isDirectory(directory)) {
+      try (var found = Files.list(directory)) {
         for (Path each : found.toList()) {
           all.put(Long.parseLong(each.getFileName().toString()), each);
         }

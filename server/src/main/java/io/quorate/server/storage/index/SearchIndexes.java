@@ -16,119 +16,133 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The indexes that this node has beside a group's state. */
+/**
+ * Maintains this node's vector and full-text indexes, which are derived from the state of a group.
+ */
 public final class SearchIndexes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SearchIndexes.class);
 
-  /** With fewer documents all vectors are compared as quickly. */
-  private static final int LEAST_VECTORS = 2_000;
+  /**
+   * The minimum collection size for a vector index. Below it, a brute-force search is just as fast.
+   */
+  private static final int MIN_VECTOR_DOCUMENTS = 2_000;
 
-  /** Changes of any kind that a search reads in its stead before an index is hurried. */
-  private static final int UNREAD = 10_000;
+  /**
+   * The number of changes that a vector index may lag behind before a search raises the priority of
+   * indexing.
+   */
+  private static final int MAX_UNREAD_CHANGES = 10_000;
 
-  /** It takes long to read words. */
-  private static final int LEAST_WORDS = 1;
+  /**
+   * The minimum collection size for a full-text index. Analyzing text is slow, so even one document
+   * is indexed.
+   */
+  private static final int MIN_TEXT_DOCUMENTS = 1;
 
   private final IndexManager<DistinctVectors, VectorIndex> vectors;
   private final IndexManager<TextFields, TextIndex> words;
 
   /**
-   * @param folder of the group
-   * @param diskIsFull while it is, no index is made anew
-   * @param corrupt told when the state is found to be damaged
+   * Starts maintaining the indexes of a group.
+   *
+   * @param directory the group's directory
+   * @param diskIsFull whether the disk is full, in which case no index is rebuilt
+   * @param onCorruption the callback to invoke if the state is found to be corrupt
    */
   public SearchIndexes(
-      Path folder,
+      Path directory,
       StateAccess state,
       BooleanSupplier diskIsFull,
-      Consumer<CorruptStateException> corrupt) {
+      Consumer<CorruptStateException> onCorruption) {
     this.vectors =
         new IndexManager<>(
             new IndexManager.Kind<>(
-                "vectors", DistinctVectors.class, LEAST_VECTORS, true, VectorIndex::new),
-            folder,
+                "vectors", DistinctVectors.class, MIN_VECTOR_DOCUMENTS, true, VectorIndex::new),
+            directory,
             state,
             diskIsFull,
-            corrupt);
+            onCorruption);
     this.words =
         new IndexManager<>(
-            new IndexManager.Kind<>("words", TextFields.class, LEAST_WORDS, false, TextIndex::new),
-            folder,
+            new IndexManager.Kind<>(
+                "words", TextFields.class, MIN_TEXT_DOCUMENTS, false, TextIndex::new),
+            directory,
             state,
             diskIsFull,
-            corrupt);
+            onCorruption);
   }
 
   /**
-   * For searches of one state.
+   * Returns the indexes to use for searching one generation of the state.
    *
-   * @param generation of the state, see {@link StateAccess#generation}
+   * @param generation the value of {@link StateAccess#generation}
    */
   public SearchIndex of(long generation) {
     return new SearchIndex() {
       @Override
-      public @Nullable Vectors vectors(long collection, long changes) {
+      public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
         VectorIndex index = vectors.get(collection);
         if (index == null) {
           return null;
         }
-        Vectors part = index.part(generation, changes);
-        if (part == null
-            || part.touched().size() > LEAST_VECTORS
-            || changes - part.changes() > UNREAD) {
-          vectors.miss();
+        VectorSnapshot searcher = index.searcher(generation, changes);
+        if (searcher == null
+            || searcher.pendingUpdates().size() > MIN_VECTOR_DOCUMENTS
+            || changes - searcher.changes() > MAX_UNREAD_CHANGES) {
+          vectors.reportMiss();
         }
-        return part;
+        return searcher;
       }
 
       @Override
-      public @Nullable Words words(long collection, long changes) {
+      public @Nullable TextSnapshot textIndex(long collection, long changes) {
         TextIndex index = words.get(collection);
-        return index == null ? null : index.part(generation, changes);
+        return index == null ? null : index.searcher(generation, changes);
       }
 
       @Override
-      public Words noWords() {
+      public TextSnapshot emptyTextIndex() {
         return new TextSearcher(null, () -> {});
       }
 
       @Override
       public List<IndexProgress> progress(long collection) {
-        return Stream.of(vectors, words).flatMap(each -> each.progress(collection)).toList();
+        return Stream.of(vectors, words).flatMap(manager -> manager.progress(collection)).toList();
       }
     };
   }
 
   /**
-   * Links their files into a folder, to be sent to another node with the state. Any thread.
+   * Hard-links the index files into a directory, to be sent to another node in a full sync.
+   * Thread-safe.
    *
-   * @return the links of each index that can be had now
+   * @return the links of each index that is currently available
    */
-  public List<List<Path>> link(Path into) {
-    return Stream.of(vectors, words).flatMap(each -> each.link(into).stream()).toList();
+  public List<List<Path>> link(Path target) {
+    return Stream.of(vectors, words).flatMap(manager -> manager.link(target).stream()).toList();
   }
 
-  /** Whether a file that comes with a state is one of those that {@link #link} gave. */
-  public static boolean isFile(String name) {
-    return ReceivedIndexes.isName(name);
+  /** Returns whether a file received in a full sync is an index file created by {@link #link}. */
+  public static boolean isIndexFile(String name) {
+    return ReceivedIndexes.isIndexFileName(name);
   }
 
   /**
-   * Takes over what {@link #link} gave, for the state that is opened next. What cannot be taken is
-   * made anew.
+   * Stages the index files created by {@link #link} for the next state that is opened. Indexes that
+   * cannot be staged are rebuilt.
    *
-   * @param from may have other files, too
-   * @param group its folder
+   * @param from the directory of the received files, which may also contain other files
+   * @param groupDirectory the group's directory
    */
-  public static void receive(Path from, Path group) {
+  public static void receive(Path from, Path groupDirectory) {
     try {
-      ReceivedIndexes.unpack(from, group);
+      ReceivedIndexes.unpack(from, groupDirectory);
     } catch (IOException e) {
-      LOG.warn("indexes that came with a full sync are made anew", e);
+      LOG.warn("cannot use the indexes received in a full sync; they will be rebuilt", e);
     }
   }
 
-  /** Keeps what the indexes have for the next start. */
+  /** Stops indexing and commits all indexes for the next startup. */
   @Override
   public void close() {
     vectors.close();

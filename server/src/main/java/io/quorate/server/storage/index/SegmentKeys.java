@@ -8,7 +8,7 @@ import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.util.BytesRef;
 import org.jspecify.annotations.Nullable;
 
-/** Keys of the documents of one segment, asked for in any order. */
+/** Looks up the keys of the documents in one Lucene segment, in any order. Not thread-safe. */
 final class SegmentKeys {
   private final LeafReaderContext leaf;
   private @Nullable BinaryDocValues values;
@@ -18,11 +18,11 @@ final class SegmentKeys {
   }
 
   Bytes of(int document) throws IOException {
-    if (values == null || values.docID() > document) { // they only go on
+    if (values == null || values.docID() > document) { // doc values only iterate forward
       values = leaf.reader().getBinaryDocValues(CollectionIndex.KEY);
     }
     if (values == null || !values.advanceExact(document)) {
-      throw new IOException("something without its key in " + leaf);
+      throw new IOException("found a document without a key in " + leaf);
     }
     return bytes(values.binaryValue());
   }

@@ -8,35 +8,41 @@ import org.apache.lucene.index.ConcurrentMergeScheduler;
 import org.apache.lucene.index.MergePolicy;
 import org.apache.lucene.util.ThreadInterruptedException;
 
-/** Merges beside the writing thread, but of all indexes of this process one: each takes memory. */
+/**
+ * Runs Lucene merges in the background, but only one at a time across all indexes of the process,
+ * to limit memory use.
+ */
 final class SharedMergeScheduler extends ConcurrentMergeScheduler {
-  private static final int MANY = 1000;
-  private static final ReentrantLock TURN = new ReentrantLock(true);
+  private static final int MAX_MERGES = 1000;
+  private static final ReentrantLock MERGE_LOCK = new ReentrantLock(true);
 
   SharedMergeScheduler() {
-    // With fewer threads the largest merge would be held up until the others are done, which wait
-    // for it here; and with fewer merges who writes would have to wait.
-    setMaxMergesAndThreads(MANY, MANY);
+    // With fewer threads, Lucene would pause the largest merge until the others finish, while
+    // those wait for its lock. With fewer merges, Lucene would stall the indexing thread.
+    setMaxMergesAndThreads(MAX_MERGES, MAX_MERGES);
   }
 
   @Override
   protected void doMerge(MergeSource source, MergePolicy.OneMerge merge) throws IOException {
     Niceness.lower();
-    boolean isMyTurn = awaitTurn(merge);
+    boolean locked = acquireMergeLock(merge);
     try {
       super.doMerge(source, merge);
     } finally {
-      if (isMyTurn) {
-        TURN.unlock();
+      if (locked) {
+        MERGE_LOCK.unlock();
       }
     }
   }
 
-  /** False when it is no longer wanted: it ends as soon as it begins. */
-  private static boolean awaitTurn(MergePolicy.OneMerge merge) {
+  /**
+   * Blocks until the merge lock is acquired. Returns false without the lock if the merge was
+   * aborted, in which case it finishes immediately.
+   */
+  private static boolean acquireMergeLock(MergePolicy.OneMerge merge) {
     try {
       while (!merge.isAborted()) {
-        if (TURN.tryLock(50, TimeUnit.MILLISECONDS)) {
+        if (MERGE_LOCK.tryLock(50, TimeUnit.MILLISECONDS)) {
           return true;
         }
       }

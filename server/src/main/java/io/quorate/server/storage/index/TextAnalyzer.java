@@ -52,12 +52,17 @@ final class TextAnalyzer extends Analyzer {
       return valueOf("V" + number);
     }
 
-    /** For indexing: identifiers both whole and in parts. */
+    /**
+     * Returns the analyzer for indexing, which emits identifiers both whole and split into parts.
+     */
     TextAnalyzer documents() {
       return analyzers.get(0);
     }
 
-    /** For queries, which ask for the parts and the whole separately to avoid token graphs. */
+    /**
+     * Returns the query analyzer that splits identifiers. Queries analyze parts and whole words
+     * separately to avoid token graphs.
+     */
     TextAnalyzer parts() {
       return analyzers.get(1);
     }
@@ -73,16 +78,21 @@ final class TextAnalyzer extends Analyzer {
       return type.equals(CJKBigramFilter.SINGLE_TYPE);
     }
 
-    /** A bigram has the position of its first character. */
+    /**
+     * Returns whether this token is a CJK bigram, which has the position of its first character.
+     */
     boolean isBigram() {
       return type.equals(CJKBigramFilter.DOUBLE_TYPE);
     }
   }
 
-  /** Between two values of a list, so that no phrase is found across them. */
-  private static final int GAP = 100;
+  /**
+   * The position gap between two values of a list, which prevents a phrase from matching across
+   * them.
+   */
+  private static final int POSITION_GAP = 100;
 
-  private static final byte[] LETTERS = letters();
+  private static final byte[] CHAR_TYPES = charTypes();
 
   private final Version version;
   private final boolean parts;
@@ -94,9 +104,9 @@ final class TextAnalyzer extends Analyzer {
     this.whole = whole;
   }
 
-  private static byte[] letters() {
+  private static byte[] charTypes() {
     byte[] kinds = WordDelimiterIterator.DEFAULT_WORD_DELIM_TABLE.clone();
-    kinds['\''] = WordDelimiterIterator.ALPHA; // or "don't" would be "don" and "t"
+    kinds['\''] = WordDelimiterIterator.ALPHA; // keeps "don't" as one term
     return kinds;
   }
 
@@ -124,7 +134,7 @@ final class TextAnalyzer extends Analyzer {
         GENERATE_WORD_PARTS | GENERATE_NUMBER_PARTS | SPLIT_ON_CASE_CHANGE | IGNORE_KEYWORDS;
     var split =
         new WordDelimiterGraphFilter(
-            words, true, LETTERS, whole ? flags | PRESERVE_ORIGINAL : flags, null);
+            words, true, CHAR_TYPES, whole ? flags | PRESERVE_ORIGINAL : flags, null);
     return whole ? new FlattenGraphFilter(split) : split;
   }
 
@@ -172,6 +182,6 @@ final class TextAnalyzer extends Analyzer {
 
   @Override
   public int getPositionIncrementGap(String field) {
-    return GAP;
+    return POSITION_GAP;
   }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.SearchIndex;
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.document.TextFields;
 import io.quorate.engine.View;
 import io.quorate.store.RecordHasher;
@@ -21,29 +21,29 @@ import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.util.BytesRef;
 import org.jspecify.annotations.Nullable;
 
-/** The words of each document, by its id. */
+/** The full-text index of a collection, keyed by document ID. */
 final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
-  /** Before the name of a metadata field. */
-  private static final String TEXT = "text:";
+  /** The prefix that turns a metadata field name into a Lucene field name. */
+  private static final String FIELD_PREFIX = "text:";
 
-  /** Of all texts of a document. */
-  private static final String HASH = "hash";
+  /** The name of the Lucene field that stores a hash of all indexed text of a document. */
+  private static final String HASH_FIELD = "hash";
 
   private final TextFields texts;
-  private List<LiveTermStatistics> counts = List.of();
+  private List<LiveTermStatistics> statistics = List.of();
 
-  TextIndex(TextFields texts, Path folder) throws IOException {
-    super(folder, new IndexWriterConfig(TextAnalyzer.Version.of(texts.analyzer()).documents()));
+  TextIndex(TextFields texts, Path directory) throws IOException {
+    super(directory, new IndexWriterConfig(TextAnalyzer.Version.of(texts.analyzer()).documents()));
     this.texts = texts;
   }
 
   static String field(String name) {
-    return TEXT + name;
+    return FIELD_PREFIX + name;
   }
 
   static Document document(Bytes id, SortedMap<String, List<String>> texts) {
-    Document document = keyed(id);
-    document.add(new BinaryDocValuesField(HASH, hash(texts)));
+    Document document = newDocument(id);
+    document.add(new BinaryDocValuesField(HASH_FIELD, hash(texts)));
     texts.forEach(
         (name, values) ->
             values.forEach(text -> document.add(new TextField(field(name), text, Field.Store.NO))));
@@ -55,38 +55,41 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
     return texts;
   }
 
-  /** See {@link #open}. */
-  SearchIndex.@Nullable Words part(long generation, long changes) {
-    IndexSnapshot<List<LiveTermStatistics>> found = open(generation, changes);
-    return found == null ? null : new TextSearcher(found, this::damaged);
+  /**
+   * Returns a searcher for a state of the given generation and change count, or null if no snapshot
+   * fits. The caller must close it.
+   */
+  SearchIndex.@Nullable TextSnapshot searcher(long generation, long changes) {
+    IndexSnapshot<List<LiveTermStatistics>> snapshot = acquireSnapshot(generation, changes);
+    return snapshot == null ? null : new TextSearcher(snapshot, this::markDamaged);
   }
 
   @Override
-  List<Bytes> keys(Touched document) {
+  List<Bytes> keys(DocumentUpdate document) {
     return List.of(Bytes.utf8(document.id()));
   }
 
   @Override
-  List<Bytes> keys(View view, @Nullable Bytes after, int most) {
+  List<Bytes> keys(View view, @Nullable Bytes after, int limit) {
     String last = after == null ? null : after.utf8();
-    return view.read(state -> texts.ids(state, last, most)).stream().map(Bytes::utf8).toList();
+    return view.read(state -> texts.ids(state, last, limit)).stream().map(Bytes::utf8).toList();
   }
 
   @Override
-  void settle(View view, Bytes id) throws IOException {
-    SortedMap<String, List<String>> now = view.read(state -> texts.texts(state, id.utf8()));
-    if (now.isEmpty()) {
+  void reindex(View view, Bytes id) throws IOException {
+    SortedMap<String, List<String>> current = view.read(state -> texts.texts(state, id.utf8()));
+    if (current.isEmpty()) {
       writer.deleteDocuments(term(id));
-    } else if (fresh.containsKey(id) || !hash(now).equals(found(id, HASH))) {
-      writer.updateDocument(term(id), document(id, now));
+    } else if (unrefreshedKeys.containsKey(id) || !hash(current).equals(docValue(id, HASH_FIELD))) {
+      writer.updateDocument(term(id), document(id, current));
     } else {
-      return; // as after a restart, when all are looked at
+      return; // unchanged, as in a sweep after a restart
     }
-    fresh.put(id, !now.isEmpty());
+    unrefreshedKeys.put(id, !current.isEmpty());
   }
 
   private static BytesRef hash(SortedMap<String, List<String>> texts) {
-    var all = new StringBuilder(); // with lengths, so that no two say the same
+    var all = new StringBuilder(); // length prefixes keep it unambiguous
     texts.forEach(
         (name, values) -> {
           all.append(name.length()).append(' ').append(name).append(' ').append(values.size());
@@ -95,11 +98,11 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
     return new BytesRef(RecordHasher.hash(all.toString().getBytes(UTF_8)).bytes());
   }
 
-  /** One for each segment, in their order. */
+  /** Returns the term statistics of each segment, in the reader's order. */
   @Override
-  List<LiveTermStatistics> companion(DirectoryReader of) {
-    counts =
-        of.leaves().stream().map(leaf -> LiveTermStatistics.of(leaf.reader(), counts)).toList();
-    return counts;
+  List<LiveTermStatistics> auxiliaryData(DirectoryReader of) {
+    statistics =
+        of.leaves().stream().map(leaf -> LiveTermStatistics.of(leaf.reader(), statistics)).toList();
+    return statistics;
   }
 }

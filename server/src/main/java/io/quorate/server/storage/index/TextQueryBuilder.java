@@ -30,30 +30,33 @@ final class TextQueryBuilder {
           "[\\p{IsHan}\\p{IsHiragana}\\p{IsKatakana}\\p{IsHangul}"
               + "\\p{IsThai}\\p{IsLao}\\p{IsKhmer}\\p{IsMyanmar}]");
 
-  private static final int MOST_WORDS = 256;
+  private static final int MAX_WORDS = 256;
 
   /** The number of distinct terms and pairs after which the rest of unspaced text is ignored. */
   private static final int MAX_TERMS = 1_024;
 
-  /** As many as the longest text has letters, in all fields, whole and in parts. */
-  private static final int MOST_CLAUSES = 1 << 18;
+  /**
+   * The Lucene clause limit. It allows one clause per character of the longest query, in every
+   * field, both whole and split.
+   */
+  private static final int MAX_CLAUSES = 1 << 18;
 
   static {
-    IndexSearcher.setMaxClauseCount(MOST_CLAUSES);
+    IndexSearcher.setMaxClauseCount(MAX_CLAUSES);
   }
 
-  private final TextQuery wanted;
+  private final TextQuery request;
   private final TextAnalyzer.Version analyzers;
 
-  /** Required if the search asks for all words. */
+  /** The clauses for the words of the query. All must match if the search asks for all words. */
   private final Set<Query> words = new LinkedHashSet<>();
 
   /** Adjacent tokens of unspaced text, which only raise the score. */
   private final Set<Query> pairs = new LinkedHashSet<>();
 
-  private TextQueryBuilder(TextQuery wanted) {
-    this.wanted = wanted;
-    this.analyzers = TextAnalyzer.Version.of(wanted.analyzer());
+  private TextQueryBuilder(TextQuery request) {
+    this.request = request;
+    this.analyzers = TextAnalyzer.Version.of(request.analyzer());
   }
 
   /**
@@ -62,19 +65,19 @@ final class TextQueryBuilder {
    * @throws InvalidCommandException if the text has no words or too many, unless the search is
    *     hybrid
    */
-  static Query of(TextQuery wanted) {
-    return new TextQueryBuilder(wanted).build();
+  static Query of(TextQuery request) {
+    return new TextQueryBuilder(request).build();
   }
 
   private Query build() {
     int count = 0;
-    for (Matcher next = PART.matcher(wanted.text()); next.find(); ) {
+    for (Matcher next = PART.matcher(request.text()); next.find(); ) {
       count += next.group().split("\\s+", -1).length;
-      if (count > MOST_WORDS) {
-        if (wanted.hybrid()) {
+      if (count > MAX_WORDS) {
+        if (request.hybrid()) {
           break;
         }
-        throw new InvalidCommandException("a search takes at most " + MOST_WORDS + " words");
+        throw new InvalidCommandException("a search accepts at most " + MAX_WORDS + " words");
       }
       if (next.group(1) != null) {
         add(words, forms(next.group(1)), TextQueryBuilder::phrase);
@@ -84,11 +87,11 @@ final class TextQueryBuilder {
         add(words, forms(next.group()), TextQueryBuilder::allTerms);
       }
     }
-    if (words.isEmpty() && !wanted.hybrid()) {
-      throw new InvalidCommandException("\"" + wanted.text() + "\" has no word to search for");
+    if (words.isEmpty() && !request.hybrid()) {
+      throw new InvalidCommandException("\"" + request.text() + "\" has no word to search for");
     }
     var query = new BooleanQuery.Builder(); // matches nothing if it has no clauses
-    words.forEach(word -> query.add(word, wanted.all() ? Occur.MUST : Occur.SHOULD));
+    words.forEach(word -> query.add(word, request.matchAll() ? Occur.MUST : Occur.SHOULD));
     pairs.forEach(pair -> query.add(pair, Occur.SHOULD));
     return query.build();
   }
@@ -122,13 +125,17 @@ final class TextQueryBuilder {
 
   /** Adds a clause that matches any of the forms in any of the searched fields. */
   private void add(
-      Set<Query> clauses, List<List<Token>> forms, BiFunction<String, List<Token>, Query> ofMany) {
+      Set<Query> clauses,
+      List<List<Token>> forms,
+      BiFunction<String, List<Token>, Query> multiTermQuery) {
     var alternatives = new LinkedHashSet<Query>();
     for (List<Token> tokens : forms) {
-      for (String name : wanted.fields()) {
+      for (String name : request.fields()) {
         String field = TextIndex.field(name);
         alternatives.add(
-            tokens.size() == 1 ? term(field, tokens.getFirst()) : ofMany.apply(field, tokens));
+            tokens.size() == 1
+                ? term(field, tokens.getFirst())
+                : multiTermQuery.apply(field, tokens));
       }
     }
     if (!alternatives.isEmpty()) {

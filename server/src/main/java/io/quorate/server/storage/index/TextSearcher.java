@@ -4,7 +4,7 @@ import io.quorate.command.Bytes;
 import io.quorate.document.IndexBehindException;
 import io.quorate.document.SearchHit;
 import io.quorate.document.SearchIndex;
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.document.TextQuery;
 import io.quorate.proto.v1.Excerpt;
 import java.io.IOException;
@@ -25,57 +25,62 @@ import org.apache.lucene.store.ByteBuffersDirectory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches the words of an index as if it were up to date: documents that have changed since are
- * hidden in it, and indexed in memory for the one search.
+ * Runs full-text searches with up-to-date results on an index that may lag. Documents that changed
+ * since the index snapshot are hidden in it and are indexed in memory for each search.
  */
-final class TextSearcher implements SearchIndex.Words {
-  /** That are indexed for one search; with more the search must wait for the index. */
-  private static final int MOST_CHARACTERS = 8 << 20;
+final class TextSearcher implements SearchIndex.TextSnapshot {
+  /**
+   * The maximum amount of text to index in memory for one search. Beyond it, the search must wait
+   * for the index to catch up.
+   */
+  private static final int MAX_IN_MEMORY_CHARS = 8 << 20;
 
   private final @Nullable IndexSnapshot<List<LiveTermStatistics>> index;
-  private final Runnable damaged;
+  private final Runnable onDamaged;
 
   /**
-   * @param index null = of no document
-   * @param damaged told when it could not be read
+   * Creates a searcher over an index snapshot.
+   *
+   * @param index the snapshot, or null for an empty index
+   * @param onDamaged the callback to invoke if the index cannot be read
    */
-  TextSearcher(@Nullable IndexSnapshot<List<LiveTermStatistics>> index, Runnable damaged) {
+  TextSearcher(@Nullable IndexSnapshot<List<LiveTermStatistics>> index, Runnable onDamaged) {
     this.index = index;
-    this.damaged = damaged;
+    this.onDamaged = onDamaged;
   }
 
   @Override
   public List<SearchHit> search(
-      TextQuery wanted,
+      TextQuery request,
       SortedSet<String> changed,
       Function<String, SortedMap<String, List<String>>> texts,
-      int most,
-      Predicate<Bytes> accepts,
+      int limit,
+      Predicate<Bytes> filter,
       Runnable pause) {
-    var query = TextQueryBuilder.of(wanted);
-    try (DirectoryReader now = inMemory(wanted.analyzer(), changed, texts, pause)) {
+    var query = TextQueryBuilder.of(request);
+    try (DirectoryReader current = indexInMemory(request.analyzer(), changed, texts, pause)) {
       var segments = new ArrayList<LiveSearcher.Segment>();
       var readers = new ArrayList<IndexReader>();
       if (index != null) {
         readers.add(index.reader());
-        for (LiveTermStatistics each : index.companion()) {
+        for (LiveTermStatistics each : index.auxiliaryData()) {
           segments.add(new LiveSearcher.Segment(each, each.find(changed)));
         }
       }
-      readers.add(now);
-      for (LeafReaderContext each : now.leaves()) {
+      readers.add(current);
+      for (LeafReaderContext each : current.leaves()) {
         segments.add(new LiveSearcher.Segment(LiveTermStatistics.of(each.reader())));
       }
       try (var all = new MultiReader(readers.toArray(IndexReader[]::new), false)) {
-        return new LiveSearcher(all, segments, pause).best(query, most, accepts);
+        return new LiveSearcher(all, segments, pause).topHits(query, limit, filter);
       }
     } catch (IOException e) {
-      damaged.run();
+      onDamaged.run();
       throw new IndexBehindException();
     }
   }
 
-  private static DirectoryReader inMemory(
+  private static DirectoryReader indexInMemory(
       int analyzer,
       SortedSet<String> changed,
       Function<String, SortedMap<String, List<String>>> texts,
@@ -88,13 +93,14 @@ final class TextSearcher implements SearchIndex.Words {
       long characters = 0;
       for (String id : changed) {
         pause.run();
-        SortedMap<String, List<String>> now = texts.apply(id);
-        characters += now.values().stream().flatMap(List::stream).mapToLong(String::length).sum();
-        if (characters > MOST_CHARACTERS) {
+        SortedMap<String, List<String>> current = texts.apply(id);
+        characters +=
+            current.values().stream().flatMap(List::stream).mapToLong(String::length).sum();
+        if (characters > MAX_IN_MEMORY_CHARS) {
           throw new IndexBehindException();
         }
-        if (!now.isEmpty()) {
-          writer.addDocument(TextIndex.document(Bytes.utf8(id), now));
+        if (!current.isEmpty()) {
+          writer.addDocument(TextIndex.document(Bytes.utf8(id), current));
         }
       }
       return DirectoryReader.open(writer);
@@ -102,12 +108,12 @@ final class TextSearcher implements SearchIndex.Words {
   }
 
   @Override
-  public List<Excerpt> excerpts(TextQuery wanted, SortedMap<String, List<String>> texts) {
-    return new Highlighter(wanted).of(texts);
+  public List<Excerpt> excerpts(TextQuery request, SortedMap<String, List<String>> texts) {
+    return new Highlighter(request).of(texts);
   }
 
   @Override
-  public List<Touched> touched() {
+  public List<DocumentUpdate> pendingUpdates() {
     return index == null ? List.of() : index.touched();
   }
 

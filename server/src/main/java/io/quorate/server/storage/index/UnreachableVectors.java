@@ -14,33 +14,38 @@ import org.apache.lucene.index.VectorSimilarityFunction;
 import org.apache.lucene.util.Bits;
 
 /**
- * Vectors that their graph does not lead to: a cluster that is far from all others may have no link
- * from these. So each vector of a graph is searched for once, and one that is not found becomes a
- * further way into the graph ({@link GraphSearch}), by which its neighbours are found as well. By
- * one thread.
+ * Finds the vectors that an HNSW graph search cannot reach, which happens when a distant cluster of
+ * vectors has no incoming edges. Each vector is searched for once. A vector that is not found
+ * becomes an additional entry point for {@link GraphSearch}, which also makes its neighbors
+ * reachable. Not thread-safe.
  */
 final class UnreachableVectors {
-  /** More would take longer than they are worth. */
-  private static final int MOST = 5_000;
+  /**
+   * The maximum number of extra entry points per segment. More would slow searches down too much.
+   */
+  private static final int MAX_PER_SEGMENT = 5_000;
 
-  /** One of them, with its numbers as they are in the index. It stays when it is deleted. */
-  static final class Lone {
-    /** Its place among the vectors of its segment. */
+  /**
+   * An unreachable vector, with its components as stored in the index. It remains an entry point
+   * after its document is deleted.
+   */
+  static final class EntryPoint {
+    /** The ordinal of the vector within its segment. */
     final int ordinal;
 
     final int document;
-    final float[] numbers;
+    final float[] components;
 
-    private Lone(int ordinal, int document, float[] numbers) {
+    private EntryPoint(int ordinal, int document, float[] components) {
       this.ordinal = ordinal;
       this.document = document;
-      this.numbers = numbers;
+      this.components = components;
     }
   }
 
-  /** Of a segment, whose graph never changes. */
+  /** The progress and results of checking one segment, whose graph is immutable. */
   private static final class Segment {
-    private final List<Lone> lone = new ArrayList<>();
+    private final List<EntryPoint> entryPoints = new ArrayList<>();
     private int next;
   }
 
@@ -52,16 +57,21 @@ final class UnreachableVectors {
   }
 
   /**
-   * Searches of the segment consider at least as many, so that they find what was found here. With
-   * too few for its size, thousands would count as lone.
+   * Returns the number of candidates used to check reachability in a segment. Searches use at least
+   * as many, so that they reach the same vectors. Too few candidates for the segment's size would
+   * classify thousands of vectors as unreachable.
    */
   static int candidates(LeafReaderContext leaf, int dimension) {
-    return Math.clamp(leaf.reader().maxDoc() / 300, 30, SearchIndex.Vectors.candidates(dimension));
+    return Math.clamp(
+        leaf.reader().maxDoc() / 300, 30, SearchIndex.VectorSnapshot.candidates(dimension));
   }
 
-  /** Searches for the vectors that are new, for a while; true when none is left. */
-  boolean goOn(DirectoryReader reader, long nanos) throws IOException {
-    long began = System.nanoTime();
+  /**
+   * Checks the reachability of new vectors for up to the given time. Returns true if all have been
+   * checked.
+   */
+  boolean checkNewVectors(DirectoryReader reader, long nanos) throws IOException {
+    long startNanos = System.nanoTime();
     var present = new HashSet<Object>();
     for (LeafReaderContext leaf : reader.leaves()) {
       present.add(key(leaf));
@@ -71,7 +81,7 @@ final class UnreachableVectors {
       Segment segment = segments.computeIfAbsent(key(leaf), key -> new Segment());
       FloatVectorValues vectors = leaf.reader().getFloatVectorValues(VectorIndex.VECTOR);
       for (; vectors != null && segment.next < vectors.size(); segment.next++) {
-        if (System.nanoTime() - began > nanos) {
+        if (System.nanoTime() - startNanos > nanos) {
           return false;
         }
         check(leaf, vectors, segment);
@@ -88,22 +98,25 @@ final class UnreachableVectors {
       throws IOException {
     int document = vectors.ordToDoc(segment.next);
     Bits live = leaf.reader().getLiveDocs();
-    if ((live != null && !live.get(document)) || segment.lone.size() >= MOST) {
+    if ((live != null && !live.get(document)) || segment.entryPoints.size() >= MAX_PER_SEGMENT) {
       return;
     }
-    float[] numbers = vectors.vectorValue(segment.next).clone();
+    float[] components = vectors.vectorValue(segment.next).clone();
     var search =
-        new GraphSearch(leaf, similarity, segment.lone, numbers, candidates(leaf, numbers.length));
-    if (!search.leadsTo(document)) {
-      segment.lone.add(new Lone(segment.next, document, numbers));
+        new GraphSearch(
+            leaf, similarity, segment.entryPoints, components, candidates(leaf, components.length));
+    if (!search.reaches(document)) {
+      segment.entryPoints.add(new EntryPoint(segment.next, document, components));
     }
   }
 
-  /** Of each segment of the reader, as far as they are known, by their ordinals. */
-  List<List<Lone>> all(DirectoryReader reader) {
+  /**
+   * Returns the unreachable vectors found so far in each segment of the reader, ordered by ordinal.
+   */
+  List<List<EntryPoint>> all(DirectoryReader reader) {
     return reader.leaves().stream()
         .map(leaf -> segments.get(key(leaf)))
-        .map(segment -> segment == null ? List.<Lone>of() : List.copyOf(segment.lone))
+        .map(segment -> segment == null ? List.<EntryPoint>of() : List.copyOf(segment.entryPoints))
         .toList();
   }
 }

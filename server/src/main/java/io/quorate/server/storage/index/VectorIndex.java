@@ -3,7 +3,7 @@ package io.quorate.server.storage.index;
 import io.quorate.command.Bytes;
 import io.quorate.document.DistinctVectors;
 import io.quorate.document.SearchIndex;
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.engine.View;
 import io.quorate.proto.v1.Metric;
 import io.quorate.store.Hash128;
@@ -21,42 +21,52 @@ import org.apache.lucene.index.VectorSimilarityFunction;
 import org.apache.lucene.util.BytesRef;
 import org.jspecify.annotations.Nullable;
 
-/** Each distinct vector once, by its hash. */
-final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Lone>>> {
+/**
+ * The HNSW vector index of a collection. It stores each distinct vector once, keyed by its hash.
+ */
+final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.EntryPoint>>> {
   static final String VECTOR = "vector";
 
   /**
-   * Id of the only document that had the vector when it was put in. A search need not look for
-   * others, but must see whether this one still has it.
+   * The name of the Lucene field that stores the ID of the only document that had the vector at
+   * indexing time. A search need not look for other documents, but must verify that this one still
+   * has the vector.
    */
   static final String HOLDER = "holder";
 
-  /** Instead of an id: there were several. */
-  private static final BytesRef MANY = new BytesRef();
+  /** The value stored instead of a document ID if several documents share the vector. */
+  private static final BytesRef MULTIPLE_HOLDERS = new BytesRef();
 
-  /** Heap for each vector while a merge makes a graph. */
-  private static final int GRAPH_BYTES = 400;
+  /** The heap bytes needed per vector while a merge builds a graph. */
+  private static final int GRAPH_BYTES_PER_VECTOR = 400;
 
-  /** Of one segment. */
-  private static final long MOST_VECTORS = Runtime.getRuntime().maxMemory() / 8 / GRAPH_BYTES;
+  /**
+   * The maximum number of vectors in one segment, so that a merge uses at most an eighth of the
+   * heap.
+   */
+  private static final long MAX_SEGMENT_VECTORS =
+      Runtime.getRuntime().maxMemory() / 8 / GRAPH_BYTES_PER_VECTOR;
 
-  /** The share of all vectors that may lie in small segments: each merge writes all anew. */
-  private static final double SCATTERED = 0.2;
+  /**
+   * The fraction of vectors that may be outside the largest segment before a full merge, which
+   * rewrites all vectors.
+   */
+  private static final double MAX_UNMERGED_FRACTION = 0.2;
 
   private final DistinctVectors vectors;
-  private final UnreachableVectors lone;
+  private final UnreachableVectors unreachable;
 
-  VectorIndex(DistinctVectors vectors, Path folder) throws IOException {
-    super(folder, config(vectors.dimension()));
+  VectorIndex(DistinctVectors vectors, Path directory) throws IOException {
+    super(directory, config(vectors.dimension()));
     this.vectors = vectors;
-    this.lone = new UnreachableVectors(similarity());
+    this.unreachable = new UnreachableVectors(similarity());
   }
 
   private static IndexWriterConfig config(int dimension) {
-    // Each segment has a graph of its own that a search must walk.
+    // Keep the segment count low, because a search must traverse one graph per segment.
     var policy = new TieredMergePolicy().setSegmentsPerTier(3);
     policy.setMaxMergedSegmentMB(
-        Math.max(1, (double) MOST_VECTORS * Float.BYTES * dimension / (1 << 20)));
+        Math.max(1, (double) MAX_SEGMENT_VECTORS * Float.BYTES * dimension / (1 << 20)));
     return new IndexWriterConfig().setCodec(new HighDimensionCodec()).setMergePolicy(policy);
   }
 
@@ -65,24 +75,28 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Lon
     return vectors;
   }
 
-  /** See {@link #open}. */
-  SearchIndex.@Nullable Vectors part(long generation, long changes) {
-    IndexSnapshot<List<List<UnreachableVectors.Lone>>> found = open(generation, changes);
-    return found == null ? null : new VectorSearcher(found, similarity(), this::damaged);
+  /**
+   * Returns a searcher for a state of the given generation and change count, or null if no snapshot
+   * fits. The caller must close it.
+   */
+  SearchIndex.@Nullable VectorSnapshot searcher(long generation, long changes) {
+    IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> snapshot =
+        acquireSnapshot(generation, changes);
+    return snapshot == null ? null : new VectorSearcher(snapshot, similarity(), this::markDamaged);
   }
 
   @Override
-  List<Bytes> keys(Touched document) {
-    return Stream.of(document.before(), document.now())
+  List<Bytes> keys(DocumentUpdate document) {
+    return Stream.of(document.oldVector(), document.newVector())
         .filter(hash -> !hash.equals(Hash128.ZERO))
         .map(hash -> Bytes.wrap(hash.bytes()))
         .toList();
   }
 
   @Override
-  List<Bytes> keys(View view, @Nullable Bytes after, int most) {
+  List<Bytes> keys(View view, @Nullable Bytes after, int limit) {
     Hash128 last = after == null ? null : hash(after);
-    return view.read(state -> vectors.list(state, last, most)).stream()
+    return view.read(state -> vectors.list(state, last, limit)).stream()
         .map(hash -> Bytes.wrap(hash.bytes()))
         .toList();
   }
@@ -92,47 +106,51 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Lon
   }
 
   @Override
-  void settle(View view, Bytes key) throws IOException {
-    List<Bytes> holders = view.read(state -> vectors.holders(state, hash(key), 2));
-    boolean isIn = isIn(key);
+  void reindex(View view, Bytes key) throws IOException {
+    List<Bytes> holders = view.read(state -> vectors.documentIds(state, hash(key), 2));
+    boolean isIndexed = contains(key);
     if (holders.isEmpty()) {
-      if (isIn) {
+      if (isIndexed) {
         writer.deleteDocuments(term(key));
       }
-    } else if (!isIn) {
-      BytesRef holder = holders.size() == 1 ? new BytesRef(holders.getFirst().array()) : MANY;
+    } else if (!isIndexed) {
+      BytesRef holder =
+          holders.size() == 1 ? new BytesRef(holders.getFirst().array()) : MULTIPLE_HOLDERS;
       add(key, view.read(state -> vectors.vector(state, holders.getFirst())), holder);
-    } else if (holders.size() > 1 && (fresh.containsKey(key) || !MANY.equals(found(key, HOLDER)))) {
-      // No other update: this one does no harm if the state loses what it was made for.
-      writer.updateBinaryDocValue(term(key), HOLDER, MANY);
+    } else if (holders.size() > 1
+        && (unrefreshedKeys.containsKey(key) || !MULTIPLE_HOLDERS.equals(docValue(key, HOLDER)))) {
+      // This is the only in-place update, because it stays correct if the write that caused it is
+      // rolled back.
+      writer.updateBinaryDocValue(term(key), HOLDER, MULTIPLE_HOLDERS);
     }
-    if (isIn == holders.isEmpty()) {
-      fresh.put(key, !isIn);
+    if (isIndexed == holders.isEmpty()) {
+      unrefreshedKeys.put(key, !isIndexed);
     }
   }
 
-  private void add(Bytes key, float[] numbers, BytesRef holder) throws IOException {
-    if (mark.scale() == 0) {
-      mark = mark.scaled(vectors.metric() == Metric.COSINE ? 1 : scale(numbers));
+  private void add(Bytes key, float[] components, BytesRef holder) throws IOException {
+    if (position.scale() == 0) {
+      position = position.scaled(vectors.metric() == Metric.COSINE ? 1 : scale(components));
     }
-    Document document = keyed(key);
+    Document document = newDocument(key);
     document.add(
         new KnnFloatVectorField(
-            VECTOR, VectorSearcher.scaled(numbers, mark.scale()), similarity()));
+            VECTOR, VectorSearcher.scaled(components, position.scale()), similarity()));
     document.add(new BinaryDocValuesField(HOLDER, holder));
     writer.addDocument(document);
   }
 
   /**
-   * Lucene compares with few digits near 0 and none beyond 10^38: vectors go in with lengths around
-   * 1, as the first one has it. Of distances it takes the square, and 1 / (1 + that) says the same
-   * of all small ones: so lengths are greater there. A power of two, which changes no digit.
+   * Chooses the factor by which all vectors are scaled, based on the first vector. Lucene's scores
+   * lose precision near 0 and overflow beyond 10^38, so vectors are scaled to a length of about 1.
+   * The Euclidean score {@code 1 / (1 + distance^2)} cannot distinguish small distances, so that
+   * metric uses a greater length. The factor is a power of two, which makes scaling exact.
    */
   private float scale(float[] first) {
     int length = vectors.metric() == Metric.EUCLIDEAN ? 16 : 0;
     double squares = 0;
-    for (float each : first) {
-      squares += (double) each * each;
+    for (float component : first) {
+      squares += (double) component * component;
     }
     return squares == 0
         ? 0
@@ -142,7 +160,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Lon
 
   private VectorSimilarityFunction similarity() {
     return switch (vectors.metric()) {
-      case COSINE -> VectorSimilarityFunction.DOT_PRODUCT; // of vectors of length 1
+      case COSINE -> VectorSimilarityFunction.DOT_PRODUCT; // vectors are normalized
       case DOT -> VectorSimilarityFunction.MAXIMUM_INNER_PRODUCT;
       case EUCLIDEAN, UNRECOGNIZED -> VectorSimilarityFunction.EUCLIDEAN;
     };
@@ -153,18 +171,18 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Lon
     int all = reader.numDocs();
     int largest =
         reader.leaves().stream().mapToInt(leaf -> leaf.reader().numDocs()).max().orElse(0);
-    if (all <= MOST_VECTORS && all - largest > SCATTERED * all) {
+    if (all <= MAX_SEGMENT_VECTORS && all - largest > MAX_UNMERGED_FRACTION * all) {
       writer.forceMerge(1, false);
     }
   }
 
   @Override
   boolean improve(DirectoryReader reader, long nanos) throws IOException {
-    return lone.goOn(reader, nanos);
+    return unreachable.checkNewVectors(reader, nanos);
   }
 
   @Override
-  List<List<UnreachableVectors.Lone>> companion(DirectoryReader of) {
-    return lone.all(of);
+  List<List<UnreachableVectors.EntryPoint>> auxiliaryData(DirectoryReader of) {
+    return unreachable.all(of);
   }
 }

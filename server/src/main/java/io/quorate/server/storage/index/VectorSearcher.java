@@ -2,8 +2,8 @@ package io.quorate.server.storage.index;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.SearchIndex;
-import io.quorate.document.SearchIndex.Near;
-import io.quorate.document.SearchIndex.Touched;
+import io.quorate.document.SearchIndex.DocumentUpdate;
+import io.quorate.document.SearchIndex.Neighbor;
 import io.quorate.store.Hash128;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,96 +23,102 @@ import org.apache.lucene.search.ScoreDoc;
 import org.apache.lucene.util.Bits;
 import org.jspecify.annotations.Nullable;
 
-/** Searches the vectors of an index. */
-final class VectorSearcher implements SearchIndex.Vectors {
-  /** By which scores of Lucene may be wrong. */
-  private static final float ROUNDING = 1e-5f;
-
-  /** Lucene's own searches have the same margin. */
-  private static final int DEVIATIONS = 16;
-
-  private final IndexSnapshot<List<List<UnreachableVectors.Lone>>> index;
-  private final VectorSimilarityFunction similarity;
-  private final Runnable damaged;
+/** Runs approximate nearest-neighbor searches on a snapshot of a vector index. */
+final class VectorSearcher implements SearchIndex.VectorSnapshot {
+  /** The relative rounding error of Lucene's scores. */
+  private static final float SCORE_TOLERANCE = 1e-5f;
 
   /**
-   * @param damaged told when it could not be read
+   * The safety margin for per-segment candidate counts, in standard deviations. Lucene uses the
+   * same value.
+   */
+  private static final int DEVIATIONS = 16;
+
+  private final IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> index;
+  private final VectorSimilarityFunction similarity;
+  private final Runnable onDamaged;
+
+  /**
+   * Creates a searcher over an index snapshot.
+   *
+   * @param onDamaged the callback to invoke if the index cannot be read
    */
   VectorSearcher(
-      IndexSnapshot<List<List<UnreachableVectors.Lone>>> index,
+      IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> index,
       VectorSimilarityFunction similarity,
-      Runnable damaged) {
+      Runnable onDamaged) {
     this.index = index;
     this.similarity = similarity;
-    this.damaged = damaged;
+    this.onDamaged = onDamaged;
   }
 
   @Override
-  public List<Near> nearest(
-      float[] wanted, int most, int candidates, @Nullable Predicate<Hash128> accepts) {
+  public List<Neighbor> nearest(
+      float[] target, int limit, int candidates, @Nullable Predicate<Hash128> filter) {
     try {
-      float[] scaled = scaled(wanted, index.mark().scale());
+      float[] scaled = scaled(target, index.position().scale());
       var all = new ArrayList<ScoreDoc>();
       for (LeafReaderContext segment : index.reader().leaves()) {
-        int least = most + UnreachableVectors.candidates(segment, wanted.length);
+        int minCandidates = limit + UnreachableVectors.candidates(segment, target.length);
         var search =
             new GraphSearch(
                 segment,
                 similarity,
-                index.companion().get(segment.ord),
+                index.auxiliaryData().get(segment.ord),
                 scaled,
-                candidates(segment, least, candidates));
-        for (ScoreDoc each :
+                candidates(segment, minCandidates, candidates));
+        for (ScoreDoc hit :
             search.nearest(
-                most, accepts == null ? search.live() : new Accepted(segment, accepts))) {
-          all.add(new ScoreDoc(each.doc + segment.docBase, each.score));
+                limit, filter == null ? search.live() : new LazyFilter(segment, filter))) {
+          all.add(new ScoreDoc(hit.doc + segment.docBase, hit.score));
         }
       }
       all.sort((one, other) -> Float.compare(other.score, one.score));
-      var near = new LinkedHashMap<Hash128, Near>();
+      var near = new LinkedHashMap<Hash128, Neighbor>();
       float last = 0;
-      for (ScoreDoc each : all) {
-        if (near.size() >= most && each.score < last * (1 - ROUNDING)) {
+      for (ScoreDoc hit : all) {
+        if (near.size() >= limit && hit.score < last * (1 - SCORE_TOLERANCE)) {
           break;
         }
-        Near next = near(each.doc);
+        Neighbor next = near(hit.doc);
         near.putIfAbsent(next.vector(), next);
-        last = near.size() <= most ? each.score : last;
+        last = near.size() <= limit ? hit.score : last;
       }
       return List.copyOf(near.values());
     } catch (IOException e) {
-      damaged.run();
+      onDamaged.run();
       throw new UncheckedIOException(e);
     }
   }
 
   /**
-   * Of each segment only as many as it may have among all, with a margin: a search then costs
-   * little more than one of a single segment. But also a small one may have all of the nearest.
+   * Returns the number of candidates for a segment: its proportional share of the total plus a
+   * margin, so that a search costs little more than on a single segment. The minimum applies
+   * because even a small segment may contain all of the nearest vectors.
    */
-  private int candidates(LeafReaderContext segment, int least, int ofAll) {
+  private int candidates(LeafReaderContext segment, int minCandidates, int totalCandidates) {
     double share = segment.reader().numDocs() / (double) Math.max(1, index.reader().numDocs());
-    double expected = share * ofAll;
+    double expected = share * totalCandidates;
     double margin = DEVIATIONS * Math.sqrt(expected * (1 - share));
-    return (int) Math.min(ofAll, Math.max(least, expected + margin));
+    return (int) Math.min(totalCandidates, Math.max(minCandidates, expected + margin));
   }
 
-  private Near near(int document) throws IOException {
+  private Neighbor near(int document) throws IOException {
     List<LeafReaderContext> segments = index.reader().leaves();
     LeafReaderContext segment = segments.get(ReaderUtil.subIndex(document, segments));
-    int place = document - segment.docBase;
+    int segmentDocId = document - segment.docBase;
     BinaryDocValues holders = segment.reader().getBinaryDocValues(VectorIndex.HOLDER);
     Bytes holder =
-        holders != null && holders.advanceExact(place)
+        holders != null && holders.advanceExact(segmentDocId)
             ? SegmentKeys.bytes(holders.binaryValue())
             : null;
-    return new Near(
-        VectorIndex.hash(new SegmentKeys(segment).of(place)),
+    return new Neighbor(
+        VectorIndex.hash(new SegmentKeys(segment).of(segmentDocId)),
         holder == null || holder.isEmpty() ? null : holder);
   }
 
   @Override
-  public List<Touched> touched() {
+  public List<DocumentUpdate> pendingUpdates() {
     return index.touched();
   }
 
@@ -130,32 +136,32 @@ final class VectorSearcher implements SearchIndex.Vectors {
     }
   }
 
-  static float[] scaled(float[] vector, float by) {
-    if (by == 1 || by == 0) {
+  static float[] scaled(float[] vector, float factor) {
+    if (factor == 1 || factor == 0) {
       return vector;
     }
     float[] scaled = new float[vector.length];
     for (int i = 0; i < scaled.length; i++) {
-      scaled[i] = Math.clamp(vector[i] * by, -1e15f, 1e15f); // larger ones are nowhere near
+      scaled[i] = Math.clamp(vector[i] * factor, -1e15f, 1e15f); // larger values are never near
     }
     return scaled;
   }
 
-  /** Asked of those documents alone that a search comes by. */
-  private static final class Accepted extends AcceptDocs implements Bits {
+  /** A lazy filter that is evaluated only for the documents that a graph search visits. */
+  private static final class LazyFilter extends AcceptDocs implements Bits {
     private final SegmentKeys keys;
     private final @Nullable Bits live;
     private final LeafReaderContext leaf;
-    private final Predicate<Hash128> accepts;
+    private final Predicate<Hash128> filter;
 
-    /** For the second walk. */
-    private final Map<Integer, Boolean> answers = new HashMap<>();
+    /** The cached filter results, which the second search pass reuses. */
+    private final Map<Integer, Boolean> cache = new HashMap<>();
 
-    Accepted(LeafReaderContext leaf, Predicate<Hash128> accepts) {
+    LazyFilter(LeafReaderContext leaf, Predicate<Hash128> filter) {
       this.leaf = leaf;
       this.live = leaf.reader().getLiveDocs();
       this.keys = new SegmentKeys(leaf);
-      this.accepts = accepts;
+      this.filter = filter;
     }
 
     @Override
@@ -166,12 +172,12 @@ final class VectorSearcher implements SearchIndex.Vectors {
     @Override
     public boolean get(int document) {
       try {
-        Boolean known = answers.get(document);
+        Boolean known = cache.get(document);
         if (known == null) {
           known =
               (live == null || live.get(document))
-                  && accepts.test(VectorIndex.hash(keys.of(document)));
-          answers.put(document, known);
+                  && filter.test(VectorIndex.hash(keys.of(document)));
+          cache.put(document, known);
         }
         return known;
       } catch (IOException e) {
@@ -191,7 +197,8 @@ final class VectorSearcher implements SearchIndex.Vectors {
 
     @Override
     public DocIdSetIterator iterator() {
-      throw new UnsupportedOperationException("searches of graphs ask one by one");
+      throw new UnsupportedOperationException(
+          "graph searches only use random access to the filter");
     }
   }
 }

@@ -10,28 +10,29 @@ import org.apache.lucene.index.SegmentReadState;
 import org.apache.lucene.index.SegmentWriteState;
 
 /**
- * Lucene's graphs of vectors, with as many dimensions as collections may have. Lucene finds this
- * class by the name that its files have.
+ * Lucene's HNSW vector format, with the dimension limit raised to that of collections. Lucene loads
+ * this class through the format name stored in index files, so that name must not change.
  */
 public final class WideVectors extends KnnVectorsFormat {
-  private static final int CONNECTIONS = 16;
-  private static final int CONSIDERED = 100;
+  private static final int MAX_CONNECTIONS = 16;
+  private static final int BEAM_WIDTH = 100;
 
-  private final KnnVectorsFormat graphs = new Lucene99HnswVectorsFormat(CONNECTIONS, CONSIDERED);
+  private final KnnVectorsFormat delegate =
+      new Lucene99HnswVectorsFormat(MAX_CONNECTIONS, BEAM_WIDTH);
 
-  /** Called by Lucene. */
+  /** Creates the format. Lucene's service loader calls this constructor. */
   public WideVectors() {
     super("QuorateWide");
   }
 
   @Override
   public KnnVectorsWriter fieldsWriter(SegmentWriteState state) throws IOException {
-    return graphs.fieldsWriter(state);
+    return delegate.fieldsWriter(state);
   }
 
   @Override
   public KnnVectorsReader fieldsReader(SegmentReadState state) throws IOException {
-    return graphs.fieldsReader(state);
+    return delegate.fieldsReader(state);
   }
 
   @Override

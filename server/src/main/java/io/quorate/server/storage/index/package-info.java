@@ -1,14 +1,13 @@
 /**
- * Finds near vectors without comparing all, and words, with Apache Lucene, which nobody else
- * imports.
+ * Provides approximate nearest-neighbor and full-text search. This is the only package that imports
+ * Apache Lucene.
  *
- * <p>An index is derived: it is made of the state, on a thread of its own, and lies beside it
- * ({@link io.quorate.server.storage.index.CollectionIndex}). A search takes what the index has and
- * looks itself at those documents that have changed since, so it never waits for the index, and is
- * never behind ({@link io.quorate.document.SearchIndex}). Where there is no index that fits,
- * because the node has just received another state, say, all vectors are compared, and words are
- * searched for a little later. So no data depends on an index, and one that is damaged is made
- * anew.
+ * <p>Indexes are derived data: a background thread builds them from the state and stores them next
+ * to it ({@link io.quorate.server.storage.index.CollectionIndex}). A search combines the index with
+ * a scan of the documents that changed since, so it neither waits for indexing nor returns stale
+ * results ({@link io.quorate.document.SearchIndex}). If no index matches the state, for example
+ * right after a full sync, vector searches fall back to brute force and full-text searches are
+ * retried shortly afterward. No data depends on an index, and a corrupt index is rebuilt.
  */
 @NullMarked
 package io.quorate.server.storage.index;

@@ -5,47 +5,52 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * When a follower applies what is committed. Under load an entry comes every few milliseconds, and
- * the thread that applies would be woken for each, to find that the processor's caches hold nothing
- * of its code and data any more. So it begins a turn at most every {@link #INTERVAL_NANOS}, with
- * all that is committed by then; what comes seldom is applied as it comes, and whoever waits for
- * this node gets it at once ({@link LocalState#rest}).
+ * Batches the application of committed entries on a follower. Under load, an entry is committed
+ * every few milliseconds, and waking the apply thread for each one would run it with cold CPU
+ * caches. Instead, the thread starts a batch of all committed entries at most every {@link
+ * #INTERVAL_NANOS}. Infrequent entries are applied without delay, as are entries that a caller is
+ * waiting for ({@link LocalState#pauseApply}).
  *
- * <p>For the thread that applies.
+ * <p>Used only by the apply thread.
  */
 public final class ApplyScheduler {
   static final long INTERVAL_NANOS = 25_000_000;
 
   private final LongSupplier commitIndex;
-  private final BooleanSupplier follows;
-  private final LongConsumer rest;
+  private final BooleanSupplier isFollower;
+  private final LongConsumer sleeper;
   private final LongSupplier nanoTime;
-  private long beganNanos;
-  private long last = -1;
+  private long batchStartNanos;
+  private long batchEndIndex = -1;
 
   /**
-   * @param follows whether there is a leader, and it is another node
-   * @param rest waits so many nanoseconds, or less
+   * Creates a scheduler whose first batch starts without delay.
+   *
+   * @param isFollower whether another node is currently the leader
+   * @param sleeper a function that sleeps for at most the given number of nanoseconds
    */
   public ApplyScheduler(
-      LongSupplier commitIndex, BooleanSupplier follows, LongConsumer rest, LongSupplier nanoTime) {
+      LongSupplier commitIndex,
+      BooleanSupplier isFollower,
+      LongConsumer sleeper,
+      LongSupplier nanoTime) {
     this.commitIndex = commitIndex;
-    this.follows = follows;
-    this.rest = rest;
+    this.isFollower = isFollower;
+    this.sleeper = sleeper;
     this.nanoTime = nanoTime;
-    this.beganNanos = nanoTime.getAsLong() - INTERVAL_NANOS;
+    this.batchStartNanos = nanoTime.getAsLong() - INTERVAL_NANOS;
   }
 
-  /** Returns when the entry shall be applied. */
+  /** Blocks until the entry at the given index should be applied. */
   public void await(long index) {
-    if (index <= last) {
+    if (index <= batchEndIndex) {
       return;
     }
-    long left = beganNanos + INTERVAL_NANOS - nanoTime.getAsLong();
-    if (left > 0 && follows.getAsBoolean()) {
-      rest.accept(left);
+    long remainingNanos = batchStartNanos + INTERVAL_NANOS - nanoTime.getAsLong();
+    if (remainingNanos > 0 && isFollower.getAsBoolean()) {
+      sleeper.accept(remainingNanos);
     }
-    beganNanos = nanoTime.getAsLong();
-    last = commitIndex.getAsLong();
+    batchStartNanos = nanoTime.getAsLong();
+    batchEndIndex = commitIndex.getAsLong();
   }
 }

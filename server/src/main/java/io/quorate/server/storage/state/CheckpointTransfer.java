@@ -6,22 +6,25 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** The port to checkpoint transfer, as the state machine's host needs it. */
+/**
+ * The checkpoint download and installation operations that the state machine needs for a full sync.
+ */
 public interface CheckpointTransfer {
   /**
-   * Downloads the leader's checkpoint into the staging area; completes with its position once it is
-   * verified and fsynced.
+   * Downloads the leader's checkpoint into the staging directory. The future completes with the
+   * checkpoint's log position once it is verified and fsynced.
    *
-   * @param leader asked for each attempt, on any thread
+   * @param leader the supplier of the leader's address, called for each attempt on an arbitrary
+   *     thread
    */
   CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex);
 
   /**
-   * Makes a completely staged checkpoint, if there is one, the current state. Called while no
-   * engine is open; safe to repeat.
+   * Installs the fully staged checkpoint, if any, as the current state. Must be called while no
+   * engine is open. Idempotent.
    */
   void installStaged() throws IOException;
 
-  /** Deletes the staged checkpoint that ends at this index, since nobody will install it. */
+  /** Deletes the staged checkpoint at the given log index, which will not be installed. */
   void discardStaged(long index);
 }

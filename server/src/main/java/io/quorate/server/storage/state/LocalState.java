@@ -21,31 +21,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine of this node as the rest of the server sees it: absent while it starts or is replaced,
- * gone for good once the node knows its data to be wrong. Waiters for an applied index are
- * completed on the executor, never on the apply thread.
+ * Gives the rest of the server access to this node's state machine engine. The engine is
+ * unavailable while it is being opened or replaced, and permanently once the node knows that its
+ * data is incorrect. Futures that wait for an applied index complete on the executor, never on the
+ * apply thread. Thread-safe.
  */
 public final class LocalState implements StateAccess {
   private static final Logger LOG = LoggerFactory.getLogger(LocalState.class);
 
-  private static final long HURRY_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long NO_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Executor executor;
   private final Object lock = new Object();
 
-  // All below: written under lock, read anywhere.
+  // The following fields are written under the lock and may be read by any thread.
   private volatile @Nullable Engine engine;
   private volatile TermIndex applied = TermIndex.NONE;
   private volatile long generation;
-  private volatile @Nullable String haltedBecause;
+  private volatile @Nullable String haltReason;
   private volatile boolean retired;
-  private volatile @Nullable String full;
+  private volatile @Nullable String diskFullReason;
   private volatile LongFunction<SearchIndex> indexes = none -> SearchIndex.NONE;
 
   private volatile Consumer<String> haltRecorder = reason -> {};
 
-  /** Until when nothing shall rest. Only touched under lock. */
-  private long hurryUntilNanos = System.nanoTime();
+  /** The time until which the apply thread must not pause. Guarded by {@code lock}. */
+  private long noPauseUntilNanos = System.nanoTime();
 
   private final PriorityQueue<Waiter> waiters =
       new PriorityQueue<>((a, b) -> Long.compare(a.index, b.index));
@@ -57,21 +58,21 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Searches use these from now on.
+   * Sets the indexes that searches use.
    *
-   * @param ofGeneration what there is for a state
+   * @param forGeneration a function that returns the indexes for a generation of the state
    */
-  public void indexes(LongFunction<SearchIndex> ofGeneration) {
-    indexes = ofGeneration;
+  public void indexes(LongFunction<SearchIndex> forGeneration) {
+    indexes = forGeneration;
   }
 
   @Override
-  public SearchIndex indexes(long ofGeneration) {
-    return indexes.apply(ofGeneration);
+  public SearchIndex indexes(long forGeneration) {
+    return indexes.apply(forGeneration);
   }
 
-  /** The engine is open: from now on it serves. */
-  public void opened(Engine opened) {
+  /** Starts serving from a newly opened engine. */
+  public void onOpened(Engine opened) {
     synchronized (lock) {
       engine = opened;
       generation++;
@@ -80,13 +81,13 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Nothing can be read until the next {@link #opened}; waiters stay: the new state will reach
-   * their index too.
+   * Makes the state unavailable until the next call to {@link #onOpened}. Waiters are kept, because
+   * the new state will also reach their index.
    */
-  public void closed() {
+  public void onClosed() {
     synchronized (lock) {
       engine = null;
-      full = null;
+      diskFullReason = null;
       generation++;
     }
   }
@@ -100,66 +101,69 @@ public final class LocalState implements StateAccess {
   public void halt(String reason) {
     boolean first;
     synchronized (lock) {
-      first = haltedBecause == null;
+      first = haltReason == null;
       if (first) {
-        haltedBecause = reason;
+        haltReason = reason;
       }
     }
     if (first) {
       LOG.error("this node halts: {}", reason);
       haltRecorder.accept(reason);
     }
-    failWaiters(refusal(reason));
-  }
-
-  /** As {@link #halt}, but the data is right: it is of no use here any more. */
-  public void retire(String reason) {
-    synchronized (lock) {
-      if (haltedBecause == null) {
-        retired = true;
-        haltedBecause = reason;
-      }
-    }
-    failWaiters(refusal(reason));
-  }
-
-  private RequestException refusal(String reason) {
-    return retired ? RequestException.unavailable(reason) : RequestException.corrupt(reason);
-  }
-
-  public @Nullable String haltedBecause() {
-    return haltedBecause;
+    failWaiters(rejection(reason));
   }
 
   /**
-   * The disk had no room for the state when it was to be made durable: soon nothing can be applied
-   * and nothing read. Until it is opened again.
+   * Stops serving the state like {@link #halt}, but because the data is obsolete on this node
+   * rather than corrupt.
    */
-  public void full(String reason) {
-    full = reason;
+  public void retire(String reason) {
+    synchronized (lock) {
+      if (haltReason == null) {
+        retired = true;
+        haltReason = reason;
+      }
+    }
+    failWaiters(rejection(reason));
   }
 
-  public Optional<String> fullBecause() {
-    return Optional.ofNullable(full);
+  private RequestException rejection(String reason) {
+    return retired ? RequestException.unavailable(reason) : RequestException.corrupt(reason);
   }
 
-  /** Whether a state is open, serving or not. */
+  public @Nullable String haltReason() {
+    return haltReason;
+  }
+
+  /**
+   * Records that flushing the state failed because the disk is full. Applies and reads will soon
+   * fail too, until the engine is reopened.
+   */
+  public void markDiskFull(String reason) {
+    diskFullReason = reason;
+  }
+
+  public Optional<String> diskFullReason() {
+    return Optional.ofNullable(diskFullReason);
+  }
+
+  /** Returns whether an engine is open, even if the node has halted. */
   public boolean isOpen() {
     return engine != null;
   }
 
   /**
-   * What the open state answers; empty when none is open, or it was closed under the question
-   * because a full sync replaces it.
+   * Runs a query on the engine. Returns empty if no engine is open, or if a full sync closed the
+   * engine during the query.
    */
-  public <T> Optional<T> ask(Function<Engine, T> question) {
+  public <T> Optional<T> query(Function<Engine, T> function) {
     Engine current = engine;
     if (current == null) {
       return Optional.empty();
     }
     try {
-      return Optional.of(question.apply(current));
-    } catch (StateReplacedException replaced) {
+      return Optional.of(function.apply(current));
+    } catch (StateReplacedException e) {
       return Optional.empty();
     }
   }
@@ -168,7 +172,7 @@ public final class LocalState implements StateAccess {
     boolean laterTerm = position.term() > applied.term();
     applied = position;
     if (laterTerm) {
-      releaseBefore(position.term());
+      releaseWaitersBeforeTerm(position.term());
     }
     List<CompletableFuture<Void>> due = null;
     synchronized (lock) {
@@ -186,26 +190,29 @@ public final class LocalState implements StateAccess {
     }
   }
 
-  private void releaseBefore(long term) {
-    List<Waiter> over;
+  private void releaseWaitersBeforeTerm(long term) {
+    List<Waiter> released;
     synchronized (lock) {
-      over = waiters.stream().filter(waiter -> waiter.term < term).toList();
+      released = waiters.stream().filter(waiter -> waiter.term < term).toList();
       waiters.removeIf(waiter -> waiter.term < term);
     }
-    if (!over.isEmpty()) {
-      executor.execute(() -> over.forEach(waiter -> waiter.future.complete(null)));
+    if (!released.isEmpty()) {
+      executor.execute(() -> released.forEach(waiter -> waiter.future.complete(null)));
     }
   }
 
   /**
-   * Lets the thread that applies rest so long, unless and until somebody waits for what it applies.
+   * Pauses the apply thread for up to the given time. Returns early as soon as a caller waits for
+   * an entry to be applied.
    */
-  public void rest(long nanos) {
+  public void pauseApply(long nanos) {
     long end = System.nanoTime() + nanos;
     synchronized (lock) {
       try {
-        for (long left = nanos; left > 0 && !isAwaited(); left = end - System.nanoTime()) {
-          lock.wait(left / 1_000_000, (int) (left % 1_000_000));
+        for (long remainingNanos = nanos;
+            remainingNanos > 0 && !hasWaiters();
+            remainingNanos = end - System.nanoTime()) {
+          lock.wait(remainingNanos / 1_000_000, (int) (remainingNanos % 1_000_000));
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -213,19 +220,22 @@ public final class LocalState implements StateAccess {
     }
   }
 
-  private boolean isAwaited() {
-    return !waiters.isEmpty() || hurryUntilNanos - System.nanoTime() > 0;
+  private boolean hasWaiters() {
+    return !waiters.isEmpty() || noPauseUntilNanos - System.nanoTime() > 0;
   }
 
-  /** For a second nothing shall {@link #rest}: somebody elsewhere may wait for this node. */
-  public void hurry() {
+  /**
+   * Disables {@link #pauseApply} for one second, because another node may be waiting for this one
+   * to apply entries.
+   */
+  public void suspendApplyPauses() {
     synchronized (lock) {
-      hurryUntilNanos = System.nanoTime() + HURRY_NANOS;
+      noPauseUntilNanos = System.nanoTime() + NO_PAUSE_NANOS;
       lock.notifyAll();
     }
   }
 
-  /** The node stops: nothing will be applied any more. */
+  /** Fails all waiters because the node is stopping and will apply no more entries. */
   public void stop() {
     failWaiters(RequestException.unavailable("the node is stopping"));
   }
@@ -241,11 +251,11 @@ public final class LocalState implements StateAccess {
 
   @Override
   public View view() {
-    String halted = haltedBecause;
+    String halted = haltReason;
     if (halted != null) {
-      throw refusal(halted);
+      throw rejection(halted);
     }
-    return ask(Engine::view)
+    return query(Engine::view)
         .orElseThrow(
             () ->
                 RequestException.unavailable(
@@ -270,9 +280,9 @@ public final class LocalState implements StateAccess {
 
   @Override
   public CompletableFuture<Void> awaitApplied(long index, long term) {
-    String halted = haltedBecause;
+    String halted = haltReason;
     if (halted != null) {
-      return CompletableFuture.failedFuture(refusal(halted));
+      return CompletableFuture.failedFuture(rejection(halted));
     }
     if (applied.index() >= index) {
       return CompletableFuture.completedFuture(null);
@@ -285,7 +295,7 @@ public final class LocalState implements StateAccess {
       waiters.add(waiter);
       lock.notifyAll();
     }
-    // A caller that gives up (time-out) must not leave its waiter behind.
+    // Remove the waiter if the caller abandons it, for example after a timeout.
     var _ =
         waiter.future.whenComplete(
             (done, failure) -> {

@@ -4,14 +4,15 @@ import io.quorate.engine.Engine;
 import java.util.function.Supplier;
 
 /**
- * This node's copy of the state.
+ * The components that a Raft group needs to open and replace this node's copy of the state.
  *
- * @param source opens the current one
- * @param witness it has no data, only who belongs to the cluster
+ * @param source the supplier that opens the engine on the current state
+ * @param witness whether this node is a witness, whose state has cluster membership but no user
+ *     data
  */
 public record LocalStateHost(
     LocalState state, Supplier<Engine> source, CheckpointTransfer checkpoints, boolean witness) {
-  /** With data. */
+  /** Creates the host of a regular node, which stores user data. */
   public LocalStateHost(LocalState state, Supplier<Engine> source, CheckpointTransfer checkpoints) {
     this(state, source, checkpoints, false);
   }

@@ -5,11 +5,11 @@ import io.quorate.document.SearchIndex;
 import io.quorate.engine.View;
 import java.util.concurrent.CompletableFuture;
 
-/** The port to the local copy of the state. */
+/** Provides read access to this node's copy of the state machine's data. */
 public interface StateAccess {
   /**
-   * A consistent view of the state as of now; close it. Throws RequestException when the node
-   * serves no data (halted, being replaced).
+   * Returns a consistent view of the current state, which the caller must close. Throws {@code
+   * RequestException} if the node has halted or its state is being replaced.
    */
   View view();
 
@@ -18,24 +18,28 @@ public interface StateAccess {
   TermIndex durable();
 
   /**
-   * Completes once the state has applied this index; completes exceptionally with UNAVAILABLE when
-   * the state is replaced or closed for good.
+   * Returns a future that completes once the entry at this index has been applied. It fails with
+   * {@code UNAVAILABLE} if the state is permanently closed or replaced.
    */
   CompletableFuture<Void> awaitApplied(long index);
 
   /**
-   * The same for an entry of this term that may be cut off: completes, too, once the state has
-   * reached a later term, and so has all that is left of this one.
+   * Waits like {@link #awaitApplied(long)} for an entry of the given term that may be truncated.
+   * The future also completes once an entry of a later term is applied, because all surviving
+   * entries of the given term have been applied by then.
    */
   default CompletableFuture<Void> awaitApplied(long index, long term) {
     return awaitApplied(index);
   }
 
-  /** For views of this generation. */
-  default SearchIndex indexes(long ofGeneration) {
+  /** Returns the search indexes for views of the given generation. */
+  default SearchIndex indexes(long forGeneration) {
     return SearchIndex.NONE;
   }
 
-  /** Raised whenever the state was replaced by a checkpoint: pinned pages from before are void. */
+  /**
+   * Returns a counter that increases whenever a checkpoint replaces the state. Scan cursors of
+   * earlier generations are invalid.
+   */
   long generation();
 }

@@ -7,12 +7,12 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Moves the durable index: flushes the engine's memtables, on its own thread, once enough bytes are
- * unflushed or they are old enough. There is no WAL: after a crash the Raft log is replayed from
- * the durable index.
+ * Advances the durable index by flushing the engine's memtables on a background thread, once the
+ * unflushed data exceeds a size or age limit. RocksDB runs without a WAL: after a crash, the Raft
+ * log is replayed from the durable index.
  */
 public final class StateFlusher implements AutoCloseable {
-  private static final Duration LOOK = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   private final LocalState state;
   private final long flushBytes;
@@ -22,8 +22,10 @@ public final class StateFlusher implements AutoCloseable {
   private long lastFlushNanos = System.nanoTime();
 
   /**
-   * @param spareBytes of a disk that is full: what was deleted is cleared away at once then, as far
-   *     as they allow it; -1 = it is not full
+   * Starts the flusher thread.
+   *
+   * @param spareBytes the free bytes of a full disk, or -1 if it is not full; on a full disk,
+   *     deleted data is compacted away promptly, as far as this space allows
    */
   public StateFlusher(
       LocalState state, long flushBytes, Duration interval, LongSupplier spareBytes) {
@@ -31,11 +33,11 @@ public final class StateFlusher implements AutoCloseable {
     this.state = state;
     this.flushBytes = flushBytes;
     this.intervalNanos = interval.toNanos();
-    this.thread = new PeriodicTask("quorate-flusher", LOOK, this::look);
+    this.thread = new PeriodicTask("quorate-flusher", POLL_INTERVAL, this::poll);
   }
 
-  private void look() {
-    if (state.ask(this::flushIfDue).orElse(false)) {
+  private void poll() {
+    if (state.query(this::flushIfDue).orElse(false)) {
       lastFlushNanos = System.nanoTime();
     }
   }
@@ -55,7 +57,7 @@ public final class StateFlusher implements AutoCloseable {
           engine.flush();
         }
       } catch (StorageFullException e) {
-        state.full("the state could not be made durable: " + e.getMessage());
+        state.markDiskFull("the state could not be made durable: " + e.getMessage());
         throw e;
       }
       if (spare >= 0) {

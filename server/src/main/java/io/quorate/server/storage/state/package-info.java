@@ -1,8 +1,8 @@
 /**
- * The state of a group on this node: {@link io.quorate.server.storage.state.StateAccess} is what
- * readers see of it, {@link io.quorate.server.storage.state.LocalState} the engine that is applied
- * to, replaced by a full sync and flushed by {@link io.quorate.server.storage.state.StateFlusher}.
- * Nothing here knows consensus.
+ * Manages this node's copy of a group's state. Readers use {@link
+ * io.quorate.server.storage.state.StateAccess}. {@link io.quorate.server.storage.state.LocalState}
+ * holds the engine that entries are applied to, which a full sync may replace and {@link
+ * io.quorate.server.storage.state.StateFlusher} flushes. This package does not depend on consensus.
  */
 @NullMarked
 package io.quorate.server.storage.state;

@@ -35,40 +35,46 @@ import io.quorate.server.transport.rpc.StatusMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** cluster.proto on the wire. */
+/**
+ * Implements the gRPC {@code Cluster} service of cluster.proto: status, leadership, membership and
+ * replication administration. Its methods run on the gRPC server's blocking thread pool.
+ */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  private final ClusterApi calls;
-  private final OfNode node;
+  private final ClusterApi clusterApi;
+  private final NodeHandlers node;
   private final UnaryReplies replies;
 
   /**
-   * What the node answers itself, whether it serves its group or not.
+   * Handlers for the requests that this node serves locally, whether or not its replication group
+   * is running.
    *
-   * @param configurator throws ConfigException
-   * @param promotions may block
-   * @param rollbacks may block
-   * @param resyncs may block for a moment
+   * @param configurator the handler that saves replication settings given as JSON; throws
+   *     ConfigException if they are invalid
+   * @param promotions the handler for promotions and mode changes; may block
+   * @param rollbacks the handler for requests about rolled-back writes; may block
+   * @param resyncs the handler for resync requests; may block briefly
    */
-  public record OfNode(
+  public record NodeHandlers(
       Function<String, ReplicationConfigurator.Reply> configurator,
       Function<PromotionRequest, PromotionReply> promotions,
       Function<RollbackRequest, RollbackReply> rollbacks,
       Function<ResyncRequest, ResyncReply> resyncs) {}
 
-  public ClusterService(ClusterApi calls, OfNode node, StatusMapper errors) {
-    this.calls = calls;
+  public ClusterService(ClusterApi clusterApi, NodeHandlers node, StatusMapper errors) {
+    this.clusterApi = clusterApi;
     this.node = node;
     this.replies = new UnaryReplies(errors);
   }
 
   @Override
   public void status(StatusRequest request, StreamObserver<ClusterStatus> reply) {
-    replies.send(reply, () -> calls.status(request, call(request.getTimeoutMs())));
+    replies.send(reply, () -> clusterApi.status(request, requestContext(request.getTimeoutMs())));
   }
 
   @Override
   public void localStatus(StatusRequest request, StreamObserver<NodeStatus> reply) {
-    replies.send(reply, () -> calls.localStatus(request, call(request.getTimeoutMs())));
+    replies.send(
+        reply, () -> clusterApi.localStatus(request, requestContext(request.getTimeoutMs())));
   }
 
   @Override
@@ -76,8 +82,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            calls.transferLeadership(
-                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi.transferLeadership(
+                request,
+                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -85,13 +92,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            calls.stepDown(
-                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi.stepDown(
+                request,
+                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
   public void elections(ElectionsRequest request, StreamObserver<ElectionList> reply) {
-    replies.send(reply, () -> calls.elections(request, call(0)));
+    replies.send(reply, () -> clusterApi.elections(request, requestContext(0)));
   }
 
   @Override
@@ -99,8 +107,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            calls.addNode(
-                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi.addNode(
+                request,
+                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -108,8 +117,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            calls.removeNode(
-                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi.removeNode(
+                request,
+                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -117,8 +127,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            calls.promoteNode(
-                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi.promoteNode(
+                request,
+                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -126,8 +137,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            calls.demoteNode(
-                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi.demoteNode(
+                request,
+                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -135,20 +147,23 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            calls.drainNode(
-                request, call(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi.drainNode(
+                request,
+                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
   public void okToStop(NodeRequest request, StreamObserver<OkToStopReply> reply) {
-    replies.send(reply, () -> calls.okToStop(request, call(request.getTimeoutMs())));
+    replies.send(reply, () -> clusterApi.okToStop(request, requestContext(request.getTimeoutMs())));
   }
 
   @Override
   public void scrub(ScrubRequest request, StreamObserver<ScrubReport> reply) {
     replies.send(
         reply,
-        () -> calls.scrub(request, call(request.getTimeoutMs(), request.getForwarded(), "")));
+        () ->
+            clusterApi.scrub(
+                request, requestContext(request.getTimeoutMs(), request.getForwarded(), "")));
   }
 
   @Override
@@ -162,7 +177,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         reply,
         () -> {
           if (request.getMode().isEmpty() || request.getPlan()) {
-            throw RequestException.invalid("a mode change requires a mode and has no plan");
+            throw RequestException.invalid(
+                "a mode change requires a mode and does not support a dry run (plan)");
           }
           return CompletableFuture.completedFuture(node.promotions().apply(request));
         });
@@ -185,7 +201,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         reply,
         () -> {
           try {
-            String message = node.configurator().apply(ReplicationFields.json(settings)).message();
+            String message =
+                node.configurator().apply(ReplicationFields.toJson(settings)).message();
             return CompletableFuture.completedFuture(
                 ReplicationConfigured.newBuilder().setMessage(message).build());
           } catch (ConfigException e) {
@@ -194,12 +211,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         });
   }
 
-  private static RequestContext call(int timeoutMs) {
-    return call(timeoutMs, false, "");
+  private static RequestContext requestContext(int timeoutMs) {
+    return requestContext(timeoutMs, false, "");
   }
 
-  private static RequestContext call(int timeoutMs, boolean forwarded, String by) {
-    String name = by.isEmpty() ? RemoteAddressInterceptor.current() : by;
+  private static RequestContext requestContext(
+      int timeoutMs, boolean forwarded, String requestedBy) {
+    String name = requestedBy.isEmpty() ? RemoteAddressInterceptor.current() : requestedBy;
     return new RequestContext(
         Deadline.ofRequest(timeoutMs),
         new Caller(forwarded ? Caller.Origin.NODE : Caller.Origin.CLIENT, name));

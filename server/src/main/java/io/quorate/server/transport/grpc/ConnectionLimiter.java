@@ -10,8 +10,9 @@ import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.quorate.server.storage.disk.OpenFiles;
 
 /**
- * Plain text, for as many connections as {@link OpenFiles} has room for. gRPC has no public way to
- * see a connection before its caller has spoken.
+ * A plaintext protocol negotiator that limits the number of connections to the file descriptor
+ * budget of {@link OpenFiles}. This is a negotiator because gRPC has no public API that exposes a
+ * connection before the client has sent data.
  */
 final class ConnectionLimiter implements ProtocolNegotiator {
   private final ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
@@ -28,7 +29,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
-    return new Arrival(plain.newHandler(connection));
+    return new NewConnectionHandler(plain.newHandler(connection));
   }
 
   @Override
@@ -37,31 +38,33 @@ final class ConnectionLimiter implements ProtocolNegotiator {
   }
 
   /**
-   * The first handler of a connection until something is read: callers speak first, and at once.
+   * Tracks a new connection until its first bytes arrive, then removes itself from the pipeline.
+   * Legitimate clients send data immediately after connecting.
    */
-  private final class Arrival extends ChannelInboundHandlerAdapter {
+  private final class NewConnectionHandler extends ChannelInboundHandlerAdapter {
     private final ChannelHandler next;
     private Runnable close = () -> {};
 
-    Arrival(ChannelHandler next) {
+    NewConnectionHandler(ChannelHandler next) {
       this.next = next;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       context.pipeline().addAfter(context.name(), null, next);
-      // Not by the next handlers: they would say goodbye and wait for an answer.
+      // Close from this context to bypass gRPC's handlers, which would start a graceful shutdown
+      // and wait for the client.
       close =
           () -> {
             var _ = context.close();
           };
-      files.arrived(OpenFiles.Caller.CLIENT, close);
-      var _ = context.channel().closeFuture().addListener(closed -> files.settled(close));
+      files.onAccepted(OpenFiles.Caller.CLIENT, close);
+      var _ = context.channel().closeFuture().addListener(closed -> files.onActiveOrClosed(close));
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      files.settled(close);
+      files.onActiveOrClosed(close);
       context.fireChannelRead(message);
       context.pipeline().remove(this);
     }

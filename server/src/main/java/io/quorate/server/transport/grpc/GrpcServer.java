@@ -28,14 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's gRPC port, with health (grpc.health.v1) and reflection. Services are added before or
- * after {@link #start}. Health is SERVING, for the server and for each service, only between {@code
- * serving(true)} and {@code serving(false)}.
+ * The node's gRPC server, including the health (grpc.health.v1) and reflection services.
+ *
+ * <p>Services can be added before or after {@link #start}. Health checks report SERVING, for the
+ * server and for each service, only between {@code setServing(true)} and {@code setServing(false)}.
  */
 public final class GrpcServer {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcServer.class);
 
-  /** What a message may be larger than its payload. */
+  /** The allowance for encoding overhead that is added to the configured message size limit. */
   private static final int MESSAGE_SLACK_BYTES = 64 << 10;
 
   private static final int MAX_CALLS_PER_CONNECTION = 10_000;
@@ -44,49 +45,57 @@ public final class GrpcServer {
   private final int port;
   private final Server server;
   private final ServiceRegistry registry;
-  private final GroupHeader group;
+  private final GroupHeader groupHeader;
 
   /**
-   * Of what may block. Not virtual threads: reads of a cold disk keep the processors of all of
-   * those, and other nodes, probes and operators must be answered meanwhile.
+   * Runs service methods that may block. Uses platform threads because reads from a cold disk can
+   * occupy every carrier of the virtual threads, and requests from peers, probes and operators must
+   * still be served.
    */
-  private final ExecutorService blocking =
+  private final ExecutorService blockingExecutor =
       Executors.newCachedThreadPool(NodeThreads.platform().name("quorate-call-", 0).factory());
 
   private final HealthStatusManager health = new HealthStatusManager();
 
   /**
-   * Opens nothing yet.
+   * Creates the server without binding its port.
    *
-   * @param port 0 = any free one, for tests
-   * @param messageBytes the largest message that a client may send
+   * @param port the port to listen on; 0 picks a free port, for tests
+   * @param messageBytes the maximum size of a client message, in bytes
    */
   public GrpcServer(String host, int port, int messageBytes, StatusMapper errors) {
     this(host, port, messageBytes, errors, () -> "this node is starting");
   }
 
-  /** {@code waitsFor}: what callers are told while the node does not serve. */
+  /**
+   * Creates the server without binding its port. While a service is unavailable, its calls fail
+   * with the message that {@code unavailableReason} supplies.
+   */
   public GrpcServer(
-      String host, int port, int messageBytes, StatusMapper errors, Supplier<String> waitsFor) {
+      String host,
+      int port,
+      int messageBytes,
+      StatusMapper errors,
+      Supplier<String> unavailableReason) {
     this.host = host;
     this.port = port;
-    this.registry = new ServiceRegistry(errors, waitsFor);
-    this.group = new GroupHeader(errors);
+    this.registry = new ServiceRegistry(errors, unavailableReason);
+    this.groupHeader = new GroupHeader(errors);
     this.server =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .protocolNegotiator(new ConnectionLimiter(OpenFiles.ofThisProcess()))
             .fallbackHandlerRegistry(registry)
             .addStreamTracerFactory(InboundLimit.FACTORY)
             .intercept(new RemoteAddressInterceptor())
-            .intercept(group)
+            .intercept(groupHeader)
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())
             .executor(Runnable::run)
-            .callExecutor(new ByService())
+            .callExecutor(new ExecutorByService())
             .maxInboundMessageSize(messageBytes + MESSAGE_SLACK_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
-            // Clients may ask often whether we are alive, also while idle; we ask them, so that a
-            // vanished one frees its stream.
+            // Allow frequent keepalive pings from clients, even on idle connections. The server
+            // pings too, so that the streams of a dead client are released.
             .permitKeepAliveTime(1, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(10, TimeUnit.SECONDS)
@@ -95,17 +104,26 @@ public final class GrpcServer {
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
   }
 
-  /** Until a service of ours is added its calls are answered UNAVAILABLE. */
+  /**
+   * Registers a service. Calls to a Quorate service fail with UNAVAILABLE until it is registered.
+   */
   public void add(BindableService service) {
     registry.add(service);
   }
 
-  /** From now on callers are told so, and those that belong to another group are refused. */
-  public void belongsTo(GroupIdentity identity) {
-    group.own(identity);
+  /**
+   * Sets this node's group identity. From then on, responses carry the identity in a header, and
+   * calls that are addressed to another group are rejected.
+   */
+  public void setGroupIdentity(GroupIdentity identity) {
+    groupHeader.setIdentity(identity);
   }
 
-  /** Throws StartupException when the address cannot be had. */
+  /**
+   * Binds the port and starts accepting connections.
+   *
+   * @throws StartupException if the address cannot be bound
+   */
   public void start() {
     try {
       server.start();
@@ -114,23 +132,26 @@ public final class GrpcServer {
     }
   }
 
-  /** The node serves nobody any more but other nodes' questions; callers are told why. */
-  public void withdraw() {
-    registry.withdraw();
-    serving(false);
+  /**
+   * Rejects new client calls with UNAVAILABLE and the reason, and reports NOT_SERVING. Calls from
+   * other nodes and the administrative calls needed for recovery are still served.
+   */
+  public void suspend() {
+    registry.suspend();
+    setServing(false);
   }
 
-  /** Undoes {@link #withdraw}. */
-  public void restore() {
-    registry.restore();
+  /** Accepts client calls again after {@link #suspend}. Does not change the health status. */
+  public void resume() {
+    registry.resume();
   }
 
   public int port() {
     return server.getPort();
   }
 
-  /** What health checks are told from now on. */
-  public void serving(boolean serving) {
+  /** Sets the status that health checks report. */
+  public void setServing(boolean serving) {
     ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
     registry
@@ -139,9 +160,9 @@ public final class GrpcServer {
   }
 
   /**
-   * Tells clients to go elsewhere, lets calls under way finish until the deadline, then cuts them
-   * off. Streams that never end by themselves must have been told to (see {@link KvService#close}).
-   * Blocks for up to the grace.
+   * Shuts the server down gracefully: rejects new calls, blocks for up to {@code grace} while
+   * in-flight calls finish, and then cancels the rest. Long-lived streams must be closed beforehand
+   * (see {@link KvService#close}).
    */
   public void stop(Duration grace) {
     if (server.isShutdown()) {
@@ -151,20 +172,24 @@ public final class GrpcServer {
     server.shutdown();
     try {
       if (!server.awaitTermination(grace.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.debug("calls were still under way after {} ms and are cut off", grace.toMillis());
+        LOG.debug(
+            "canceling calls that are still in flight after the grace period of {} ms",
+            grace.toMillis());
         server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
       }
     } catch (InterruptedException e) {
       server.shutdownNow();
       Thread.currentThread().interrupt();
     }
-    blocking.shutdown();
+    blockingExecutor.shutdown();
   }
 
-  private final class ByService implements ServerCallExecutorSupplier {
+  private final class ExecutorByService implements ServerCallExecutorSupplier {
     @Override
     public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
-      return registry.isNonBlocking(call.getMethodDescriptor().getServiceName()) ? null : blocking;
+      return registry.isNonBlocking(call.getMethodDescriptor().getServiceName())
+          ? null
+          : blockingExecutor;
     }
   }
 }

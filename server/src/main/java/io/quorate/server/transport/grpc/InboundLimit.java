@@ -10,11 +10,11 @@ import io.quorate.server.api.RequestMemory;
 import java.util.function.Consumer;
 
 /**
- * Limits the direct memory of client messages that have not fully arrived. gRPC buffers a whole
+ * Limits the direct memory used by partially received client messages. gRPC buffers a complete
  * message for every call before the service sees it, and has no limit across calls. A call that
- * exceeds the limit is ended with {@code OVERLOADED}.
+ * exceeds the limit fails with {@code OVERLOADED}.
  *
- * <p>One instance per call, used on the call's event loop.
+ * <p>There is one instance per call, used on the call's event loop.
  */
 final class InboundLimit extends ServerStreamTracer {
   private static final RequestMemory BUFFERS =
@@ -33,10 +33,10 @@ final class InboundLimit extends ServerStreamTracer {
       };
 
   private final RequestMemory.Reservation buffered = BUFFERS.open();
-  private Consumer<RequestException> abort = refusal -> {};
-  private boolean ended;
+  private Consumer<RequestException> abort = reason -> {};
+  private boolean closed;
 
-  /** Sets how the call that this thread is starting is ended if it exceeds the limit. */
+  /** Registers the callback that aborts the current call if the call exceeds the limit. */
   static void onExceeded(Consumer<RequestException> abort) {
     InboundLimit current = KEY.get();
     if (current != null) {
@@ -53,20 +53,20 @@ final class InboundLimit extends ServerStreamTracer {
   public void inboundWireSize(long bytes) {
     try {
       reserve(bytes);
-    } catch (RequestException overloaded) {
-      end();
-      abort.accept(overloaded);
+    } catch (RequestException e) {
+      close();
+      abort.accept(e);
     }
   }
 
   private synchronized void reserve(long bytes) {
-    if (!ended) {
+    if (!closed) {
       buffered.grow(bytes);
     }
   }
 
-  private synchronized void end() {
-    ended = true;
+  private synchronized void close() {
+    closed = true;
     buffered.close();
   }
 
@@ -77,6 +77,6 @@ final class InboundLimit extends ServerStreamTracer {
 
   @Override
   public void streamClosed(Status status) {
-    end();
+    close();
   }
 }

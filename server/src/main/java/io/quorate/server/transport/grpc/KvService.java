@@ -33,24 +33,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * kv.proto on the wire. {@link #close} ends its streams: it refuses what is new and answers what is
- * under way.
+ * Implements the gRPC {@code Kv} service of kv.proto on Netty's event loops. {@link #close} drains
+ * the client streams: new requests are rejected, and in-flight requests complete.
  */
 public final class KvService implements NonBlockingService, AutoCloseable {
-  /** A scan whose reader takes nothing for this long gives its pinned state back. */
-  static final Duration SCAN_STALL = Duration.ofSeconds(60);
+  /** How long a client may stop reading a scan before the scan fails and releases its snapshot. */
+  static final Duration SCAN_IDLE_TIMEOUT = Duration.ofSeconds(60);
 
   private final WriteApi writes;
   private final ReadApi reads;
   private final TopologySource topology;
   private final StatusMapper errors;
 
-  private final Duration scanStall;
+  private final Duration scanIdleTimeout;
   private final Set<KvStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   public KvService(WriteApi writes, ReadApi reads, TopologySource topology, StatusMapper errors) {
-    this(writes, reads, topology, errors, SCAN_STALL);
+    this(writes, reads, topology, errors, SCAN_IDLE_TIMEOUT);
   }
 
   KvService(
@@ -58,13 +58,13 @@ public final class KvService implements NonBlockingService, AutoCloseable {
       ReadApi reads,
       TopologySource topology,
       StatusMapper errors,
-      Duration scanStall) {
+      Duration scanIdleTimeout) {
     this.writes = writes;
     this.reads = reads;
     this.topology = topology;
     this.errors = errors;
 
-    this.scanStall = scanStall;
+    this.scanIdleTimeout = scanIdleTimeout;
   }
 
   /**
@@ -109,7 +109,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     streams.add(stream);
     stream.open();
     InboundLimit.onExceeded(stream::abort);
-    if (closed) { // close() may have looked before we were added
+    if (closed) { // close() may have missed this stream
       stream.drain();
     }
     return stream;
@@ -118,32 +118,39 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   private void write(ByteString encoded, SingleRequest<WriteReply> exchange) {
     var request =
         RequestDecoder.decode(encoded, WriteRequest.getDefaultInstance(), exchange.memory());
-    RequestContext call = call(request.getTimeoutMs(), exchange.memory());
-    exchange.reply(writes.writeAll(List.of(request), call, Futures.eventLoop()).getFirst());
+    RequestContext context = requestContext(request.getTimeoutMs(), exchange.memory());
+    exchange.reply(writes.writeAll(List.of(request), context, Futures.eventLoop()).getFirst());
   }
 
   private void read(ByteString encoded, SingleRequest<ReadReply> exchange) {
     var request =
         RequestDecoder.decode(encoded, ReadRequest.getDefaultInstance(), exchange.memory());
     exchange.reply(
-        reads.read(request, call(request.getOptions().getTimeoutMs(), exchange.memory())));
+        reads.read(
+            request, requestContext(request.getOptions().getTimeoutMs(), exchange.memory())));
   }
 
   private void scan(ByteString encoded, SingleRequest<ScanPage> exchange) {
     var request =
         RequestDecoder.decode(encoded, ScanRequest.getDefaultInstance(), exchange.memory());
-    RequestContext call = call(request.getOptions().getTimeoutMs(), exchange.memory());
-    new ScanStream(exchange, errors, scanStall).start(() -> reads.scan(request, call));
+    RequestContext context = requestContext(request.getOptions().getTimeoutMs(), exchange.memory());
+    new ScanStream(exchange, errors, scanIdleTimeout).start(() -> reads.scan(request, context));
   }
 
-  /** The caller's own gRPC deadline counts when it is the earlier one. */
-  private static RequestContext call(int timeoutMs, RequestMemory.Reservation memory) {
-    Deadline asked = Deadline.ofRequest(timeoutMs);
-    io.grpc.Deadline call = Context.current().getDeadline();
-    long left =
-        call == null ? Long.MAX_VALUE : Math.max(0, call.timeRemaining(TimeUnit.NANOSECONDS));
+  /**
+   * Creates the request context, using the earlier of the request's timeout and the gRPC deadline.
+   */
+  private static RequestContext requestContext(int timeoutMs, RequestMemory.Reservation memory) {
+    Deadline requested = Deadline.ofRequest(timeoutMs);
+    io.grpc.Deadline grpcDeadline = Context.current().getDeadline();
+    long remainingNanos =
+        grpcDeadline == null
+            ? Long.MAX_VALUE
+            : Math.max(0, grpcDeadline.timeRemaining(TimeUnit.NANOSECONDS));
     return new RequestContext(
-        left < asked.remaining().toNanos() ? Deadline.after(Duration.ofNanos(left)) : asked,
+        remainingNanos < requested.remaining().toNanos()
+            ? Deadline.after(Duration.ofNanos(remainingNanos))
+            : requested,
         caller(),
         memory);
   }
@@ -152,17 +159,23 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     return new Caller(Caller.Origin.CLIENT, RemoteAddressInterceptor.current());
   }
 
-  /** Returns at once; the streams end as soon as what they have in flight is answered. */
+  /**
+   * Starts draining all streams and returns immediately. Each stream closes once its in-flight
+   * requests have completed.
+   */
   @Override
   public void close() {
     closed = true;
     streams.forEach(KvStream::drain);
   }
 
-  /** Refuses new calls, and waits until those under way are answered, at most this long. */
-  public void drain(Duration limit) throws InterruptedException {
+  /**
+   * Rejects new stream requests and blocks for up to {@code timeout} until in-flight requests have
+   * completed.
+   */
+  public void drain(Duration timeout) throws InterruptedException {
     close();
-    Deadline deadline = Deadline.after(limit);
+    Deadline deadline = Deadline.after(timeout);
     while (!streams.isEmpty() && !deadline.isPast()) {
       TimeUnit.MILLISECONDS.sleep(5);
     }

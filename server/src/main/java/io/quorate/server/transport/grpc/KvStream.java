@@ -35,54 +35,67 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/*
- * One client's stream.
+/**
+ * Serves one client's bidirectional stream of key-value requests.
  *
- *   frame ──► backlog ──► writes / reads ──► answers ──► frames while the transport is ready
+ * <pre>
+ * request frame ──► backlog ──► writes / reads ──► reply queue ──► reply frames
+ * </pre>
  *
- * The next request is taken only while fewer than SLOW_READER_BYTES of answers wait to be taken or are expected from what is in flight
- * (from reads at the size that they have had lately on this stream), and the next frame only when the backlog is empty: so a client that
- * does not read is not read from either, and HTTP/2 flow control stops it. Answers that are complete while the transport is busy leave
- * together, in one frame: a busy stream batches by itself and an idle one does not wait.
+ * <p>Backpressure: the next request is dispatched only while queued replies plus the replies
+ * expected from in-flight requests total less than {@link #SLOW_READER_BYTES}. The size of read
+ * replies is estimated from recent reads on this stream. The next frame is requested only when the
+ * backlog is empty. The server therefore stops reading from a client that does not read its
+ * replies, and HTTP/2 flow control blocks that client.
  *
- * All of it happens in step(), on the event loop of the connection. Completing a request only queues the answer and signals; the step that
- * follows is a task of its own, so what one task completes leaves together.
+ * <p>Batching: replies that complete while the transport is busy are sent in one frame, so a busy
+ * stream batches automatically and an idle stream adds no delay.
+ *
+ * <p>All processing happens in {@code step()}, on the connection's event loop. Completing a request
+ * only queues its reply and schedules a step. That step runs as a separate task, so all replies
+ * that one task completes are sent together.
  */
 final class KvStream implements StreamObserver<ByteString> {
-  /** More requests at a time are answered OVERLOADED. */
+  /** The maximum number of in-flight requests per stream. Further requests fail with OVERLOADED. */
   static final int MAX_IN_FLIGHT = 10_000;
 
-  /** Unread and expected answers at which the stream takes no more requests. */
+  /**
+   * The total size of queued and expected replies at which the stream stops dispatching requests.
+   */
   static final long SLOW_READER_BYTES = 8 << 20;
 
   /**
-   * Unread answers at which a read that completes is answered OVERLOADED instead: many large ones
-   * may have been in flight.
+   * The maximum total size of queued replies. A read whose reply would exceed it fails with
+   * OVERLOADED, which can happen if many large reads were in flight concurrently.
    */
   static final long MAX_UNREAD_BYTES = 32 << 20;
 
   /**
-   * Expected of a write that returns values, which took effect and so must be answered, however
-   * large its answer is.
+   * The estimated reply size of a write that returns values. Such a write has already taken effect,
+   * so its reply cannot be rejected, however large it is.
    */
-  static final int RETURNED_BYTES = 32 << 10;
+  static final int RETURNED_VALUES_ESTIMATE_BYTES = 32 << 10;
 
-  /** A frame grows no further once it has this size. */
+  /** The maximum size of a reply frame. A single larger reply is sent in a frame of its own. */
   static final int FRAME_BYTES = 1 << 20;
 
   private static final int RETRY_AFTER_MS = 20;
-  private static final int FIRST_GUESS_BYTES = 1 << 10;
+  private static final int INITIAL_READ_ESTIMATE_BYTES = 1 << 10;
 
   /**
-   * Gets that came in one frame and ask for the same are served together, so many at most: one that
-   * must wait for the disk holds the others up.
+   * The maximum number of gets that are served as one batch. Gets are batched if they arrive in the
+   * same frame with the same read options. Batches are limited because one get that waits for the
+   * disk delays the others.
    */
-  static final int MOST_TOGETHER = 64;
+  static final int MAX_GET_BATCH = 64;
 
-  /** A reply keeps the memory of its request until it is handed to the transport. */
-  private record Answer(Reply reply, int size, RequestMemory.Reservation memory) {}
+  /**
+   * A reply that waits to be sent. It keeps its request's memory reservation until it is handed to
+   * the transport.
+   */
+  private record QueuedReply(Reply reply, int size, RequestMemory.Reservation memory) {}
 
-  /** A decoded request, and the memory that it holds until it is answered. */
+  /** A decoded request and the memory that is reserved for it until its reply is sent. */
   private record Admitted(Request request, RequestMemory.Reservation memory) {}
 
   private final ServerCallStreamObserver<ServerFrame> frames;
@@ -91,24 +104,25 @@ final class KvStream implements StreamObserver<ByteString> {
   private final ReadApi reads;
   private final TopologySource topology;
   private final StatusMapper errors;
-  private final Consumer<KvStream> onEnd;
+  private final Consumer<KvStream> onClose;
   private final Executor loop;
-  private final SerialTask pump;
+  private final SerialTask task;
 
   /**
-   * Covers the frame that is being dispatched, and the last one that the transport has not sent.
+   * The memory reserved for the request frame being dispatched and for the last reply frame that
+   * the transport has not sent yet.
    */
   private final RequestMemory.Reservation buffers = RequestMemory.ofThisProcess().open();
 
-  private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
+  private final Queue<QueuedReply> replyQueue = new ConcurrentLinkedQueue<>();
   private final AtomicLong unreadBytes = new AtomicLong();
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicInteger readsInFlight = new AtomicInteger();
   private final AtomicInteger returningInFlight = new AtomicInteger();
-  private final AtomicInteger expectedReadBytes = new AtomicInteger(FIRST_GUESS_BYTES);
+  private final AtomicInteger expectedReadBytes = new AtomicInteger(INITIAL_READ_ESTIMATE_BYTES);
 
-  /** The frame that was asked for, from its arrival until the pump takes it. */
-  private volatile @Nullable ByteString arrived;
+  /** The received frame that {@code step()} has not picked up yet, or null if there is none. */
+  private volatile @Nullable ByteString receivedFrame;
 
   private volatile boolean topologyChanged = true;
   private volatile boolean draining;
@@ -116,21 +130,22 @@ final class KvStream implements StreamObserver<ByteString> {
   private volatile boolean cancelled;
   private volatile @Nullable RequestException aborted;
 
-  // Only touched by the pump.
-  private final List<Admitted> puts = new ArrayList<>();
-  private final List<Admitted> gets = new ArrayList<>();
+  // The following fields are accessed only from step().
+  private final List<Admitted> pendingWrites = new ArrayList<>();
+  private final List<Admitted> pendingGets = new ArrayList<>();
   private CodedInputStream backlog = ByteString.EMPTY.newCodedInput();
   private @Nullable ByteString nextRequest;
   private long frameBytes;
   private int unsentBytes;
-  private boolean frameAsked;
-  private boolean ended;
+  private boolean frameRequested;
+  private boolean closed;
   private TopologySource.@Nullable Subscription subscription;
-  private @Nullable Topology told;
+  private @Nullable Topology lastSentTopology;
 
   /**
-   * @param loop runs what happens on the stream, one task after the other: the event loop of its
-   *     connection
+   * Creates the handler for one client stream.
+   *
+   * @param loop the connection's event loop, which runs the stream's tasks sequentially
    */
   KvStream(
       ServerCallStreamObserver<ServerFrame> frames,
@@ -140,42 +155,47 @@ final class KvStream implements StreamObserver<ByteString> {
       ReadApi reads,
       TopologySource topology,
       StatusMapper errors,
-      Consumer<KvStream> onEnd) {
+      Consumer<KvStream> onClose) {
     this.frames = frames;
     this.writes = writes;
     this.reads = reads;
     this.loop = loop;
     this.caller = caller;
-    this.pump = new SerialTask(loop, this::step);
+    this.task = new SerialTask(loop, this::step);
     this.topology = topology;
     this.errors = errors;
-    this.onEnd = onEnd;
+    this.onClose = onClose;
   }
 
-  /** Within the call's start, as gRPC wants it; the first onReady gets the stream going. */
+  /**
+   * Installs the stream's callbacks. gRPC requires this to happen while the call is starting.
+   * Processing begins with the first onReady event.
+   */
   void open() {
     frames.disableAutoRequest();
-    frames.setOnReadyHandler(pump::signalHere);
+    frames.setOnReadyHandler(task::signalInline);
     frames.setOnCancelHandler(this::cancel);
   }
 
-  /** Ends the stream with an error. Requests in flight are not answered. */
+  /** Closes the stream with an error, without replying to in-flight requests. */
   void abort(RequestException reason) {
-    // Not the reason's own outcome: writes that are in flight may still be applied.
+    // Override the outcome with UNKNOWN, because in-flight writes may still be applied.
     aborted = new RequestException(reason.error().toBuilder().setOutcome(Outcome.UNKNOWN).build());
-    pump.signal();
+    task.signal();
   }
 
-  /** Refuses new requests; the stream ends when those in flight are answered. */
+  /**
+   * Rejects new requests and closes the stream once all in-flight requests have been replied to.
+   */
   void drain() {
     draining = true;
-    pump.signal();
+    task.signal();
   }
 
   @Override
   public void onNext(ByteString frame) {
-    arrived = frame; // the earlier one was taken, else no frame would have been asked for
-    pump.signalHere();
+    receivedFrame = frame; // only one frame is requested at a time
+    task.signalInline();
   }
 
   @Override
@@ -186,31 +206,31 @@ final class KvStream implements StreamObserver<ByteString> {
   @Override
   public void onCompleted() {
     halfClosed = true;
-    pump.signalHere();
+    task.signalInline();
   }
 
   private void cancel() {
     cancelled = true;
-    pump.signal();
+    task.signal();
   }
 
   private void step() {
-    if (ended) {
-      dropAnswers();
+    if (closed) {
+      dropReplies();
     } else if (cancelled) {
-      end();
+      close();
     } else {
       try {
         RequestException reason = aborted;
         if (reason != null) {
           throw reason;
         }
-        turn();
-        if (!ended) {
+        process();
+        if (!closed) {
           accountForBuffers();
         }
       } catch (RuntimeException e) {
-        end();
+        close();
         frames.onError(errors.toStatus(e));
       }
     }
@@ -226,24 +246,24 @@ final class KvStream implements StreamObserver<ByteString> {
     }
   }
 
-  private void turn() {
+  private void process() {
     if (subscription == null) {
       subscription = topology.onChange(this::topologyChanged);
     }
     send();
-    boolean noMoreFrames = halfClosed; // before the last one is taken, else it could be missed
+    boolean noMoreFrames = halfClosed; // read first, or the last frame could be missed
     takeFrame();
     if (nextRequest != null) {
       dispatchBacklog();
     }
     if (nextRequest != null || !readerKeepsUp()) {
-      return; // goes on when the transport is ready
+      return; // resumes when the transport is ready
     }
-    if ((noMoreFrames || draining) && inFlight.get() == 0 && answers.isEmpty()) {
-      end();
+    if ((noMoreFrames || draining) && inFlight.get() == 0 && replyQueue.isEmpty()) {
+      close();
       frames.onCompleted();
-    } else if (!frameAsked && !noMoreFrames) {
-      frameAsked = true;
+    } else if (!frameRequested && !noMoreFrames) {
+      frameRequested = true;
       frames.request(1);
     }
   }
@@ -254,9 +274,9 @@ final class KvStream implements StreamObserver<ByteString> {
         admit(nextRequest);
         nextRequest = RequestDecoder.nextRequest(backlog);
       }
-    } finally { // what was admitted before a malformed request must release its memory
-      write();
-      get();
+    } finally { // also after a malformed request, so that admitted ones release their memory
+      flushWrites();
+      flushGets();
     }
     if (nextRequest == null) {
       backlog = ByteString.EMPTY.newCodedInput();
@@ -270,25 +290,26 @@ final class KvStream implements StreamObserver<ByteString> {
         throw RequestException.unavailable("this node is shutting down");
       }
       if (inFlight.get() >= MAX_IN_FLIGHT) {
-        throw overloaded(MAX_IN_FLIGHT + " requests are in flight on this stream already");
+        throw overloaded(
+            MAX_IN_FLIGHT + " requests are already in flight on this stream; retry later");
       }
       Request request = RequestDecoder.decode(encoded, Request.getDefaultInstance(), memory);
       if (request.getKindCase() == Request.KindCase.KIND_NOT_SET) {
         throw RequestException.invalid(
-            "the request is empty, or of a kind that this version does not know");
+            "the request is empty, or its type is not supported by this version");
       }
       dispatch(new Admitted(request, memory));
-    } catch (RequestException refused) {
+    } catch (RequestException e) {
       memory.close();
-      answer(failed(RequestDecoder.id(encoded), refused), memory);
+      enqueueReply(errorReply(RequestDecoder.id(encoded), e), memory);
     }
   }
 
   private void takeFrame() {
-    ByteString frame = arrived;
+    ByteString frame = receivedFrame;
     if (frame != null) {
-      arrived = null;
-      frameAsked = false;
+      receivedFrame = null;
+      frameRequested = false;
       frameBytes = frame.size();
       backlog = frame.newCodedInput();
       backlog.enableAliasing(true);
@@ -296,33 +317,33 @@ final class KvStream implements StreamObserver<ByteString> {
     }
   }
 
-  private void end() {
-    ended = true;
+  private void close() {
+    closed = true;
     backlog = ByteString.EMPTY.newCodedInput();
     nextRequest = null;
     buffers.close();
-    dropAnswers();
+    dropReplies();
     if (subscription != null) {
       subscription.close();
     }
-    onEnd.accept(this);
+    onClose.accept(this);
   }
 
-  private void dropAnswers() {
-    for (Answer next = answers.poll(); next != null; next = answers.poll()) {
+  private void dropReplies() {
+    for (QueuedReply next = replyQueue.poll(); next != null; next = replyQueue.poll()) {
       next.memory().close();
     }
   }
 
   private void topologyChanged() {
     topologyChanged = true;
-    pump.signal();
+    task.signal();
   }
 
   private boolean readerKeepsUp() {
     long expected =
         (long) readsInFlight.get() * expectedReadBytes.get()
-            + (long) returningInFlight.get() * RETURNED_BYTES;
+            + (long) returningInFlight.get() * RETURNED_VALUES_ESTIMATE_BYTES;
     return unreadBytes.get() + expected < SLOW_READER_BYTES;
   }
 
@@ -333,20 +354,23 @@ final class KvStream implements StreamObserver<ByteString> {
       if (returnsValues(request)) {
         returningInFlight.incrementAndGet();
       }
-      puts.add(admitted);
+      pendingWrites.add(admitted);
       return;
     }
     readsInFlight.incrementAndGet();
     if (request.getRead().hasGet()) {
-      if (gets.size() >= MOST_TOGETHER
-          || !(gets.isEmpty() || isLike(gets.getFirst().request(), request))) {
-        get();
+      if (pendingGets.size() >= MAX_GET_BATCH
+          || !(pendingGets.isEmpty()
+              || hasSameReadOptions(pendingGets.getFirst().request(), request))) {
+        flushGets();
       }
-      gets.add(admitted);
+      pendingGets.add(admitted);
     } else {
       Futures.whenDone(
           Futures.call(
-              () -> reads.read(request.getRead(), call(List.of(admitted), admitted.memory()))),
+              () ->
+                  reads.read(
+                      request.getRead(), requestContext(List.of(admitted), admitted.memory()))),
           (reply, failure) -> finishRead(admitted, reply, failure));
     }
   }
@@ -355,55 +379,59 @@ final class KvStream implements StreamObserver<ByteString> {
     return WriteApi.returnsValues(write.getWrite().getOperation());
   }
 
-  private static boolean isLike(Request get, Request other) {
-    ReadOptions mine = get.getRead().getOptions();
-    ReadOptions its = other.getRead().getOptions();
-    return mine.getConsistency() == its.getConsistency()
-        && mine.getMaxStalenessMs() == its.getMaxStalenessMs()
-        && mine.getToken().equals(its.getToken())
-        && mine.hasToken() == its.hasToken();
+  private static boolean hasSameReadOptions(Request get, Request other) {
+    ReadOptions options = get.getRead().getOptions();
+    ReadOptions otherOptions = other.getRead().getOptions();
+    return options.getConsistency() == otherOptions.getConsistency()
+        && options.getMaxStalenessMs() == otherOptions.getMaxStalenessMs()
+        && options.getToken().equals(otherOptions.getToken())
+        && options.hasToken() == otherOptions.hasToken();
   }
 
-  private void write() {
-    if (puts.isEmpty()) {
+  private void flushWrites() {
+    if (pendingWrites.isEmpty()) {
       return;
     }
-    List<Admitted> together = List.copyOf(puts);
-    puts.clear();
-    List<WriteRequest> requests = together.stream().map(each -> each.request().getWrite()).toList();
+    List<Admitted> batch = List.copyOf(pendingWrites);
+    pendingWrites.clear();
+    List<WriteRequest> requests =
+        batch.stream().map(admitted -> admitted.request().getWrite()).toList();
     var replies =
         Futures.callAll(
             requests.size(),
-            () -> writes.writeAll(requests, call(together, RequestMemory.unlimited()), loop));
+            () ->
+                writes.writeAll(requests, requestContext(batch, RequestMemory.unlimited()), loop));
     for (int i = 0; i < replies.size(); i++) {
-      long id = together.get(i).request().getId();
-      boolean returning = returnsValues(together.get(i).request());
-      RequestMemory.Reservation memory = together.get(i).memory();
+      long id = batch.get(i).request().getId();
+      boolean returning = returnsValues(batch.get(i).request());
+      RequestMemory.Reservation memory = batch.get(i).memory();
       Futures.whenDone(
           replies.get(i),
           (reply, failure) -> {
             if (returning) {
               returningInFlight.decrementAndGet();
             }
-            finish(failure == null ? written(id, reply) : failed(id, failure), memory);
+            finish(failure == null ? writeReply(id, reply) : errorReply(id, failure), memory);
           });
     }
   }
 
-  private void get() {
-    if (gets.isEmpty()) {
+  private void flushGets() {
+    if (pendingGets.isEmpty()) {
       return;
     }
-    List<Admitted> together = List.copyOf(gets);
-    gets.clear();
-    List<ReadRequest> requests = together.stream().map(each -> each.request().getRead()).toList();
-    // Covers the values while they are read; afterwards each reply has its own reservation.
+    List<Admitted> batch = List.copyOf(pendingGets);
+    pendingGets.clear();
+    List<ReadRequest> requests =
+        batch.stream().map(admitted -> admitted.request().getRead()).toList();
+    // Reserve memory for the values while they are being read. Afterward, each reply has its own
+    // reservation.
     RequestMemory.Reservation values = RequestMemory.ofThisProcess().open();
     var replies =
         Futures.callAll(
-            requests.size(), () -> reads.readAll(requests, call(together, values), loop));
+            requests.size(), () -> reads.readAll(requests, requestContext(batch, values), loop));
     for (int i = 0; i < replies.size(); i++) {
-      Admitted get = together.get(i);
+      Admitted get = batch.get(i);
       Futures.whenDone(replies.get(i), (reply, failure) -> finishRead(get, reply, failure));
     }
     Futures.whenDone(
@@ -411,11 +439,14 @@ final class KvStream implements StreamObserver<ByteString> {
         (_, _) -> values.close());
   }
 
-  /** Until the latest deadline: who waits less has given up by itself. */
-  private RequestContext call(List<Admitted> together, RequestMemory.Reservation memory) {
-    Deadline latest = deadline(together.getFirst().request());
-    for (Admitted each : together) {
-      latest = latest.orLater(deadline(each.request()));
+  /**
+   * Creates the context for a batch, using the latest deadline of its requests. Clients enforce the
+   * shorter deadlines themselves.
+   */
+  private RequestContext requestContext(List<Admitted> batch, RequestMemory.Reservation memory) {
+    Deadline latest = deadline(batch.getFirst().request());
+    for (Admitted admitted : batch) {
+      latest = latest.orLater(deadline(admitted.request()));
     }
     return new RequestContext(latest, caller, memory);
   }
@@ -427,44 +458,48 @@ final class KvStream implements StreamObserver<ByteString> {
             : request.getRead().getOptions().getTimeoutMs());
   }
 
-  /** On any thread. */
+  /** Completes a read by queuing its reply or error. Thread-safe. */
   private void finishRead(Admitted admitted, ReadReply reply, @Nullable Throwable failure) {
     long id = admitted.request().getId();
-    finish(failure == null ? read(id, reply) : failed(id, failure), admitted.memory());
+    finish(failure == null ? readReply(id, reply) : errorReply(id, failure), admitted.memory());
     readsInFlight.decrementAndGet();
-    pump.signal();
+    task.signal();
   }
 
-  /** On any thread. */
+  /** Queues the reply and removes its request from the in-flight count. Thread-safe. */
   private void finish(Reply reply, RequestMemory.Reservation memory) {
-    answer(reply, memory); // first: when nothing is in flight, every answer is in the queue
+    enqueueReply(reply, memory); // first, so that inFlight == 0 implies all are queued
     inFlight.decrementAndGet();
-    pump.signal();
+    task.signal();
   }
 
-  private void answer(Reply reply, RequestMemory.Reservation memory) {
-    Answer answer = new Answer(reply, reply.getSerializedSize(), memory);
-    memory.resize(reply.hasRead() ? Math.max(memory.bytes(), answer.size()) : answer.size());
-    unreadBytes.addAndGet(answer.size());
-    answers.add(answer);
-    pump.signal();
+  private void enqueueReply(Reply reply, RequestMemory.Reservation memory) {
+    QueuedReply queued = new QueuedReply(reply, reply.getSerializedSize(), memory);
+    memory.resize(reply.hasRead() ? Math.max(memory.bytes(), queued.size()) : queued.size());
+    unreadBytes.addAndGet(queued.size());
+    replyQueue.add(queued);
+    task.signal();
   }
 
-  private static Reply written(long id, WriteReply reply) {
+  private static Reply writeReply(long id, WriteReply reply) {
     return Reply.newBuilder().setId(id).setWrite(reply).build();
   }
 
-  private Reply read(long id, ReadReply reply) {
+  private Reply readReply(long id, ReadReply reply) {
     int size = reply.getSerializedSize();
-    if (!reply.hasScan()) { // a page says nothing of how large gets are
+    if (!reply.hasScan()) { // scan pages would skew the estimate for gets
       expectedReadBytes.accumulateAndGet(size, (mean, latest) -> mean + (latest - mean) / 8);
     }
     return unreadBytes.get() + size <= MAX_UNREAD_BYTES
         ? Reply.newBuilder().setId(id).setRead(reply).build()
-        : failed(id, overloaded(MAX_UNREAD_BYTES + " bytes of replies are unread on this stream"));
+        : errorReply(
+            id,
+            overloaded(
+                MAX_UNREAD_BYTES
+                    + " bytes of replies are waiting on this stream; read them, then retry"));
   }
 
-  private Reply failed(long id, Throwable failure) {
+  private Reply errorReply(long id, Throwable failure) {
     return Reply.newBuilder().setId(id).setError(errors.toError(failure)).build();
   }
 
@@ -472,30 +507,33 @@ final class KvStream implements StreamObserver<ByteString> {
     return RequestException.overloaded(RETRY_AFTER_MS, message);
   }
 
-  /** In one turn no more than a large frame: the thread may have others to serve. */
+  /**
+   * Sends queued replies and topology changes while the transport is ready. Yields after about
+   * {@link #FRAME_BYTES}, because the event loop may serve other streams too.
+   */
   private void send() {
     long sent = 0;
-    while (frames.isReady() && (topologyChanged || !answers.isEmpty())) {
+    while (frames.isReady() && (topologyChanged || !replyQueue.isEmpty())) {
       if (sent >= FRAME_BYTES) {
-        pump.signal();
+        task.signal();
         return;
       }
       ServerFrame.Builder frame = ServerFrame.newBuilder();
       if (topologyChanged) {
-        topologyChanged = false; // before it is read: a change in between is told again
-        Topology now = topology.current();
-        if (!now.equals(told)) {
-          frame.setTopology(now);
-          told = now;
+        topologyChanged = false; // clear first, so a concurrent change is not lost
+        Topology current = topology.current();
+        if (!current.equals(lastSentTopology)) {
+          frame.setTopology(current);
+          lastSentTopology = current;
         }
       }
       int bytes = 0;
-      for (Answer next = answers.peek();
+      for (QueuedReply next = replyQueue.peek();
           next != null && (bytes == 0 || bytes + next.size() <= FRAME_BYTES);
-          next = answers.peek()) {
+          next = replyQueue.peek()) {
         frame.addReplies(next.reply());
         bytes += next.size();
-        answers.remove().memory().close();
+        replyQueue.remove().memory().close();
       }
       unreadBytes.addAndGet(-bytes);
       sent += bytes;

@@ -3,7 +3,7 @@ package io.quorate.server.transport.grpc;
 import io.grpc.BindableService;
 
 /**
- * A service whose methods never block and compute little: it is called on Netty's event loop,
- * without a thread hop.
+ * Marks a gRPC service whose methods never block and use little CPU. Such a service is called
+ * directly on Netty's event loop, without a thread handoff.
  */
 public interface NonBlockingService extends BindableService {}

@@ -9,11 +9,14 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.net.SocketAddress;
 
-/** Tells services from where they are called, which gRPC tells interceptors alone. */
+/**
+ * Makes the client's address available to services through the gRPC context. gRPC exposes the
+ * address only to interceptors.
+ */
 final class RemoteAddressInterceptor implements ServerInterceptor {
   private static final Context.Key<SocketAddress> KEY = Context.key("remote-address");
 
-  /** host:port of the call that this thread begins to serve. */
+  /** Returns the client address (host:port) of the call that the current thread is handling. */
   static String current() {
     return String.valueOf(KEY.get()).replaceFirst("^/", "");
   }

@@ -4,27 +4,30 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.proto.v1.ReplicationSettings;
 
-/** Replication settings with the field names that the configurator knows. */
+/**
+ * Converts the replication settings of a gRPC request to the JSON that {@code
+ * ReplicationConfigurator} expects.
+ */
 final class ReplicationFields {
   private ReplicationFields() {}
 
-  static String json(ReplicationSettings settings) {
+  static String toJson(ReplicationSettings settings) {
     ObjectNode fields = JsonNodeFactory.instance.objectNode().put("role", settings.getRole());
-    text(fields, "bind_address", settings.getBindAddress());
-    text(fields, "master_address", settings.getPrimaryAddress());
-    number(fields, "heartbeat_interval", settings.getHeartbeatIntervalS());
-    number(fields, "log_size", settings.getLogSize());
-    number(fields, "reconnect_interval", settings.getReconnectIntervalS());
+    putIfNotEmpty(fields, "bind_address", settings.getBindAddress());
+    putIfNotEmpty(fields, "master_address", settings.getPrimaryAddress());
+    putIfNotZero(fields, "heartbeat_interval", settings.getHeartbeatIntervalS());
+    putIfNotZero(fields, "log_size", settings.getLogSize());
+    putIfNotZero(fields, "reconnect_interval", settings.getReconnectIntervalS());
     return fields.toString();
   }
 
-  private static void text(ObjectNode fields, String name, String value) {
+  private static void putIfNotEmpty(ObjectNode fields, String name, String value) {
     if (!value.isEmpty()) {
       fields.put(name, value);
     }
   }
 
-  private static void number(ObjectNode fields, String name, long value) {
+  private static void putIfNotZero(ObjectNode fields, String name, long value) {
     if (value != 0) {
       fields.put(name, value);
     }

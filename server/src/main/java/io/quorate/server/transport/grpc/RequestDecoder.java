@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  * and a 4 MiB message can need more than 100 MiB of heap.
  */
 final class RequestDecoder {
-  /** More than any valid request has: a metadata value takes at most four objects. */
+  /**
+   * The maximum number of objects in a decoded request. No valid request reaches it, since a
+   * metadata value needs at most four objects.
+   */
   private static final int MAX_OBJECTS = 500_000;
 
-  /** Hands messages to the service in their encoded form. */
+  /** A marshaller that passes messages to the service without decoding them. */
   static final MethodDescriptor.Marshaller<ByteString> ENCODED =
       new MethodDescriptor.Marshaller<>() {
         @Override

@@ -15,101 +15,107 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Kv.Scan: reads a page only when the transport asks for more, so a slow reader holds one page
- * and one pinned state, and the latter only for as long as it keeps reading.
+ * Serves one {@code Kv.Scan} call. A page is read only when the transport is ready for more data,
+ * so a slow client holds just one page and one snapshot. The snapshot is released if the client
+ * stops reading. Pages are read on the {@link Futures#SCANS} pool.
  */
 final class ScanStream {
   private final ServerCallStreamObserver<ScanPage> pages;
   private final SingleRequest<ScanPage> exchange;
   private final StatusMapper errors;
-  private final Duration stall;
-  private final SerialTask pump = new SerialTask(Futures.SCANS, this::step);
-  private volatile @Nullable PinnedScan opened;
+  private final Duration idleTimeout;
+  private final SerialTask task = new SerialTask(Futures.SCANS, this::step);
+  private volatile @Nullable PinnedScan scan;
   private volatile @Nullable Throwable failure;
-  private volatile long progressedAt = System.nanoTime();
+  private volatile long lastProgressAt = System.nanoTime();
 
-  // Only touched by the pump.
-  private boolean ended;
+  // The following fields are accessed only from step().
+  private boolean closed;
   private boolean unpinned;
 
-  ScanStream(SingleRequest<ScanPage> exchange, StatusMapper errors, Duration stall) {
+  ScanStream(SingleRequest<ScanPage> exchange, StatusMapper errors, Duration idleTimeout) {
     this.exchange = exchange;
-    this.pages = exchange.stream(pump::signal, this::cancel);
+    this.pages = exchange.stream(task::signal, this::cancel);
     this.errors = errors;
-    this.stall = stall;
+    this.idleTimeout = idleTimeout;
   }
 
   private void cancel() {
-    failure = RequestException.unavailable("the caller has gone");
-    pump.signal();
+    failure = RequestException.unavailable("the client canceled the scan");
+    task.signal();
   }
 
   void start(Supplier<CompletableFuture<PinnedScan>> open) {
     Futures.whenDone(
         Futures.callOn(Futures.VIRTUAL_THREADS, open),
         (pinned, cause) -> {
-          exchange.finish(); // later pages replace the first one within its reservation
-          opened = pinned;
+          exchange.finish(); // later pages reuse the first page's reservation
+          scan = pinned;
           if (cause != null) {
             failure = cause;
           }
-          pump.signal();
+          task.signal();
         });
-    watch();
+    scheduleIdleCheck();
   }
 
   private void step() {
     Throwable cause = failure;
     if (cause != null) {
-      end(() -> pages.onError(errors.toStatus(cause)));
+      close(() -> pages.onError(errors.toStatus(cause)));
       return;
     }
-    PinnedScan source = opened;
-    while (!ended && source != null && failure == null && pages.isReady()) {
+    PinnedScan source = scan;
+    while (!closed && source != null && failure == null && pages.isReady()) {
       try {
         ScanPage page = source.next();
         pages.onNext(page);
-        progressedAt = System.nanoTime();
+        lastProgressAt = System.nanoTime();
         if (page.getNextPage().isEmpty()) {
-          end(pages::onCompleted);
+          close(pages::onCompleted);
         }
       } catch (RuntimeException e) {
-        end(() -> pages.onError(errors.toStatus(e)));
+        close(() -> pages.onError(errors.toStatus(e)));
       }
     }
   }
 
-  /** Comes here once more when the scan is opened only after its end. */
-  private void end(Runnable reply) {
-    PinnedScan pinned = opened;
+  /**
+   * Releases the snapshot and closes the call, each at most once. Runs a second time if the scan
+   * finishes opening after the call has been closed.
+   */
+  private void close(Runnable reply) {
+    PinnedScan pinned = scan;
     if (pinned != null && !unpinned) {
       unpinned = true;
       pinned.close();
-      opened = null; // else its last page stays until the watch looks
+      scan = null; // or the last page is retained until the idle check runs
     }
-    if (!ended) {
-      ended = true;
+    if (!closed) {
+      closed = true;
       reply.run();
     }
   }
 
-  private void watch() {
-    long idle = System.nanoTime() - progressedAt;
+  private void scheduleIdleCheck() {
+    long idle = System.nanoTime() - lastProgressAt;
     CompletableFuture.delayedExecutor(
-            Math.max(1, stall.toNanos() - idle), TimeUnit.NANOSECONDS, Futures.VIRTUAL_THREADS)
+            Math.max(1, idleTimeout.toNanos() - idle),
+            TimeUnit.NANOSECONDS,
+            Futures.VIRTUAL_THREADS)
         .execute(
             () -> {
-              if (System.nanoTime() - progressedAt >= stall.toNanos()) {
+              if (System.nanoTime() - lastProgressAt >= idleTimeout.toNanos()) {
                 failure =
                     RequestException.of(
                         ErrorCode.PAGE_EXPIRED,
                         Outcome.NOT_APPLIED,
-                        "nothing was read for "
-                            + stall.toSeconds()
-                            + " s; scan again from the last key");
-                pump.signal();
+                        "the scan expired because the client read nothing for "
+                            + idleTimeout.toSeconds()
+                            + " s; start a new scan from the last key");
+                task.signal();
               } else {
-                watch();
+                scheduleIdleCheck();
               }
             });
   }

@@ -4,9 +4,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs one step again and again for as long as it is signalled, never twice at the same time. The
- * step sees everything that happened before the signal; signals that arrive while it runs are
- * merged into one more run.
+ * Runs a task whenever it is signaled, but never concurrently with itself. Each run sees everything
+ * that happened before its signal. Signals that arrive during a run are coalesced into one
+ * additional run. Thread-safe.
  */
 final class SerialTask {
   private final AtomicInteger signals = new AtomicInteger();
@@ -18,21 +18,30 @@ final class SerialTask {
     this.step = step;
   }
 
-  /** Runs the step on the executor, unless it is running or about to. */
+  /**
+   * Schedules a run on the executor, or coalesces the signal if a run is already scheduled or in
+   * progress.
+   */
   void signal() {
     if (signals.getAndIncrement() == 0) {
       executor.execute(this::run);
     }
   }
 
-  /** Runs the step on this thread, unless it is running or about to. */
-  void signalHere() {
+  /**
+   * Runs the task on the calling thread, or coalesces the signal if a run is already scheduled or
+   * in progress.
+   */
+  void signalInline() {
     if (signals.getAndIncrement() == 0) {
       run();
     }
   }
 
-  /** Once: a busy stream does not keep a thread that has others to serve. */
+  /**
+   * Runs the task once, and resubmits it if it was signaled meanwhile. Resubmitting instead of
+   * looping keeps a busy stream from monopolizing a shared thread.
+   */
   private void run() {
     int seen = signals.get();
     step.run();

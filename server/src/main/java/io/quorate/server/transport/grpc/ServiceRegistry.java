@@ -24,21 +24,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services, which may be added while the port is open: nodes ask each other who they are before
- * any of them serves data. Until then a call to one of ours is answered UNAVAILABLE, with what the
- * node waits for: clients retry that, and give up on UNIMPLEMENTED.
+ * A registry of gRPC services that can be extended while the server is running, because nodes
+ * exchange their identities before any of them serves data.
+ *
+ * <p>A call to a Quorate service that is not registered yet fails with UNAVAILABLE and the reason.
+ * Clients retry UNAVAILABLE, whereas they would give up on gRPC's default of UNIMPLEMENTED.
+ * Thread-safe.
  */
 final class ServiceRegistry extends HandlerRegistry {
   private final Map<String, ServerServiceDefinition> services = new ConcurrentHashMap<>();
   private final Set<String> nonBlocking = ConcurrentHashMap.newKeySet();
-  private final Map<String, ServerMethodDefinition<?, ?>> refusing;
-  private volatile boolean withdrawn;
+  private final Map<String, ServerMethodDefinition<?, ?>> rejectingMethods;
+  private volatile boolean suspended;
 
   /**
-   * @param waitsFor what the node tells callers while it does not serve
+   * Creates an empty registry.
+   *
+   * @param unavailableReason the supplier of the error message for calls to an unavailable service
    */
-  ServiceRegistry(StatusMapper errors, Supplier<String> waitsFor) {
-    this.refusing =
+  ServiceRegistry(StatusMapper errors, Supplier<String> unavailableReason) {
+    this.rejectingMethods =
         Stream.of(
                 KvGrpc.getServiceDescriptor(),
                 ClusterGrpc.getServiceDescriptor(),
@@ -47,7 +52,7 @@ final class ServiceRegistry extends HandlerRegistry {
             .collect(
                 Collectors.toUnmodifiableMap(
                     MethodDescriptor::getFullMethodName,
-                    method -> refusing(method, errors, waitsFor)));
+                    method -> rejectingMethod(method, errors, unavailableReason)));
   }
 
   void add(BindableService service) {
@@ -59,14 +64,17 @@ final class ServiceRegistry extends HandlerRegistry {
     services.put(name, definition);
   }
 
-  /** From now on all but other nodes are refused, as before the start. */
-  void withdraw() {
-    withdrawn = true;
+  /**
+   * Rejects further client calls with UNAVAILABLE, as during startup. Calls from other nodes and
+   * recovery calls are still served.
+   */
+  void suspend() {
+    suspended = true;
   }
 
-  /** Undoes {@link #withdraw}. */
-  void restore() {
-    withdrawn = false;
+  /** Accepts client calls again after {@link #suspend}. */
+  void resume() {
+    suspended = false;
   }
 
   boolean isNonBlocking(@Nullable String service) {
@@ -83,26 +91,30 @@ final class ServiceRegistry extends HandlerRegistry {
       String method, @Nullable String authority) {
     String name = MethodDescriptor.extractFullServiceName(method);
     ServerServiceDefinition service =
-        name == null || (withdrawn && !isServedAlways(name, method)) ? null : services.get(name);
-    return service == null ? refusing.get(method) : service.getMethod(method);
+        name == null || (suspended && !isAlwaysServed(name, method)) ? null : services.get(name);
+    return service == null ? rejectingMethods.get(method) : service.getMethod(method);
   }
 
-  /** Members that wait for a new primary must be able to get one. */
-  private static boolean isServedAlways(String service, String method) {
+  /**
+   * Returns whether the method stays available while client calls are suspended. Members that are
+   * waiting for a new primary must still accept promotion, resync and rollback requests.
+   */
+  private static boolean isAlwaysServed(String service, String method) {
     return service.equals(NodeGrpc.SERVICE_NAME)
         || method.equals(ClusterGrpc.getPromoteReplicaMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getResyncMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getRollbacksMethod().getFullMethodName());
   }
 
-  private static <Q, R> ServerMethodDefinition<Q, R> refusing(
-      MethodDescriptor<Q, R> method, StatusMapper errors, Supplier<String> waitsFor) {
+  private static <Q, R> ServerMethodDefinition<Q, R> rejectingMethod(
+      MethodDescriptor<Q, R> method, StatusMapper errors, Supplier<String> unavailableReason) {
     return ServerMethodDefinition.create(
         method,
         new ServerCallHandler<>() {
           @Override
           public ServerCall.Listener<Q> startCall(ServerCall<Q, R> call, Metadata headers) {
-            return GroupHeader.refuse(call, errors, RequestException.unavailable(waitsFor.get()));
+            return GroupHeader.reject(
+                call, errors, RequestException.unavailable(unavailableReason.get()));
           }
         });
   }

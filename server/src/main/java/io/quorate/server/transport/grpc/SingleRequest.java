@@ -13,8 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * A call with one request message. It holds the request's memory until the work has finished and
- * the transport has sent the reply or given up. gRPC's callbacks run on the call's event loop.
+ * Handles a gRPC call that has a single request message. The request's memory stays reserved until
+ * processing has finished and the transport has sent or dropped the reply. gRPC's callbacks run on
+ * the call's event loop.
  *
  * @param <R> the type of the replies
  */
@@ -28,7 +29,10 @@ final class SingleRequest<R extends Message> implements StreamObserver<ByteStrin
   private volatile Runnable onCancel = () -> {};
   private boolean started;
 
-  /** The handler either throws, or eventually calls {@link #reply} or {@link #finish}. */
+  /**
+   * Creates the observer for one call. The handler must either throw, or eventually call {@link
+   * #reply} or {@link #finish}.
+   */
   SingleRequest(
       StreamObserver<R> replies,
       StatusMapper errors,
@@ -43,7 +47,7 @@ final class SingleRequest<R extends Message> implements StreamObserver<ByteStrin
           callClosed.complete(null);
           onCancel.run();
         });
-    InboundLimit.onExceeded(this::refuse);
+    InboundLimit.onExceeded(this::reject);
   }
 
   RequestMemory.Reservation memory() {
@@ -57,7 +61,7 @@ final class SingleRequest<R extends Message> implements StreamObserver<ByteStrin
     return replies;
   }
 
-  /** Sends the only reply, or the failure, when it is known. */
+  /** Sends the call's only reply, or its error, when {@code outcome} completes. */
   void reply(CompletableFuture<R> outcome) {
     Futures.whenDone(
         outcome,
@@ -73,12 +77,12 @@ final class SingleRequest<R extends Message> implements StreamObserver<ByteStrin
         });
   }
 
-  /** Declares that the work is over. The memory is released when the call is closed too. */
+  /** Marks processing as finished. The memory is released once the call has also been closed. */
   void finish() {
     NodeThreads.watch(callClosed.thenRun(memory::close));
   }
 
-  private void refuse(RequestException reason) {
+  private void reject(RequestException reason) {
     if (!started) {
       started = true;
       reply(CompletableFuture.failedFuture(reason));
@@ -100,12 +104,12 @@ final class SingleRequest<R extends Message> implements StreamObserver<ByteStrin
   @Override
   public void onCompleted() {
     if (!started) {
-      refuse(RequestException.invalid("the call ended without a request"));
+      reject(RequestException.invalid("the client closed the call without sending a request"));
     }
   }
 
   @Override
   public void onError(Throwable failure) {
-    // The cancel handler has been called.
+    // Nothing to do: gRPC has already invoked the cancel handler.
   }
 }

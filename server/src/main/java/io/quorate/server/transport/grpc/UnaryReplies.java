@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Turns a future into the one reply of a unary call, or its failure into a status with the typed
- * error.
+ * Completes unary gRPC calls from futures. A result is sent as the reply, and a failure as a status
+ * that carries the structured error.
  */
 final class UnaryReplies {
   private final StatusMapper errors;
@@ -19,8 +19,7 @@ final class UnaryReplies {
   }
 
   <R> void send(StreamObserver<R> observer, Supplier<CompletableFuture<R>> call) {
-    // With a cancel handler, a reply to a caller that has gone is dropped instead of thrown back at
-    // us.
+    // With a cancel handler installed, gRPC drops a reply to a canceled call instead of throwing.
     ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
     Futures.whenDone(
         Futures.call(call),

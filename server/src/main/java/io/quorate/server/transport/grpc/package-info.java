@@ -1,17 +1,18 @@
 /**
- * The node's gRPC port: one service per file, adapters between the wire and the ports {@link
+ * The node's gRPC server. Each service adapts protobuf messages to the interfaces {@link
  * io.quorate.server.api.WriteApi}, {@link io.quorate.server.api.ReadApi} and {@link
  * io.quorate.server.api.ClusterApi}.
  *
- * <p>Threads: {@link io.quorate.server.transport.grpc.NonBlockingService}s are called on Netty's
- * event loops, everything else on platform threads that may block. What happens on a client's
- * stream happens on the event loop of its connection: what comes is handed on there, and requests
- * are completed there ({@link io.quorate.server.api.WriteApi#writeAll}), never by the apply thread.
+ * <p>Threading: a {@link io.quorate.server.transport.grpc.NonBlockingService} is called on Netty's
+ * event loops, and all other services run on platform threads that may block. A client stream is
+ * processed entirely on its connection's event loop. Requests are dispatched there, and they are
+ * also completed there (see {@link io.quorate.server.api.WriteApi#writeAll}), never on the apply
+ * thread.
  *
- * <p>Bounds: requests in flight per stream ({@link
- * io.quorate.server.transport.grpc.KvStream#MAX_IN_FLIGHT}), bytes of replies that a slow reader
- * leaves unread, one page per scan, the size of a message. What happens at each stands at its
- * constant.
+ * <p>Limits apply to the number of in-flight requests per stream ({@link
+ * io.quorate.server.transport.grpc.KvStream#MAX_IN_FLIGHT}), the size of the replies queued for a
+ * slow client, the buffered pages of a scan (one), and the size of a message. Each constant
+ * documents what happens when its limit is reached.
  */
 @NullMarked
 package io.quorate.server.transport.grpc;

@@ -11,66 +11,75 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may use the HTTP port. Whoever has the token may change something; a web page may only if it
- * came from this port itself.
+ * The access policy of the HTTP server. Mutating requests require the bearer token, if one is
+ * configured. Browsers may send them only from pages that this server itself has served.
  *
- * @param token empty = none is needed
- * @param local only this machine can reach the port
- * @param insecure others may change something without a token
- * @param host by which others reach this node
+ * @param token the bearer token; empty if none is configured
+ * @param local whether the port is reachable only from this machine
+ * @param insecure whether remote clients may send mutating requests when no token is configured
+ * @param host the host name that this node advertises
  */
 public record AccessControl(String token, boolean local, boolean insecure, String host) {
-  /** Throws HttpException if this request must not be served. */
+  /**
+   * Checks that a request is allowed.
+   *
+   * @throws HttpException with status 401 or 403 if the request must be rejected
+   */
   void check(Route<?, ?> route, Function<String, @Nullable String> headers) {
-    String asked = headers.apply("Host");
-    if (local && (route.changes() || !route.isPage()) && asked != null && !isOwn(asked)) {
-      throw refused(
-          "this port is for this machine: call it as localhost or by its address, or set"
+    String hostHeader = headers.apply("Host");
+    if (local
+        && (route.mutating() || !route.isParameterless())
+        && hostHeader != null
+        && !isOwnHost(hostHeader)) {
+      throw forbidden(
+          "this port accepts only local requests; connect via localhost or an IP address, or set"
               + " advertise_host to "
-              + asked);
+              + hostHeader);
     }
-    if (route.changes()) {
-      checkOrigin(asked, headers.apply("Origin"), headers.apply("Sec-Fetch-Site"));
+    if (route.mutating()) {
+      checkOrigin(hostHeader, headers.apply("Origin"), headers.apply("Sec-Fetch-Site"));
       checkToken(headers.apply("Authorization"));
     }
   }
 
-  private void checkToken(@Nullable String given) {
+  private void checkToken(@Nullable String authorization) {
     if (!token.isEmpty()) {
       byte[] expected = ("Bearer " + token).getBytes(UTF_8);
-      if (given == null || !MessageDigest.isEqual(given.getBytes(UTF_8), expected)) {
+      if (authorization == null
+          || !MessageDigest.isEqual(authorization.getBytes(UTF_8), expected)) {
         throw new HttpException(
             401,
             ErrorCode.REFUSED,
-            "this call changes something: send the header Authorization: Bearer TOKEN, with the"
-                + " token of http.token",
+            "this request modifies state and requires a valid token; send the header Authorization:"
+                + " Bearer TOKEN with the value of http.token",
             Map.of("WWW-Authenticate", "Bearer"));
       }
     } else if (!local && !insecure) {
-      throw refused(
-          "other machines can reach this port, and it has no token: set http.token, or accept"
-              + " changes from everybody with insecure: true");
+      throw forbidden(
+          "changes are disabled because this port is reachable from other machines and has no"
+              + " token; set http.token, or set insecure: true to allow unauthenticated changes");
     }
   }
 
   /**
-   * Browsers say where a page came from. That it has the name by which it asks says nothing:
-   * whoever owns a name can have it point to this node.
+   * Rejects cross-origin requests from browsers. An Origin header that matches the Host header is
+   * not sufficient, because an attacker can point any DNS name at this node (DNS rebinding).
    */
-  private void checkOrigin(@Nullable String asked, @Nullable String origin, @Nullable String site) {
-    boolean foreign =
+  private void checkOrigin(
+      @Nullable String hostHeader, @Nullable String origin, @Nullable String site) {
+    boolean crossOrigin =
         (site != null && !List.of("same-origin", "none").contains(site))
             || (origin != null
-                && (asked == null
-                    || !List.of("http://" + asked, "https://" + asked).contains(origin)
-                    || !isOwn(asked)));
-    if (foreign) {
-      throw refused("a web page of another origin must not change anything here");
+                && (hostHeader == null
+                    || !List.of("http://" + hostHeader, "https://" + hostHeader).contains(origin)
+                    || !isOwnHost(hostHeader)));
+    if (crossOrigin) {
+      throw forbidden("cross-origin requests are not allowed to modify state");
     }
   }
 
-  private boolean isOwn(String asked) {
-    String name = asked.replaceFirst(":[0-9]*$", "");
+  private boolean isOwnHost(String hostHeader) {
+    String name = hostHeader.replaceFirst(":[0-9]*$", "");
     if (name.equalsIgnoreCase("localhost") || name.equalsIgnoreCase(host)) {
       return true;
     }
@@ -82,7 +91,7 @@ public record AccessControl(String token, boolean local, boolean insecure, Strin
     }
   }
 
-  private static HttpException refused(String message) {
+  private static HttpException forbidden(String message) {
     return new HttpException(403, ErrorCode.REFUSED, message);
   }
 }

@@ -8,24 +8,27 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.IntConsumer;
 import org.eclipse.jetty.io.Content;
 
-/** Collects what arrives of a request's body. */
+/** Reads an HTTP request body without blocking, and completes with the body's bytes. */
 final class BodyReader extends CompletableFuture<byte[]> implements Runnable {
   private final Content.Source source;
-  private final int most;
-  private final IntConsumer arriving;
-  private final ByteArrayOutputStream arrived = new ByteArrayOutputStream();
+  private final int maxBytes;
+  private final IntConsumer onChunk;
+  private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
 
   /**
-   * @param most bytes that it may have
-   * @param arriving is told how many bytes come, and may refuse them
+   * Creates a reader, which starts when {@link #run} is called.
+   *
+   * @param maxBytes the maximum size of the body, in bytes
+   * @param onChunk a callback that receives the size of each chunk and may throw to reject the
+   *     request
    */
-  BodyReader(Content.Source source, int most, IntConsumer arriving) {
+  BodyReader(Content.Source source, int maxBytes, IntConsumer onChunk) {
     this.source = source;
-    this.most = most;
-    this.arriving = arriving;
+    this.maxBytes = maxBytes;
+    this.onChunk = onChunk;
   }
 
-  /** Takes what is there, and comes back for the rest. */
+  /** Consumes the available chunks and registers to be called again when more arrive. */
   @Override
   public void run() {
     try {
@@ -35,39 +38,39 @@ final class BodyReader extends CompletableFuture<byte[]> implements Runnable {
           source.demand(this);
           return;
         }
-        take(chunk);
+        append(chunk);
       }
     } catch (RuntimeException e) {
       completeExceptionally(e);
     }
   }
 
-  private void take(Content.Chunk chunk) {
+  private void append(Content.Chunk chunk) {
     if (Content.Chunk.isFailure(chunk)) {
       completeExceptionally(failure(chunk.getFailure()));
       return;
     }
     try {
       ByteBuffer bytes = chunk.getByteBuffer();
-      if (arrived.size() + bytes.remaining() > most) {
-        throw HttpException.tooLarge(most);
+      if (buffer.size() + bytes.remaining() > maxBytes) {
+        throw HttpException.tooLarge(maxBytes);
       }
-      arriving.accept(bytes.remaining());
+      onChunk.accept(bytes.remaining());
       byte[] copy = new byte[bytes.remaining()];
       bytes.get(copy);
-      arrived.writeBytes(copy);
+      buffer.writeBytes(copy);
     } finally {
       chunk.release();
     }
     if (chunk.isLast()) {
-      complete(arrived.toByteArray());
+      complete(buffer.toByteArray());
     }
   }
 
   private static HttpException failure(Throwable cause) {
     return cause instanceof TimeoutException
         ? new HttpException(
-            408, ErrorCode.TIMEOUT, "the body took too long to arrive; send it again")
-        : HttpException.invalid("the body did not arrive: " + cause);
+            408, ErrorCode.TIMEOUT, "timed out reading the request body; retry the request")
+        : HttpException.invalid("failed to read the request body: " + cause);
   }
 }

@@ -34,14 +34,15 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Collections and documents for curl. */
+/** Defines the HTTP endpoints for collections and documents. */
 final class DocumentRoutes {
   private static final String FILTER =
-      "which documents are meant, by their metadata: {\"lang\": \"en\", \"year\": {\"$gte\":"
-          + " 2020}}. Default: all";
-  private static final String VECTORS = "true = with their vectors";
+      "a filter on metadata, for example {\"lang\": \"en\", \"year\": {\"$gte\": 2020}}; default:"
+          + " all documents";
+  private static final String VECTORS = "whether to include the documents' vectors; default: false";
   private static final String VECTOR_OMITTED =
-      "true = the document has a vector that was not requested, so it cannot be written back";
+      "true if the document has a vector that was not requested; such a document cannot be written"
+          + " back as is";
 
   private final KvRequests requests;
   private final DocumentWrites writes;
@@ -59,13 +60,15 @@ final class DocumentRoutes {
 
   record CreateRequest(
       String name,
-      @JsonPropertyDescription("of the documents' vectors; default: they have none")
+      @JsonPropertyDescription(
+              "the number of dimensions of the documents' vectors; omit for a collection without"
+                  + " vectors")
           @Nullable Integer dimension,
-      @JsonPropertyDescription("how near two vectors are; default: cosine")
+      @JsonPropertyDescription("the similarity metric for vectors; default: cosine")
           @Nullable Similarity metric,
-      @JsonPropertyDescription("metadata fields that many filters ask for")
+      @JsonPropertyDescription("the metadata fields to index for faster filtering")
           @Nullable List<String> indexes,
-      @JsonPropertyDescription("metadata fields whose words are searched for")
+      @JsonPropertyDescription("the metadata fields to index for full-text search")
           @Nullable List<String> texts) {}
 
   record CollectionReply(
@@ -74,7 +77,9 @@ final class DocumentRoutes {
       Similarity metric,
       List<String> indexes,
       List<String> texts,
-      @JsonPropertyDescription("version of the text analyzer; 0 without text fields") long analyzer,
+      @JsonPropertyDescription(
+              "the version of the text analyzer; 0 if the collection has no text fields")
+          long analyzer,
       long documents) {
     static CollectionReply of(Collection collection) {
       return new CollectionReply(
@@ -89,13 +94,15 @@ final class DocumentRoutes {
   }
 
   record ListRequest(
-      @JsonPropertyDescription("next of an earlier answer") @Nullable String from,
+      @JsonPropertyDescription("the name to start from; pass \"next\" from the previous response")
+          @Nullable String from,
       @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable Freshness consistency) {}
+          KvRequests.@Nullable ReadConsistency consistency) {}
 
   record ListReply(
       List<CollectionReply> collections,
-      @JsonPropertyDescription("there are more, from this name on") @Nullable String next) {}
+      @JsonPropertyDescription("the value of \"from\" for the next page; absent on the last page")
+          @Nullable String next) {}
 
   record NameRequest(String name) {}
 
@@ -104,18 +111,22 @@ final class DocumentRoutes {
   record DocumentFields(
       String id,
       @Nullable ObjectNode metadata,
-      @JsonPropertyDescription("required if the stored document has a vector; [] removes it")
+      @JsonPropertyDescription(
+              "the document's vector; required if the stored document has one, and [] removes it")
           @Nullable List<Double> vector,
       @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted,
       @JsonPropertyDescription(
-              "writes only if the stored document has this version; requires a put of one document")
+              "the version that the stored document must have for the write to succeed; allowed"
+                  + " only in a put of a single document")
           @Nullable Long version) {}
 
   record UpdateRequest(
       String collection,
       String id,
-      @JsonPropertyDescription("fields to add or overwrite") @Nullable ObjectNode metadata,
-      @JsonPropertyDescription("names of fields to remove") @Nullable List<String> remove,
+      @JsonPropertyDescription("the metadata fields to add or overwrite")
+          @Nullable ObjectNode metadata,
+      @JsonPropertyDescription("the names of the metadata fields to remove")
+          @Nullable List<String> remove,
       @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
 
   record UpdateReply(boolean success, long version, List<String> acknowledgedBy) {}
@@ -123,7 +134,7 @@ final class DocumentRoutes {
   record PutRequest(
       String collection,
       List<DocumentFields> documents,
-      @JsonPropertyDescription("true = fails when one of them exists already")
+      @JsonPropertyDescription("if true, the request fails if any of the documents already exists")
           @Nullable Boolean onlyNew,
       @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
 
@@ -132,9 +143,10 @@ final class DocumentRoutes {
   record GetRequest(
       String id,
       String collection,
-      @JsonPropertyDescription("false = omit the vector; default: true") @Nullable Boolean vectors,
+      @JsonPropertyDescription("whether to include the document's vector; default: true")
+          @Nullable Boolean vectors,
       @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable Freshness consistency) {}
+          KvRequests.@Nullable ReadConsistency consistency) {}
 
   record DocumentReply(
       String id,
@@ -155,7 +167,9 @@ final class DocumentRoutes {
   record DeleteRequest(
       String collection,
       List<String> ids,
-      @JsonPropertyDescription("deletes only those that match; default: all of them")
+      @JsonPropertyDescription(
+              "a filter on metadata that the listed documents must match to be deleted; default: no"
+                  + " filter")
           @Nullable ObjectNode filter,
       @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
 
@@ -164,40 +178,50 @@ final class DocumentRoutes {
   record QueryRequest(
       String collection,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
-      @JsonPropertyDescription("a metadata field; default: their ids") @Nullable String orderBy,
+      @JsonPropertyDescription("the metadata field to sort by; default: the document ID")
+          @Nullable String orderBy,
       @Nullable Boolean descending,
-      @JsonPropertyDescription("1 to 1000; default: 100") @Nullable Integer limit,
-      @JsonPropertyDescription("next_page of an earlier answer") @Nullable String page,
+      @JsonPropertyDescription("the maximum number of documents to return, 1 to 1000; default: 100")
+          @Nullable Integer limit,
+      @JsonPropertyDescription("the page token; pass \"next_page\" from the previous response")
+          @Nullable String page,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
       @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable Freshness consistency) {}
+          KvRequests.@Nullable ReadConsistency consistency) {}
 
   record QueryReply(
       List<DocumentReply> documents,
-      @JsonPropertyDescription("there are more") @Nullable String nextPage,
-      @JsonPropertyDescription("name of the node that served the read") String node) {}
+      @JsonPropertyDescription("the token for the next page; absent on the last page")
+          @Nullable String nextPage,
+      @JsonPropertyDescription("the name of the node that served the read") String node) {}
 
   record SearchRequest(
       String collection,
-      @JsonPropertyDescription("finds the nearest documents") @Nullable List<Double> vector,
+      @JsonPropertyDescription("the query vector for nearest-neighbor search")
+          @Nullable List<Double> vector,
       @JsonPropertyDescription(
-              "finds documents with these words, and phrases in quotes; with a vector the ranks in"
-                  + " both lists count")
+              "the full-text query, with phrases in quotes; if a vector is also given, the two"
+                  + " rankings are combined")
           @Nullable String text,
-      @JsonPropertyDescription("look in these only; default: all text fields of the collection")
+      @JsonPropertyDescription(
+              "the text fields to search; default: all text fields of the collection")
           @Nullable List<String> textFields,
-      @JsonPropertyDescription("true = each word must be there") @Nullable Boolean allWords,
-      @JsonPropertyDescription("how much the words count beside a vector; default: 1")
+      @JsonPropertyDescription("if true, a document must contain every term of the query")
+          @Nullable Boolean allWords,
+      @JsonPropertyDescription(
+              "the weight of the text ranking relative to the vector ranking; default: 1")
           @Nullable Double textWeight,
-      @JsonPropertyDescription("how many; 1 to 1000, default: 10") @Nullable Integer k,
+      @JsonPropertyDescription("the maximum number of hits, 1 to 1000; default: 10")
+          @Nullable Integer k,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
-      @JsonPropertyDescription("true = hits have no metadata, vector or excerpts")
+      @JsonPropertyDescription("if true, hits contain no metadata, vector or excerpts")
           @Nullable Boolean idsOnly,
-      @JsonPropertyDescription("true = compares with all vectors, whatever index there is")
+      @JsonPropertyDescription(
+              "if true, the search compares all vectors instead of using an approximate index")
           @Nullable Boolean exact,
       @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable Freshness consistency) {}
+          KvRequests.@Nullable ReadConsistency consistency) {}
 
   record HitReply(
       String id,
@@ -206,7 +230,7 @@ final class DocumentRoutes {
       @Nullable ObjectNode metadata,
       @Nullable List<Float> vector,
       @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted,
-      @JsonPropertyDescription("where the words are, one at most of each field")
+      @JsonPropertyDescription("excerpts that contain the query terms, at most one per field")
           List<ExcerptReply> excerpts) {}
 
   record ExcerptReply(String field, List<PieceReply> pieces) {
@@ -220,12 +244,13 @@ final class DocumentRoutes {
   }
 
   record PieceReply(
-      String text, @JsonPropertyDescription("it is a word that was searched for") boolean match) {}
+      String text,
+      @JsonPropertyDescription("whether this piece of text matches a query term") boolean match) {}
 
   record SearchReply(
-      @JsonPropertyDescription("best first") List<HitReply> hits,
+      @JsonPropertyDescription("the hits, best match first") List<HitReply> hits,
       boolean exact,
-      @JsonPropertyDescription("name of the node that served the read") String node) {}
+      @JsonPropertyDescription("the name of the node that served the read") String node) {}
 
   List<Route<?, ?>> all() {
     return List.of(
@@ -239,7 +264,7 @@ final class DocumentRoutes {
         new Route<>(
             "GET",
             "/collections/list",
-            "all collections",
+            "lists the collections",
             ListRequest.class,
             ListReply.class,
             this::list),
@@ -253,21 +278,21 @@ final class DocumentRoutes {
         new Route<>(
             "POST",
             "/documents/put",
-            "writes documents, all or none",
+            "writes documents atomically",
             PutRequest.class,
             PutReply.class,
             this::put),
         new Route<>(
             "POST",
             "/documents/update",
-            "changes metadata fields of a document, and keeps its vector and other fields",
+            "updates metadata fields of a document, keeping its vector and other fields",
             UpdateRequest.class,
             UpdateReply.class,
             this::update),
         new Route<>(
             "GET",
             "/documents/get/{id}",
-            "a document; 404 when there is none",
+            "returns a document, or 404 if it does not exist",
             GetRequest.class,
             DocumentReply.class,
             this::get),
@@ -278,21 +303,21 @@ final class DocumentRoutes {
             DeleteRequest.class,
             DeleteReply.class,
             this::delete),
-        Route.question(
+        Route.readOnlyPost(
             "/documents/query",
-            "documents by their metadata",
+            "finds documents by their metadata",
             QueryRequest.class,
             QueryReply.class,
             this::query),
-        Route.question(
+        Route.readOnlyPost(
             "/documents/search",
-            "documents whose vectors are nearest to another one",
+            "searches documents by vector similarity, full text or both",
             SearchRequest.class,
             SearchReply.class,
             this::search));
   }
 
-  private CompletableFuture<CollectionReply> create(CreateRequest request, RequestContext call) {
+  private CompletableFuture<CollectionReply> create(CreateRequest request, RequestContext context) {
     var collection =
         Collection.newBuilder()
             .setName(request.name)
@@ -307,14 +332,14 @@ final class DocumentRoutes {
             Operation.newBuilder()
                 .setCreateCollection(CreateCollection.newBuilder().setCollection(collection)),
             null,
-            call)
+            context)
         .thenApply(reply -> CollectionReply.of(reply.getResult().getCollection().getCollection()));
   }
 
-  private CompletableFuture<ListReply> list(ListRequest request, RequestContext call) {
+  private CompletableFuture<ListReply> list(ListRequest request, RequestContext context) {
     var list = ListCollections.newBuilder().setFrom(request.from == null ? "" : request.from);
     return requests
-        .read(ReadRequest.newBuilder().setListCollections(list), request.consistency, call)
+        .read(ReadRequest.newBuilder().setListCollections(list), request.consistency, context)
         .thenApply(
             reply ->
                 new ListReply(
@@ -326,10 +351,10 @@ final class DocumentRoutes {
                         : reply.getCollections().getNext()));
   }
 
-  private CompletableFuture<DropReply> drop(NameRequest request, RequestContext call) {
+  private CompletableFuture<DropReply> drop(NameRequest request, RequestContext context) {
     var drop = DropCollection.newBuilder().setName(request.name);
     return requests
-        .write(Operation.newBuilder().setDropCollection(drop), null, call)
+        .write(Operation.newBuilder().setDropCollection(drop), null, context)
         .thenApply(
             reply -> {
               Collection dropped = reply.getResult().getCollection().getCollection();
@@ -337,25 +362,25 @@ final class DocumentRoutes {
             });
   }
 
-  private CompletableFuture<PutReply> put(PutRequest request, RequestContext call) {
+  private CompletableFuture<PutReply> put(PutRequest request, RequestContext context) {
     var put = PutDocuments.newBuilder().setCollection(request.collection);
-    request.documents.forEach(each -> put.addDocuments(document(each)));
+    request.documents.forEach(document -> put.addDocuments(document(document)));
     boolean onlyNew = Boolean.TRUE.equals(request.onlyNew);
     if (onlyNew) {
       put.setPrecondition(Precondition.newBuilder().setAbsent(true));
     }
-    for (DocumentFields each : request.documents) {
-      if (each.version != null) {
-        put.setPrecondition(hasVersion(each.version, request));
+    for (DocumentFields document : request.documents) {
+      if (document.version != null) {
+        put.setPrecondition(hasVersion(document.version, request));
       }
     }
     List<String> vectorUnspecified =
         request.documents.stream()
-            .filter(each -> each.vector == null && !onlyNew)
+            .filter(document -> document.vector == null && !onlyNew)
             .map(DocumentFields::id)
             .toList();
     return writes
-        .put(put.build(), vectorUnspecified, request.concern, call)
+        .put(put.build(), vectorUnspecified, request.concern, context)
         .thenApply(
             reply ->
                 new PutReply(
@@ -364,7 +389,10 @@ final class DocumentRoutes {
                     List.copyOf(reply.getAcknowledgedByList())));
   }
 
-  /** A put has one precondition for all of its documents, so it can check only one version. */
+  /**
+   * Builds the precondition that the stored document has the given version. A put has one
+   * precondition for all of its documents, so the request must contain a single document.
+   */
   private static Precondition hasVersion(long version, PutRequest request) {
     if (request.documents.size() > 1) {
       throw HttpException.invalid(
@@ -380,7 +408,7 @@ final class DocumentRoutes {
     return Precondition.newBuilder().setVersion(version).build();
   }
 
-  private CompletableFuture<UpdateReply> update(UpdateRequest request, RequestContext call) {
+  private CompletableFuture<UpdateReply> update(UpdateRequest request, RequestContext context) {
     Fields set = fields(request.metadata);
     Set<String> remove = request.remove == null ? Set.of() : Set.copyOf(request.remove);
     for (var field : set.getFieldsList()) {
@@ -390,7 +418,7 @@ final class DocumentRoutes {
       }
     }
     return writes
-        .updateMetadata(request.collection, request.id, set, remove, request.concern, call)
+        .updateMetadata(request.collection, request.id, set, remove, request.concern, context)
         .thenApply(
             reply ->
                 new UpdateReply(
@@ -403,7 +431,7 @@ final class DocumentRoutes {
 
   private static Document document(@Nullable DocumentFields fields) {
     if (fields == null || fields.id == null) {
-      throw HttpException.invalid("each of \"documents\" needs an \"id\"");
+      throw HttpException.invalid("every element of \"documents\" requires an \"id\"");
     }
     return Document.newBuilder()
         .setId(fields.id)
@@ -427,14 +455,14 @@ final class DocumentRoutes {
     return numbers.stream().map(Double::floatValue).toList();
   }
 
-  private CompletableFuture<DocumentReply> get(GetRequest request, RequestContext call) {
+  private CompletableFuture<DocumentReply> get(GetRequest request, RequestContext context) {
     var get =
         GetDocuments.newBuilder()
             .setCollection(request.collection)
             .addIds(request.id)
             .setVectors(!Boolean.FALSE.equals(request.vectors));
     return requests
-        .read(ReadRequest.newBuilder().setGetDocuments(get), request.consistency, call)
+        .read(ReadRequest.newBuilder().setGetDocuments(get), request.consistency, context)
         .thenApply(
             reply ->
                 reply.getDocuments().getDocumentsList().stream()
@@ -443,27 +471,31 @@ final class DocumentRoutes {
                     .orElseThrow(
                         () ->
                             RequestException.notFound(
-                                "there is no document "
+                                "document "
                                     + request.id
-                                    + " in "
+                                    + " does not exist in collection "
                                     + request.collection)));
   }
 
-  private CompletableFuture<DeleteReply> delete(DeleteRequest request, RequestContext call) {
+  private CompletableFuture<DeleteReply> delete(DeleteRequest request, RequestContext context) {
     var delete =
         DeleteDocuments.newBuilder()
             .setCollection(request.collection)
             .addAllIds(request.ids.stream().distinct().toList())
             .setFilter(fields(request.filter))
             .setPartial(true);
-    return deleteInChunks(delete.build(), request.concern, 0, call);
+    return deleteInChunks(delete.build(), request.concern, 0, context);
   }
 
-  /** Repeats the delete until no ID remains. Each chunk has its own timeout. */
+  /** Deletes the documents in chunks until no IDs remain. Each chunk has its own timeout. */
   private CompletableFuture<DeleteReply> deleteInChunks(
-      DeleteDocuments delete, @Nullable String concern, long deletedBefore, RequestContext call) {
+      DeleteDocuments delete,
+      @Nullable String concern,
+      long deletedBefore,
+      RequestContext context) {
     return Futures.call(
-            () -> requests.write(Operation.newBuilder().setDeleteDocuments(delete), concern, call))
+            () ->
+                requests.write(Operation.newBuilder().setDeleteDocuments(delete), concern, context))
         .exceptionallyCompose(
             failure -> CompletableFuture.failedFuture(deleteFailure(deletedBefore, failure)))
         .thenCompose(
@@ -481,11 +513,14 @@ final class DocumentRoutes {
                   delete.toBuilder().clearIds().addAllIds(rest).build(),
                   concern,
                   deleted,
-                  call.withDeadline(Deadline.after(Deadline.DEFAULT)));
+                  context.withDeadline(Deadline.after(Deadline.DEFAULT)));
             });
   }
 
-  /** A delete that is half done is neither applied nor not applied. */
+  /**
+   * Returns the error to report for a failed chunk. If the delete was only partially applied, the
+   * outcome is reported as UNKNOWN.
+   */
   private static Throwable deleteFailure(long deletedBefore, Throwable failure) {
     if (!(Causes.of(failure) instanceof RequestException cause)) {
       return failure;
@@ -502,7 +537,7 @@ final class DocumentRoutes {
         error.toBuilder().setOutcome(Outcome.UNKNOWN).setMessage(message).build());
   }
 
-  private CompletableFuture<QueryReply> query(QueryRequest request, RequestContext call) {
+  private CompletableFuture<QueryReply> query(QueryRequest request, RequestContext context) {
     var query =
         QueryDocuments.newBuilder()
             .setCollection(request.collection)
@@ -513,7 +548,7 @@ final class DocumentRoutes {
             .setPage(page(request.page))
             .setVectors(Boolean.TRUE.equals(request.vectors));
     return requests
-        .read(ReadRequest.newBuilder().setQueryDocuments(query), request.consistency, call)
+        .read(ReadRequest.newBuilder().setQueryDocuments(query), request.consistency, context)
         .thenApply(
             reply -> {
               ByteString next = reply.getDocuments().getNextPage();
@@ -532,13 +567,13 @@ final class DocumentRoutes {
           ? ByteString.EMPTY
           : ByteString.copyFrom(Base64.getUrlDecoder().decode(text));
     } catch (IllegalArgumentException e) {
-      throw HttpException.invalid("\"page\" must be the next_page of an earlier answer");
+      throw HttpException.invalid("\"page\" must be the next_page value of a previous response");
     }
   }
 
-  private CompletableFuture<SearchReply> search(SearchRequest request, RequestContext call) {
+  private CompletableFuture<SearchReply> search(SearchRequest request, RequestContext context) {
     if (request.textWeight != null && !(request.textWeight > 0)) {
-      throw HttpException.invalid("\"text_weight\" must be over 0");
+      throw HttpException.invalid("\"text_weight\" must be greater than 0");
     }
     boolean idsOnly = Boolean.TRUE.equals(request.idsOnly);
     if (idsOnly && Boolean.TRUE.equals(request.vectors)) {
@@ -558,7 +593,7 @@ final class DocumentRoutes {
             .setAllWords(Boolean.TRUE.equals(request.allWords))
             .setTextWeight(request.textWeight == null ? 1 : request.textWeight);
     return requests
-        .read(ReadRequest.newBuilder().setSearchDocuments(search), request.consistency, call)
+        .read(ReadRequest.newBuilder().setSearchDocuments(search), request.consistency, context)
         .thenApply(
             reply ->
                 new SearchReply(

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Document writes of the HTTP API that read the stored documents first. Thread-safe. */
+/** Implements the HTTP document writes that must read the stored documents first. Thread-safe. */
 record DocumentWrites(KvRequests requests) {
   /**
    * Writes documents unless that would erase a vector that the request does not mention.
@@ -32,12 +32,12 @@ record DocumentWrites(KvRequests requests) {
       PutDocuments put,
       List<String> vectorUnspecified,
       @Nullable String concern,
-      RequestContext call) {
+      RequestContext context) {
     if (vectorUnspecified.isEmpty()) {
-      return write(put, concern, call);
+      return write(put, concern, context);
     }
     var get = GetDocuments.newBuilder().setCollection(put.getCollection()).setIdsOnly(true);
-    return read(get.addAllIds(vectorUnspecified), call)
+    return read(get.addAllIds(vectorUnspecified), context)
         .thenCompose(
             stored -> {
               for (Document document : stored) {
@@ -49,7 +49,7 @@ record DocumentWrites(KvRequests requests) {
                           .formatted(document.getId()));
                 }
               }
-              return write(put, concern, call);
+              return write(put, concern, context);
             });
   }
 
@@ -60,27 +60,30 @@ record DocumentWrites(KvRequests requests) {
       Fields set,
       Set<String> remove,
       @Nullable String concern,
-      RequestContext call) {
-    if (call.deadline().isPast()) {
+      RequestContext context) {
+    if (context.deadline().isPast()) {
       throw RequestException.timeout(
           Outcome.NOT_APPLIED,
           "concurrent writes kept changing document \"%s\"; retry the update".formatted(id));
     }
     var get = GetDocuments.newBuilder().setCollection(collection).addIds(id).setVectors(true);
-    return read(get, call)
+    return read(get, context)
         .thenCompose(
             stored -> {
               if (stored.isEmpty()) {
-                throw RequestException.notFound("there is no document " + id + " in " + collection);
+                throw RequestException.notFound(
+                    "document " + id + " does not exist in collection " + collection);
               }
-              return write(replacement(collection, stored.getFirst(), set, remove), concern, call);
+              return write(
+                  replacement(collection, stored.getFirst(), set, remove), concern, context);
             })
-        // Async, because the thread that applies the log completes the write and must not read.
+        // Retry asynchronously: the write completes on the apply thread, which must not perform
+        // reads.
         .exceptionallyComposeAsync(
             failure ->
                 failure.getCause() instanceof RequestException rejected
                         && rejected.error().getCode() == ErrorCode.PRECONDITION_FAILED
-                    ? updateMetadata(collection, id, set, remove, concern, call)
+                    ? updateMetadata(collection, id, set, remove, concern, context)
                     : CompletableFuture.failedFuture(failure));
   }
 
@@ -101,15 +104,17 @@ record DocumentWrites(KvRequests requests) {
         .build();
   }
 
-  private CompletableFuture<List<Document>> read(GetDocuments.Builder get, RequestContext call) {
+  private CompletableFuture<List<Document>> read(GetDocuments.Builder get, RequestContext context) {
     return requests
         .read(
-            ReadRequest.newBuilder().setGetDocuments(get), KvRequests.Freshness.LINEARIZABLE, call)
+            ReadRequest.newBuilder().setGetDocuments(get),
+            KvRequests.ReadConsistency.LINEARIZABLE,
+            context)
         .thenApply(reply -> reply.getDocuments().getDocumentsList());
   }
 
   private CompletableFuture<WriteReply> write(
-      PutDocuments put, @Nullable String concern, RequestContext call) {
-    return requests.write(Operation.newBuilder().setPutDocuments(put), concern, call);
+      PutDocuments put, @Nullable String concern, RequestContext context) {
+    return requests.write(Operation.newBuilder().setPutDocuments(put), concern, context);
   }
 }

@@ -24,71 +24,78 @@ import org.eclipse.jetty.util.Fields;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * One request, brought to its route, and what that answers, brought back. No thread waits for a
- * client.
+ * Handles one HTTP request: reads the body, invokes the matching route and writes the response. All
+ * I/O is asynchronous, so no thread blocks on a client.
  */
 final class Exchange {
   private static final String JSON = "application/json";
   private static final byte[] NO_FIELDS = {'{', '}'};
 
-  /** A body is held in a growing buffer and an array, and then as strings and as a command. */
+  /**
+   * The number of copies of a request body for which memory is reserved: a growing buffer, a byte
+   * array, the decoded strings and the command.
+   */
   private static final long BODY_COPIES = 4;
 
   private final HttpConfig config;
-  private final HttpErrors failures;
+  private final HttpErrors errors;
   private final RequestMemory.Reservation memory;
   private final Request request;
   private final Response response;
-  private final Callback done;
+  private final Callback callback;
 
   Exchange(
       HttpConfig config,
-      HttpErrors failures,
+      HttpErrors errors,
       RequestMemory.Reservation memory,
       Request request,
       Response response,
-      Callback done) {
+      Callback callback) {
     this.config = config;
-    this.failures = failures;
+    this.errors = errors;
     this.memory = memory;
     this.request = request;
     this.response = response;
-    this.done = done;
+    this.callback = callback;
   }
 
   void run(Router router) {
-    // Handlers have deadlines of their own, and a delete in many chunks may outlast the idle
-    // timeout.
+    // Ignore the idle timeout: handlers have their own deadlines, and a delete with many chunks
+    // may take longer.
     request.addIdleTimeoutListener(_ -> false);
-    CompletableFuture<HttpReply> answer;
+    CompletableFuture<HttpReply> reply;
     try {
-      answer = answer(router);
+      reply = dispatch(router);
     } catch (RuntimeException | Error e) {
-      answer = CompletableFuture.failedFuture(e);
+      reply = CompletableFuture.failedFuture(e);
     }
-    // Who completes it has other things to do than to answer.
-    Executor answering = answer.isDone() ? Runnable::run : request.getComponents().getExecutor();
-    NodeThreads.watch(
-        answer.exceptionally(failures::answer).thenAcceptAsync(this::finish, answering));
+    // Move to Jetty's pool, so that the thread that completes the future does not have to write
+    // the response.
+    Executor executor = reply.isDone() ? Runnable::run : request.getComponents().getExecutor();
+    NodeThreads.watch(reply.exceptionally(errors::toReply).thenAcceptAsync(this::finish, executor));
   }
 
   void fail(RuntimeException failure) {
-    send(failures.answer(failure));
+    send(errors.toReply(failure));
   }
 
-  /** What was changed is told whatever else is held, and so is how the node is. */
-  private HttpReply hold(Route<?, ?> route, Object content) {
-    return HttpReply.of(content, route.changes() || route.isPage() ? bytes -> {} : memory::grow);
+  /**
+   * Encodes a route's result. The result of a mutating request or a status endpoint is exempt from
+   * the memory limit, so that it is always delivered.
+   */
+  private HttpReply encode(Route<?, ?> route, Object content) {
+    return HttpReply.of(
+        content, route.mutating() || route.isParameterless() ? bytes -> {} : memory::grow);
   }
 
-  private CompletableFuture<HttpReply> answer(Router router) {
+  private CompletableFuture<HttpReply> dispatch(Router router) {
     Router.Match match = router.find(request.getMethod(), request.getHttpURI().getPath());
     config.access().check(match.route(), request.getHeaders()::get);
-    return answer(match.route(), match.parameters())
-        .thenApply(content -> hold(match.route(), content));
+    return dispatch(match.route(), match.parameters())
+        .thenApply(content -> encode(match.route(), content));
   }
 
-  private <Q, A> CompletableFuture<A> answer(Route<Q, A> route, Map<String, String> parameters) {
+  private <Q, A> CompletableFuture<A> dispatch(Route<Q, A> route, Map<String, String> parameters) {
     Caller caller =
         new Caller(
             Caller.Origin.CLIENT,
@@ -97,103 +104,114 @@ final class Exchange {
       return route
           .handler()
           .handle(
-              fields(route, parameters),
+              decodeParameters(route, parameters),
               new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory));
     }
-    return (isEmpty() ? CompletableFuture.completedFuture(NO_FIELDS) : body())
+    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody())
         .thenCompose(
             body ->
                 route
                     .handler()
                     .handle(
-                        decode(body, route.takes()),
+                        decode(body, route.requestType()),
                         new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory)));
   }
 
   private <Q> Q decode(byte[] body, Class<Q> type) {
     memory.grow(Json.heapBytes(body));
-    return Json.body(body, type);
+    return Json.parseBody(body, type);
   }
 
-  private boolean isEmpty() {
+  private boolean hasNoBody() {
     HttpFields headers = request.getHeaders();
     return request.getLength() <= 0
         && !headers.contains(HttpHeader.CONTENT_TYPE)
         && !headers.contains(HttpHeader.TRANSFER_ENCODING);
   }
 
-  private <Q> Q fields(Route<Q, ?> route, Map<String, String> parameters) {
+  private <Q> Q decodeParameters(Route<Q, ?> route, Map<String, String> parameters) {
     Map<String, String> fields = new LinkedHashMap<>();
-    if (!route.isPage()) {
+    if (!route.isParameterless()) {
       for (Fields.Field field : Request.extractQueryParameters(request)) {
         fields.put(field.getName(), field.getValue());
       }
     }
     fields.putAll(parameters);
-    return Json.query(fields, route.takes());
+    return Json.parseParameters(fields, route.requestType());
   }
 
-  private CompletableFuture<byte[]> body() {
+  private CompletableFuture<byte[]> readBody() {
     String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
     if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase(JSON)) {
       throw new HttpException(
           415,
           ErrorCode.INVALID_ARGUMENT,
-          "the body must be JSON, and the header Content-Type " + JSON + "; found " + type);
+          "the request body must be JSON with Content-Type " + JSON + "; found " + type);
     }
-    long declared = request.getLength();
-    if (declared > config.bodyBytes()) {
-      throw HttpException.tooLarge(config.bodyBytes());
+    long contentLength = request.getLength();
+    if (contentLength > config.maxBodyBytes()) {
+      throw HttpException.tooLarge(config.maxBodyBytes());
     }
-    if (declared > 0) {
-      memory.grow(BODY_COPIES * declared); // now: if many came half the way, none would get through
+    if (contentLength > 0) {
+      // Reserve up front, or many half-received bodies could exhaust the memory with none
+      // finishing.
+      memory.grow(BODY_COPIES * contentLength);
     }
-    Scheduler.Task limit = within(() -> request.fail(new TimeoutException()));
+    Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
     BodyReader body =
         new BodyReader(
             request,
-            config.bodyBytes(),
-            declared < 0 ? bytes -> memory.grow(BODY_COPIES * bytes) : expected -> {});
+            config.maxBodyBytes(),
+            contentLength < 0 ? bytes -> memory.grow(BODY_COPIES * bytes) : expected -> {});
     body.run();
-    return body.whenComplete((bytes, failure) -> limit.cancel());
+    return body.whenComplete((bytes, failure) -> timeout.cancel());
   }
 
-  /** Reads what is left of the body before it answers: who still sends does not see an answer. */
-  private void finish(HttpReply answer) {
-    memory.resize(answer.size());
+  /**
+   * Discards the rest of the request body, then sends the response. A client that is still sending
+   * would not see the response.
+   */
+  private void finish(HttpReply reply) {
+    memory.resize(reply.size());
     if (request.getLength() == 0 || request.getHeaders().contains(HttpHeader.EXPECT)) {
-      send(answer);
+      send(reply);
       return;
     }
-    Scheduler.Task limit = within(() -> request.fail(new TimeoutException()));
+    Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
     Content.Source.consumeAll(
         request,
         Callback.from(
             () -> {
-              limit.cancel();
-              send(answer);
+              timeout.cancel();
+              send(reply);
             }));
   }
 
-  private void send(HttpReply answer) {
+  private void send(HttpReply reply) {
     EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
-    Scheduler.Task limit =
-        within(() -> client.close(new TimeoutException("its answer was not taken")));
-    response.setStatus(answer.status());
-    answer.headers().forEach(response.getHeaders()::put);
-    response.getHeaders().put(HttpHeader.CONTENT_TYPE, answer.type());
-    response.getHeaders().put(HttpHeader.CONTENT_LENGTH, answer.size());
+    Scheduler.Task timeout =
+        scheduleTimeout(
+            () ->
+                client.close(
+                    new TimeoutException("timed out waiting for the client to read the response")));
+    response.setStatus(reply.status());
+    reply.headers().forEach(response.getHeaders()::put);
+    response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
+    response.getHeaders().put(HttpHeader.CONTENT_LENGTH, reply.size());
     Content.copy(
-        Content.Source.from(answer.body().toArray(ByteBuffer[]::new)),
+        Content.Source.from(reply.body().toArray(ByteBuffer[]::new)),
         response,
-        Callback.from(limit::cancel, done));
+        Callback.from(timeout::cancel, callback));
   }
 
-  /** What happens after the patience, unless it is cancelled. */
-  private Scheduler.Task within(Runnable otherwise) {
+  /**
+   * Schedules an action to run after the client timeout, unless the returned task is canceled
+   * first.
+   */
+  private Scheduler.Task scheduleTimeout(Runnable onTimeout) {
     return request
         .getComponents()
         .getScheduler()
-        .schedule(otherwise, config.patience().toMillis(), TimeUnit.MILLISECONDS);
+        .schedule(onTimeout, config.clientTimeout().toMillis(), TimeUnit.MILLISECONDS);
   }
 }

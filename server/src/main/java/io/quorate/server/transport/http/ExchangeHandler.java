@@ -11,35 +11,40 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.util.Callback;
 
-/** Begins an {@link Exchange} for each request. */
+/**
+ * The Jetty handler that starts an {@link Exchange} for each request and counts in-flight requests.
+ * Thread-safe.
+ */
 final class ExchangeHandler extends Handler.Abstract {
   private final Router router;
   private final HttpConfig config;
-  private final HttpErrors failures;
+  private final HttpErrors errors;
   private final AtomicInteger inFlight = new AtomicInteger();
 
-  ExchangeHandler(Router router, HttpConfig config, HttpErrors failures) {
+  ExchangeHandler(Router router, HttpConfig config, HttpErrors errors) {
     this.router = router;
     this.config = config;
-    this.failures = failures;
+    this.errors = errors;
   }
 
-  /** How many requests are not answered yet. */
+  /** Returns the number of requests whose response has not been sent yet. */
   int inFlight() {
     return inFlight.get();
   }
 
   @Override
-  public boolean handle(Request request, Response response, Callback done) {
-    begin(request, response, done).run(router);
+  public boolean handle(Request request, Response response, Callback callback) {
+    begin(request, response, callback).run(router);
     return true;
   }
 
-  /** Answers what is not HTTP enough to get to a route. */
-  boolean refuse(Request request, Response response, Callback done) {
+  /**
+   * Sends a JSON error for a request that Jetty rejected before routing, such as malformed HTTP.
+   */
+  boolean handleError(Request request, Response response, Callback callback) {
     String reason = String.valueOf(request.getAttribute(ErrorHandler.ERROR_MESSAGE));
     int status = response.getStatus();
-    begin(request, response, done)
+    begin(request, response, callback)
         .fail(
             status < 500
                 ? new HttpException(status, ErrorCode.INVALID_ARGUMENT, reason)
@@ -47,17 +52,17 @@ final class ExchangeHandler extends Handler.Abstract {
     return true;
   }
 
-  private Exchange begin(Request request, Response response, Callback done) {
+  private Exchange begin(Request request, Response response, Callback callback) {
     inFlight.incrementAndGet();
     RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
     return new Exchange(
         config,
-        failures,
+        errors,
         memory,
         request,
         response,
         Callback.from(
-            done,
+            callback,
             () -> {
               memory.close();
               inFlight.decrementAndGet();

@@ -6,40 +6,45 @@ import io.quorate.server.api.RequestException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the node's group offers, while it does. Thread-safe. */
+/**
+ * Holds the key-value and cluster APIs of the node's replication group. While the group is not
+ * running, the accessors throw UNAVAILABLE. Thread-safe.
+ */
 final class GroupApis {
-  private final Supplier<String> waitsFor;
-  private volatile @Nullable Offer offer;
+  private final Supplier<String> unavailableReason;
+  private volatile @Nullable Apis apis;
 
-  private record Offer(KvApi keys, ClusterApi cluster) {}
+  private record Apis(KvApi keys, ClusterApi cluster) {}
 
   /**
-   * @param waitsFor what callers are told while there is nothing
+   * Creates a holder without APIs.
+   *
+   * @param unavailableReason the supplier of the error message while the group is not running
    */
-  GroupApis(Supplier<String> waitsFor) {
-    this.waitsFor = waitsFor;
+  GroupApis(Supplier<String> unavailableReason) {
+    this.unavailableReason = unavailableReason;
   }
 
-  void offer(KvApi keys, ClusterApi cluster) {
-    offer = new Offer(keys, cluster);
+  void set(KvApi keys, ClusterApi cluster) {
+    apis = new Apis(keys, cluster);
   }
 
-  void withdraw() {
-    offer = null;
+  void clear() {
+    apis = null;
   }
 
   KvApi keys() {
-    return now().keys;
+    return requireApis().keys;
   }
 
   ClusterApi cluster() {
-    return now().cluster;
+    return requireApis().cluster;
   }
 
-  private Offer now() {
-    Offer current = offer;
+  private Apis requireApis() {
+    Apis current = apis;
     if (current == null) {
-      throw RequestException.unavailable(waitsFor.get());
+      throw RequestException.unavailable(unavailableReason.get());
     }
     return current;
   }

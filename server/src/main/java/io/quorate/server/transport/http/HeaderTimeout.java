@@ -10,45 +10,47 @@ import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Connector;
 
 /**
- * Ends connections on which the head of a request takes too long to arrive. Jetty's own limit
- * starts again with each byte.
+ * Closes connections whose request headers take too long to arrive. Jetty's idle timeout does not
+ * cover this case, because it restarts with every byte received.
  */
 final class HeaderTimeout implements Runnable {
   private final Connector connector;
-  private final Duration patience;
+  private final Duration timeout;
 
-  /** Only touched by the connector's scheduler. */
-  private Map<EndPoint, Seen> seen = Map.of();
+  /** The last snapshot of each connection. Accessed only on the connector's scheduler thread. */
+  private Map<EndPoint, Snapshot> snapshots = Map.of();
 
   /**
-   * @param requests whose heads had arrived
-   * @param bytes that had arrived when nothing more was under way
+   * The counters of a connection at one point in time.
+   *
+   * @param requests the number of requests whose headers had been received
+   * @param bytes the number of bytes that had been received when no request was partially received
    */
-  private record Seen(long requests, long bytes, long nanoTime) {}
+  private record Snapshot(long requests, long bytes, long nanoTime) {}
 
-  HeaderTimeout(Connector connector, Duration patience) {
+  HeaderTimeout(Connector connector, Duration timeout) {
     this.connector = connector;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
-  /** Looks now, and regularly from now on. */
+  /** Checks all connections and schedules the next check. */
   @Override
   public void run() {
-    Map<EndPoint, Seen> now = new HashMap<>();
+    Map<EndPoint, Snapshot> updated = new HashMap<>();
     for (EndPoint client : connector.getConnectedEndPoints()) {
       Connection connection = client.getConnection();
-      Seen latest =
-          new Seen(connection.getMessagesIn(), connection.getBytesIn(), System.nanoTime());
-      Seen before = seen.getOrDefault(client, latest);
+      Snapshot latest =
+          new Snapshot(connection.getMessagesIn(), connection.getBytesIn(), System.nanoTime());
+      Snapshot before = snapshots.getOrDefault(client, latest);
       if (before.requests != latest.requests || before.bytes == latest.bytes) {
-        now.put(client, latest);
-      } else if (latest.nanoTime - before.nanoTime < patience.toNanos()) {
-        now.put(client, before);
+        updated.put(client, latest);
+      } else if (latest.nanoTime - before.nanoTime < timeout.toNanos()) {
+        updated.put(client, before);
       } else {
-        client.close(new TimeoutException("its request took too long to arrive"));
+        client.close(new TimeoutException("timed out reading the request headers"));
       }
     }
-    seen = now;
-    var _ = connector.getScheduler().schedule(this, patience.toMillis() / 4, TimeUnit.MILLISECONDS);
+    snapshots = updated;
+    var _ = connector.getScheduler().schedule(this, timeout.toMillis() / 4, TimeUnit.MILLISECONDS);
   }
 }

@@ -3,21 +3,22 @@ package io.quorate.server.transport.http;
 import java.time.Duration;
 
 /**
- * What is configured of the HTTP port, and what it tells of the configuration.
+ * The settings of the HTTP server, and the replication settings that its endpoints report.
  *
- * @param port 0 = any free one, for tests
- * @param patience for a client that sends or takes nothing, or too slowly
- * @param bodyBytes largest body that is taken
- * @param replicationAddress host:port where this node listens for others
- * @param replicationLogSize operations that are kept for members that are away or behind
+ * @param port the port to listen on; 0 picks a free port, for tests
+ * @param clientTimeout how long a client may stay idle, or take to send a request or read a
+ *     response
+ * @param maxBodyBytes the maximum size of a request body, in bytes
+ * @param replicationAddress the address (host:port) on which this node listens for other nodes
+ * @param replicationLogSize the number of operations retained for disconnected or lagging members
  */
 public record HttpConfig(
     String host,
     int port,
     AccessControl access,
-    Duration patience,
-    int bodyBytes,
+    Duration clientTimeout,
+    int maxBodyBytes,
     String replicationAddress,
     long replicationLogSize) {
-  public static final Duration PATIENCE = Duration.ofSeconds(30);
+  public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
 }

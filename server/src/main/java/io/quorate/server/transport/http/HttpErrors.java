@@ -8,8 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What failed requests get. Of a write 4xx, 503 and 507 say that it had no effect and never will.
- * 504 and 500 leave that open: the outcome says what is known.
+ * Converts failures to HTTP error responses. For a write, the status codes 4xx, 503 and 507
+ * guarantee that it was not and never will be applied. With 500 and 504 it may have been applied,
+ * and the {@code outcome} field reports what is known.
  */
 final class HttpErrors {
   private final StatusMapper errors;
@@ -19,26 +20,26 @@ final class HttpErrors {
   }
 
   /**
-   * The JSON of every failure.
+   * The JSON body of every error response.
    *
-   * @param error what was expected, what was found, what to do
-   * @param code a word of error.proto
-   * @param outcome NOT_APPLIED, APPLIED or UNKNOWN: what is known of a write
-   * @param node the one that answered
-   * @param leader gRPC address of who leads, as far as the node knows
+   * @param error the message, which describes the problem and how to fix it
+   * @param code the name of an error code in error.proto
+   * @param outcome whether a write took effect: NOT_APPLIED, APPLIED or UNKNOWN
+   * @param node the name of the node that produced the error
+   * @param leader the gRPC address of the leader, if the node knows it
    */
   record Failure(
       String error, String code, String outcome, @Nullable String node, @Nullable String leader) {}
 
-  HttpReply answer(Throwable failure) {
+  HttpReply toReply(Throwable failure) {
     Throwable cause = Causes.of(failure);
-    if (cause instanceof HttpException refusal) {
+    if (cause instanceof HttpException rejection) {
       return HttpReply.json(
-          refusal.status(),
-          refusal.headers(),
+          rejection.status(),
+          rejection.headers(),
           new Failure(
-              String.valueOf(refusal.getMessage()),
-              refusal.code().name(),
+              String.valueOf(rejection.getMessage()),
+              rejection.code().name(),
               Outcome.NOT_APPLIED.name(),
               null,
               null));
@@ -53,11 +54,11 @@ final class HttpErrors {
             error.getMessage(),
             error.getCode().name(),
             error.getOutcome().name(),
-            text(error.getNode()),
-            text(error.getLeader())));
+            emptyToNull(error.getNode()),
+            emptyToNull(error.getLeader())));
   }
 
-  private static @Nullable String text(String text) {
+  private static @Nullable String emptyToNull(String text) {
     return text.isEmpty() ? null : text;
   }
 

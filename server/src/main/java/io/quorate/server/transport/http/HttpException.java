@@ -3,7 +3,9 @@ package io.quorate.server.transport.http;
 import io.quorate.proto.v1.ErrorCode;
 import java.util.Map;
 
-/** A request that is refused with a status that only HTTP knows. Nothing was changed. */
+/**
+ * Signals that a request was rejected with an HTTP-specific status code. The request had no effect.
+ */
 final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -26,11 +28,11 @@ final class HttpException extends RuntimeException {
     return new HttpException(400, ErrorCode.INVALID_ARGUMENT, message);
   }
 
-  static HttpException tooLarge(int most) {
+  static HttpException tooLarge(int maxBytes) {
     return new HttpException(
         413,
         ErrorCode.TOO_LARGE,
-        "the body must have at most " + most + " bytes (limits.message_bytes)");
+        "the request body exceeds the limit of " + maxBytes + " bytes (limits.message_bytes)");
   }
 
   int status() {

@@ -10,21 +10,25 @@ import java.util.function.LongConsumer;
 /**
  * An HTTP response.
  *
- * @param body in small chunks, because the JDK copies each one into direct memory to send it
+ * @param body the content, split into small chunks because the JDK copies each buffer into direct
+ *     memory to send it
  */
 record HttpReply(int status, Map<String, String> headers, String type, List<ByteBuffer> body) {
-  /** The text format of Prometheus: the only answers that are not JSON are metrics. */
+  /**
+   * The content type of the Prometheus text format. Metrics are the only responses that are not
+   * JSON.
+   */
   private static final String METRICS = "text/plain; version=0.0.4; charset=utf-8";
 
-  /** An answer that may say that something is wrong. */
+  /** A response body that determines its own HTTP status code, such as a failed health probe. */
   interface WithStatus {
     int status();
   }
 
   /**
-   * Encodes what a route returned: a record, a protobuf message, or text.
+   * Encodes the result of a route, which is a record, a protobuf message or text.
    *
-   * @param reserve is called with the size of each chunk of JSON, and may throw to abort
+   * @param reserve a callback that receives the size of each JSON chunk and may throw to abort
    */
   static HttpReply of(Object content, LongConsumer reserve) {
     return switch (content) {

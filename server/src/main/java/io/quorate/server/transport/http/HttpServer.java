@@ -18,100 +18,118 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The HTTP server: its routes, with an index at / and a description at /openapi.json. */
+/**
+ * The node's HTTP server. It serves all routes, an index of them at {@code /}, and their OpenAPI
+ * description at {@code /openapi.json}.
+ */
 public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
   private final GroupApis group;
   private final ExchangeHandler exchanges;
-  private @Nullable JettyListener opened;
+  private @Nullable JettyListener listener;
 
   /**
-   * Opens nothing yet.
+   * Creates the server without binding its port.
    *
-   * @param waitsFor what callers are told while there is no group
-   * @param metrics the text that Prometheus reads
-   * @param status this node's own
-   * @param configurator takes the JSON of /replication/configure; throws ConfigException
-   * @param promotions may block
+   * @param unavailableReason the supplier of the error message while the replication group is not
+   *     running
+   * @param metrics the supplier of the metrics in the Prometheus text format
+   * @param status the supplier of this node's status
+   * @param configurator the handler for the JSON body of /replication/configure; throws
+   *     ConfigException if the settings are invalid
+   * @param promotions the handler for promotions and mode changes; may block
    */
   public HttpServer(
       HttpConfig config,
       StatusMapper errors,
-      Supplier<String> waitsFor,
+      Supplier<String> unavailableReason,
       NodeHealth health,
       Supplier<String> metrics,
       Supplier<NodeStatus> status,
       Function<String, ReplicationConfigurator.Reply> configurator,
       Function<PromotionRequest, PromotionReply> promotions) {
     this.config = config;
-    this.group = new GroupApis(waitsFor);
+    this.group = new GroupApis(unavailableReason);
     List<Route<?, ?>> routes = new ArrayList<>();
     routes.addAll(
         List.of(
-            Route.page("/metrics", "for Prometheus", String.class, metrics),
-            Route.page(
+            Route.simpleGet(
+                "/metrics", "returns metrics in the Prometheus text format", String.class, metrics),
+            Route.simpleGet(
                 "/livez",
-                "200 while the process is worth keeping",
+                "liveness probe: returns 200 unless the process needs a restart",
                 ProbeReply.Live.class,
                 () -> ProbeReply.Live.of(health.notLiveReason())),
-            Route.page(
+            Route.simpleGet(
                 "/readyz",
-                "200 while this node serves reads and a leader counts on it",
+                "readiness probe: returns 200 if this node serves reads and is in contact with a"
+                    + " leader",
                 ProbeReply.Ready.class,
                 () -> ProbeReply.Ready.of(health.notReadyReason())),
-            Route.page(
+            Route.simpleGet(
                 "/writable",
-                "200 while a write sent to this node could be committed",
+                "writability probe: returns 200 if a write sent to this node could be committed",
                 ProbeReply.Writable.class,
                 () -> ProbeReply.Writable.of(health.notWritableReason())),
-            Route.page("/status", "this node's own status", NodeStatus.class, status)));
+            Route.simpleGet(
+                "/status", "returns the status of this node", NodeStatus.class, status)));
     KvRequests requests = new KvRequests(group::keys, () -> status.get().getVoter());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
     routes.addAll(
         new ReplicationRoutes(config, group::cluster, status, configurator, promotions).all());
     routes.add(
-        Route.page(
+        Route.simpleGet(
             "/openapi.json",
-            "all calls, with their fields",
+            "returns the OpenAPI description of all endpoints",
             ObjectNode.class,
             () -> OpenApi.of(routes, status.get().getVersion())));
     this.exchanges = new ExchangeHandler(Router.withIndex(routes), config, new HttpErrors(errors));
   }
 
-  /** Throws StartupException when the address cannot be had. */
+  /**
+   * Binds the port and starts accepting connections.
+   *
+   * @throws io.quorate.server.api.StartupException if the address cannot be bound
+   */
   public void start() {
-    opened = JettyListener.open(config, exchanges, exchanges::refuse);
+    listener = JettyListener.open(config, exchanges, exchanges::handleError);
   }
 
-  /** From now on what needs the group is served. */
+  /** Enables the endpoints that depend on the replication group. */
   public void serve(KvApi keys, ClusterApi cluster) {
-    group.offer(keys, cluster);
+    group.set(keys, cluster);
   }
 
-  /** As before {@link #serve}. */
-  public void withdraw() {
-    group.withdraw();
+  /**
+   * Disables the endpoints that depend on the replication group. They return 503 until {@link
+   * #serve} is called again.
+   */
+  public void suspend() {
+    group.clear();
   }
 
-  /** Withdraws, and waits until what is under way is answered, at most this long. */
-  public void drain(Duration limit) throws InterruptedException {
-    withdraw();
-    Deadline deadline = Deadline.after(limit);
+  /**
+   * Disables the endpoints that depend on the replication group, and blocks for up to {@code
+   * timeout} until in-flight requests have completed.
+   */
+  public void drain(Duration timeout) throws InterruptedException {
+    suspend();
+    Deadline deadline = Deadline.after(timeout);
     while (exchanges.inFlight() > 0 && !deadline.isPast()) {
       TimeUnit.MILLISECONDS.sleep(5);
     }
   }
 
-  /** Of a started server. */
+  /** Returns the bound port. The server must have been started. */
   public int port() {
-    return Objects.requireNonNull(opened).port();
+    return Objects.requireNonNull(listener).port();
   }
 
   @Override
   public void close() {
-    if (opened != null) {
-      opened.close();
+    if (listener != null) {
+      listener.close();
     }
   }
 }

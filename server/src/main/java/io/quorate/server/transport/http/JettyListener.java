@@ -13,17 +13,22 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
-/** An open port: Jetty, with limits for what clients may take of it. */
+/** A running Jetty server, configured with limits on connections, header size and idle time. */
 final class JettyListener implements AutoCloseable {
-  /** More would use up the files that the process may open. */
-  private static final int MOST_CONNECTIONS =
+  /**
+   * The connection limit, which keeps HTTP clients from exhausting the process's file descriptors.
+   */
+  private static final int MAX_CONNECTIONS =
       Math.toIntExact(Math.min(1000, OpenFiles.ofThisProcess().limit() / 16));
 
-  /** A key of 4 KiB takes three times that in a path. */
-  private static final int HEAD_BYTES = 16 << 10;
+  /**
+   * The maximum size of the request line and headers. A 4 KiB key can take three times that space
+   * when it is percent-encoded in a path.
+   */
+  private static final int MAX_HEADER_BYTES = 16 << 10;
 
   private static final int THREAD_IDLE_MS = 30_000;
-  private static final int IDLE_IN_A_CROWD_MS = 1000;
+  private static final int IDLE_TIMEOUT_AT_LIMIT_MS = 1000;
 
   private final Server server;
   private final ServerConnector connector;
@@ -34,57 +39,65 @@ final class JettyListener implements AutoCloseable {
   }
 
   /**
-   * Throws StartupException when the address cannot be had.
+   * Binds the port and starts Jetty.
    *
-   * @param errors answers what is not HTTP enough to get to the handler
+   * @param errors the handler for requests that Jetty rejects before routing, such as malformed
+   *     HTTP
+   * @throws StartupException if the address cannot be bound
    */
   static JettyListener open(HttpConfig config, Handler handler, Request.Handler errors) {
-    Server server = new Server(threads());
+    Server server = new Server(createThreadPool());
     ServerConnector connector =
-        new ServerConnector(server, null, null, null, 0, 1, new HttpConnectionFactory(http()));
+        new ServerConnector(
+            server, null, null, null, 0, 1, new HttpConnectionFactory(createHttpConfiguration()));
     connector.setHost(config.host());
     connector.setPort(config.port());
-    connector.setIdleTimeout(config.patience().toMillis());
+    connector.setIdleTimeout(config.clientTimeout().toMillis());
     server.addConnector(connector);
-    server.addBean(limit(connector));
+    server.addBean(createConnectionLimit(connector));
     server.setHandler(handler);
     server.setErrorHandler(errors);
-    JettyListener opened = new JettyListener(server, connector);
+    JettyListener listener = new JettyListener(server, connector);
     try {
       server.start();
     } catch (Exception e) {
-      opened.close();
+      listener.close();
       throw StartupException.port("HTTP", config.host(), config.port(), "listen.http_port", e);
     }
-    new HeaderTimeout(connector, config.patience()).run();
-    return opened;
+    new HeaderTimeout(connector, config.clientTimeout()).run();
+    return listener;
   }
 
   /**
-   * Platform threads: virtual ones would wait for those that are inside of RocksDB, which keep
-   * their processor. The queue is the JDK's since Jetty's own makes the start a third longer.
+   * Creates the request thread pool. It uses platform threads, because virtual threads would have
+   * to wait for carriers that are pinned inside RocksDB. It uses the JDK's queue, because Jetty's
+   * own makes startup a third slower.
    */
-  private static QueuedThreadPool threads() {
+  private static QueuedThreadPool createThreadPool() {
     QueuedThreadPool threads =
         new QueuedThreadPool(
-            MOST_CONNECTIONS + 1, 1, THREAD_IDLE_MS, 0, new LinkedBlockingQueue<>(), null);
+            MAX_CONNECTIONS + 1, 1, THREAD_IDLE_MS, 0, new LinkedBlockingQueue<>(), null);
     threads.setName("quorate-http");
     threads.setDaemon(true);
     return threads;
   }
 
-  /** Beyond it, who does nothing has to leave soon. */
-  private static NetworkConnectionLimit limit(ServerConnector connector) {
-    NetworkConnectionLimit limit = new NetworkConnectionLimit(MOST_CONNECTIONS, connector);
-    limit.setEndPointIdleTimeout(IDLE_IN_A_CROWD_MS);
+  /**
+   * Creates the connection limit. Once the limit is reached, idle connections are closed after a
+   * much shorter timeout.
+   */
+  private static NetworkConnectionLimit createConnectionLimit(ServerConnector connector) {
+    NetworkConnectionLimit limit = new NetworkConnectionLimit(MAX_CONNECTIONS, connector);
+    limit.setEndPointIdleTimeout(IDLE_TIMEOUT_AT_LIMIT_MS);
     return limit;
   }
 
-  private static HttpConfiguration http() {
+  private static HttpConfiguration createHttpConfiguration() {
     HttpConfiguration http = new HttpConfiguration();
     http.setSendServerVersion(false);
-    http.setRequestHeaderSize(HEAD_BYTES);
-    // A key may be any text: routes are found by the path as it was sent, and none names a file.
+    http.setRequestHeaderSize(MAX_HEADER_BYTES);
+    // Keys can contain any character. Allowing this is safe: routing uses the raw path, and no
+    // route serves files.
     http.setUriCompliance(UriCompliance.UNSAFE);
     return http;
   }

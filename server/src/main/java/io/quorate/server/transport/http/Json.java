@@ -35,8 +35,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as JSON: components are fields in snake_case, null ones are left out. What is read must
- * fit exactly.
+ * Converts between records and JSON. Record components map to snake_case fields, and null
+ * components are omitted. Parsing is strict: unknown fields and mismatched types are rejected.
  */
 final class Json {
   private static final JsonMapper BODIES =
@@ -60,19 +60,21 @@ final class Json {
               })
           .build();
 
-  /** In a query everything is text. */
+  /**
+   * The mapper for query parameters. It coerces scalars, because all parameter values are strings.
+   */
   private static final JsonMapper QUERIES =
       BODIES.rebuild().enable(MapperFeature.ALLOW_COERCION_OF_SCALARS).build();
 
-  // More than any valid request has, apart from and within its vectors.
+  // Limits on the tokens outside and inside vectors. No valid request reaches them.
   private static final int MAX_TOKENS = 250_000;
   private static final int MAX_VECTOR_COMPONENTS = 1 << 20;
 
-  // Heap for the JSON tree and for the command that is made of it.
+  // The estimated heap usage per token, covering the JSON tree and the command built from it.
   private static final int TOKEN_BYTES = 160;
   private static final int VECTOR_COMPONENT_BYTES = 32;
 
-  /** Only counts tokens, so it keeps no field names. */
+  /** The parser factory for counting tokens. It does not retain field names. */
   private static final JsonFactory SCANNER =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
@@ -105,7 +107,10 @@ final class Json {
     return tokens * TOKEN_BYTES + components * VECTOR_COMPONENT_BYTES;
   }
 
-  /** Matches {@code vector} and {@code documents[].vector}, but no metadata field of that name. */
+  /**
+   * Returns whether the parser is inside {@code vector} or {@code documents[].vector}. A metadata
+   * field named "vector" does not count.
+   */
   private static boolean isInVector(JsonStreamContext list) {
     if (!list.inArray() || !"vector".equals(list.getParent().getCurrentName())) {
       return false;
@@ -135,18 +140,18 @@ final class Json {
             chunks.add(ByteBuffer.wrap(Arrays.copyOfRange(bytes, offset, offset + length)));
           }
         };
-    // Through a Writer, because Jackson's byte encoder escapes characters outside the BMP.
+    // Encode through a Writer, because Jackson's byte encoder escapes characters outside the BMP.
     try {
       BODIES.writeValue(new OutputStreamWriter(sink, StandardCharsets.UTF_8), fields);
     } catch (IOException e) {
-      throw e.getCause() instanceof RequestException refused
-          ? refused
+      throw e.getCause() instanceof RequestException rejection
+          ? rejection
           : new IllegalStateException(e);
     }
     return chunks;
   }
 
-  static String text(Object fields) {
+  static String toText(Object fields) {
     try {
       return BODIES.writeValueAsString(fields);
     } catch (JsonProcessingException e) {
@@ -154,13 +159,17 @@ final class Json {
     }
   }
 
-  /** Throws HttpException. */
-  static <T> T body(byte[] json, Class<T> type) {
+  /**
+   * Parses a request body into a record.
+   *
+   * @throws HttpException if the body is not valid JSON or does not match the record
+   */
+  static <T> T parseBody(byte[] json, Class<T> type) {
     requireUnicode(json);
     try {
-      return complete(BODIES.readValue(json, type), type);
+      return requireComplete(BODIES.readValue(json, type), type);
     } catch (JsonMappingException e) {
-      throw HttpException.invalid(misfit(e));
+      throw HttpException.invalid(describeMismatch(e));
     } catch (IOException e) {
       throw HttpException.invalid("the body must be a JSON object: " + reason(e));
     }
@@ -191,19 +200,26 @@ final class Json {
         .anyMatch(point -> point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE);
   }
 
-  /** Throws HttpException. */
-  static <T> T query(Map<String, String> fields, Class<T> type) {
+  /**
+   * Converts query and path parameters into a record.
+   *
+   * @throws HttpException if the parameters do not match the record
+   */
+  static <T> T parseParameters(Map<String, String> fields, Class<T> type) {
     try {
-      return complete(QUERIES.convertValue(fields, type), type);
+      return requireComplete(QUERIES.convertValue(fields, type), type);
     } catch (IllegalArgumentException e) {
-      throw e.getCause() instanceof JsonMappingException misfit
-          ? HttpException.invalid(misfit(misfit))
+      throw e.getCause() instanceof JsonMappingException cause
+          ? HttpException.invalid(describeMismatch(cause))
           : e;
     }
   }
 
-  /** A field is left out only where its component is marked as nullable. */
-  private static <T> T complete(@Nullable T fields, Class<T> type) {
+  /**
+   * Checks that every component that is not annotated as nullable is present, and that no list
+   * contains null.
+   */
+  private static <T> T requireComplete(@Nullable T fields, Class<T> type) {
     if (fields == null) {
       throw HttpException.invalid("the body must be a JSON object; found null");
     }
@@ -213,7 +229,7 @@ final class Json {
         throw HttpException.invalid("\"" + name(component) + "\" is missing");
       }
       if (value instanceof List<?> list && list.contains(null)) {
-        throw HttpException.invalid("\"" + name(component) + "\" must not hold null");
+        throw HttpException.invalid("\"" + name(component) + "\" must not contain null");
       }
     }
     return fields;
@@ -235,21 +251,21 @@ final class Json {
     }
   }
 
-  private static String misfit(JsonMappingException e) {
+  private static String describeMismatch(JsonMappingException e) {
     if (e instanceof UnrecognizedPropertyException unknown) {
-      return "\"%s\" is no field of this call; it has %s"
+      return "unknown field \"%s\"; the valid fields are %s"
           .formatted(unknown.getPropertyName(), unknown.getKnownPropertyIds());
     }
     String field =
         e.getPath().reversed().stream()
             .map(JsonMappingException.Reference::getFieldName)
-            .filter(Objects::nonNull) // as places in lists have none
+            .filter(Objects::nonNull) // list elements have no field name
             .findFirst()
             .map(name -> "\"" + name + "\"")
             .orElse("the body");
     return e instanceof MismatchedInputException mismatch && mismatch.getTargetType() != null
         ? field + " must be " + expected(mismatch.getTargetType())
-        : field + " cannot be read: " + reason(e);
+        : field + " cannot be parsed: " + reason(e);
   }
 
   private static String expected(Class<?> type) {
@@ -261,7 +277,7 @@ final class Json {
           + String.join(
               ", ",
               java.util.Arrays.stream(type.getEnumConstants())
-                  .map(each -> each.toString().toLowerCase(java.util.Locale.ROOT))
+                  .map(constant -> constant.toString().toLowerCase(java.util.Locale.ROOT))
                   .toList());
     }
     if (type.isRecord() || type == ObjectNode.class) {
@@ -273,7 +289,7 @@ final class Json {
     if (type == Double.class) {
       return "a number";
     }
-    return type == Boolean.class ? "true or false" : "a whole number";
+    return type == Boolean.class ? "true or false" : "an integer";
   }
 
   private static String reason(IOException e) {

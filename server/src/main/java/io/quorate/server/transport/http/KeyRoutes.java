@@ -20,10 +20,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Keys and values for curl. */
+/** Defines the HTTP endpoints for setting, getting and deleting keys. */
 final class KeyRoutes {
   private static final String ENCODING =
-      "base64 when the value is not text; without it the value is UTF-8";
+      "base64 if the value is binary; absent if the value is UTF-8 text";
 
   private final KvRequests requests;
 
@@ -39,7 +39,8 @@ final class KeyRoutes {
       String key,
       String value,
       @JsonPropertyDescription(ENCODING) @Nullable Encoding encoding,
-      @JsonPropertyDescription("seconds after which the key is deleted; default: never")
+      @JsonPropertyDescription(
+              "the time to live in seconds, after which the key is deleted; default: no expiry")
           @Nullable Long ttl,
       @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
 
@@ -47,19 +48,20 @@ final class KeyRoutes {
       boolean success,
       String key,
       @JsonPropertyDescription(
-              "1 when the key was created, and one more with each write; absent when tentative")
+              "the key's version, which starts at 1 and increases by 1 with each write; absent if"
+                  + " the write is tentative")
           @Nullable Long version,
       @JsonPropertyDescription(
-              "true when no majority is known to have the write yet, and a fail-over can lose it"
-                  + " (mode async); else absent")
+              "true if the write was acknowledged before reaching a majority, so a failover can"
+                  + " lose it (mode async); otherwise absent")
           @Nullable Boolean tentative,
-      @JsonPropertyDescription("names of the nodes that are known to hold the write")
+      @JsonPropertyDescription("the names of the nodes that are known to have stored the write")
           List<String> acknowledgedBy) {}
 
   record GetRequest(
       String key,
       @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable Freshness consistency) {}
+          KvRequests.@Nullable ReadConsistency consistency) {}
 
   record GetReply(
       boolean found,
@@ -67,13 +69,13 @@ final class KeyRoutes {
       String value,
       @JsonPropertyDescription(ENCODING) @Nullable Encoding encoding,
       long version,
-      @JsonPropertyDescription("name of the node that served the read") String node) {}
+      @JsonPropertyDescription("the name of the node that served the read") String node) {}
 
   record DeleteRequest(
       String key, @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
 
   record DeleteReply(
-      @JsonPropertyDescription("false when there was no such key") boolean deleted, String key) {}
+      @JsonPropertyDescription("false if the key did not exist") boolean deleted, String key) {}
 
   List<Route<?, ?>> all() {
     return List.of(
@@ -81,7 +83,7 @@ final class KeyRoutes {
         new Route<>(
             "GET",
             "/kv/get/{key}",
-            "the value of a key; 404 when there is none",
+            "returns the value of a key, or 404 if the key does not exist",
             GetRequest.class,
             GetReply.class,
             this::get),
@@ -94,17 +96,19 @@ final class KeyRoutes {
             this::delete));
   }
 
-  private CompletableFuture<SetReply> set(SetRequest request, RequestContext call) {
+  private CompletableFuture<SetReply> set(SetRequest request, RequestContext context) {
     Put.Builder put =
         Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
-    KvRequests.checkConcern(request.concern); // before there is a lease
-    return lease(request.ttl, call)
+    KvRequests.checkConcern(request.concern); // validate before granting a lease
+    return grantLease(request.ttl, context)
         .thenCompose(
             lease ->
                 requests
                     .write(
-                        Operation.newBuilder().setPut(put.setLeaseId(lease)), request.concern, call)
-                    .exceptionallyCompose(failure -> withoutLease(lease, failure, call)))
+                        Operation.newBuilder().setPut(put.setLeaseId(lease)),
+                        request.concern,
+                        context)
+                    .exceptionallyCompose(failure -> revokeLeaseAndFail(lease, failure, context)))
         .thenApply(
             reply ->
                 new SetReply(
@@ -115,59 +119,69 @@ final class KeyRoutes {
                     List.copyOf(reply.getAcknowledgedByList())));
   }
 
-  /** The id of one that ends after these seconds; 0 = none. */
-  private CompletableFuture<Long> lease(@Nullable Long seconds, RequestContext call) {
+  /**
+   * Grants a lease with the given TTL and returns its ID. Returns 0, meaning no lease, if {@code
+   * seconds} is null.
+   */
+  private CompletableFuture<Long> grantLease(@Nullable Long seconds, RequestContext context) {
     if (seconds == null) {
       return CompletableFuture.completedFuture(0L);
     }
     if (seconds <= 0 || seconds > Integer.MAX_VALUE) {
-      throw HttpException.invalid("\"ttl\" must be a number of seconds above 0; found " + seconds);
+      throw HttpException.invalid("\"ttl\" must be a positive number of seconds; found " + seconds);
     }
     LeaseGrant grant = LeaseGrant.newBuilder().setTtlMs(seconds * 1000).build();
     return requests
-        .write(Operation.newBuilder().setLeaseGrant(grant), null, call)
+        .write(Operation.newBuilder().setLeaseGrant(grant), null, context)
         .thenApply(reply -> reply.getResult().getLease().getLeaseId())
-        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notSet(failure)));
+        .exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(leaseGrantFailure(failure)));
   }
 
-  /** Whatever became of the lease, the key has no new value. */
-  private static Throwable notSet(Throwable failure) {
+  /**
+   * Converts a failed lease grant to a NOT_APPLIED error. Whatever the outcome of the grant, the
+   * key was not written.
+   */
+  private static Throwable leaseGrantFailure(Throwable failure) {
     return isNotApplied(failure)
         ? failure
         : RequestException.unavailable(
-            "the key was not set, as nobody knows whether it would be deleted in time: "
+            "the key was not set because the lease for its ttl could not be confirmed: "
                 + Causes.of(failure).getMessage());
   }
 
   private static boolean isNotApplied(Throwable failure) {
-    return Causes.of(failure) instanceof RequestException refusal
-        && refusal.error().getOutcome() == Outcome.NOT_APPLIED;
+    return Causes.of(failure) instanceof RequestException rejection
+        && rejection.error().getOutcome() == Outcome.NOT_APPLIED;
   }
 
-  /** Fails as the write did; nobody needs its lease if the key was surely not set. */
-  private CompletableFuture<WriteReply> withoutLease(
-      long lease, Throwable failure, RequestContext call) {
+  /**
+   * Fails with the write's error, after revoking the unused lease if the write was definitely not
+   * applied.
+   */
+  private CompletableFuture<WriteReply> revokeLeaseAndFail(
+      long lease, Throwable failure, RequestContext context) {
     CompletableFuture<WriteReply> failed = CompletableFuture.failedFuture(failure);
     if (lease == 0 || !isNotApplied(failure)) {
       return failed;
     }
     LeaseRevoke revoke = LeaseRevoke.newBuilder().setLeaseId(lease).build();
     return requests
-        .write(Operation.newBuilder().setLeaseRevoke(revoke), null, call)
+        .write(Operation.newBuilder().setLeaseRevoke(revoke), null, context)
         .thenCompose(_ -> failed)
         .exceptionallyCompose(_ -> failed);
   }
 
-  private CompletableFuture<GetReply> get(GetRequest request, RequestContext call) {
+  private CompletableFuture<GetReply> get(GetRequest request, RequestContext context) {
     ReadRequest.Builder read =
         ReadRequest.newBuilder()
             .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(request.key)));
     return requests
-        .read(read, request.consistency, call)
+        .read(read, request.consistency, context)
         .thenApply(
             reply -> {
               if (!reply.getGet().getFound()) {
-                throw RequestException.notFound("there is no key " + request.key);
+                throw RequestException.notFound("key " + request.key + " does not exist");
               }
               KeyValue kv = reply.getGet().getKv();
               boolean isText = kv.getValue().isValidUtf8();
@@ -183,10 +197,10 @@ final class KeyRoutes {
             });
   }
 
-  private CompletableFuture<DeleteReply> delete(DeleteRequest request, RequestContext call) {
+  private CompletableFuture<DeleteReply> delete(DeleteRequest request, RequestContext context) {
     Delete delete = Delete.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).build();
     return requests
-        .write(Operation.newBuilder().setDelete(delete), request.concern, call)
+        .write(Operation.newBuilder().setDelete(delete), request.concern, context)
         .thenApply(
             reply -> new DeleteReply(reply.getResult().getDelete().getDeleted(), request.key));
   }
@@ -199,7 +213,7 @@ final class KeyRoutes {
       return ByteString.copyFrom(Base64.getDecoder().decode(request.value));
     } catch (IllegalArgumentException e) {
       throw HttpException.invalid(
-          "\"value\" must be base64, as \"encoding\" says: " + e.getMessage());
+          "\"value\" must be base64 when \"encoding\" is base64: " + e.getMessage());
     }
   }
 }

@@ -26,72 +26,83 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What routes write and read. It goes the same ways as that of other clients, but without a
- * session: a write that is sent twice may be applied twice.
+ * Performs reads and writes for the HTTP routes. They take the same path as gRPC requests, but have
+ * no session, so a write that a client sends twice may be applied twice.
  *
- * <p>HTTP clients rarely retry, so a write that was certainly not applied, for example during a
+ * <p>HTTP clients rarely retry, so a write that was definitely not applied, for example during a
  * leader change, is retried here until the request's deadline.
  *
- * @param ports throws RequestException while there are none
- * @param isVoter whether this node is a voter; may block briefly
+ * @param api the supplier of the read and write APIs; throws RequestException while they are
+ *     unavailable
+ * @param isVoter a check of whether this node is a voter; may block briefly
  */
-record KvRequests(Supplier<KvApi> ports, BooleanSupplier isVoter) {
-  /** An attempt with less time than this could turn a known outcome into an unknown one. */
+record KvRequests(Supplier<KvApi> api, BooleanSupplier isVoter) {
+  /**
+   * The minimum remaining time for a retry. A shorter attempt could time out and turn a known
+   * outcome into an unknown one.
+   */
   private static final Duration MIN_ATTEMPT_TIME = Duration.ofSeconds(1);
 
   private static final Executor RETRIES =
       CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS, Futures.VIRTUAL_THREADS);
 
   static final String CONSISTENCY =
-      "how fresh the answer must be: linearizable (default), lease, or eventual, which any node"
-          + " answers by itself, also without a primary";
+      "the read consistency: linearizable (default), lease or eventual; any node serves eventual"
+          + " reads locally, even without a primary";
   static final String CONCERN =
-      "what the write waits for: majority, all, local, or a number of members, each with :applied"
-          + " if they must have applied it, too. Default: what the cluster's mode demands";
+      "the write concern: majority, all, local or a number of members; append :applied to also wait"
+          + " until those members have applied the write; default: the write quorum of the"
+          + " replication mode";
 
-  enum Freshness {
+  enum ReadConsistency {
     LINEARIZABLE,
     LEASE,
     EVENTUAL
   }
 
-  /** Throws HttpException when it is none. */
+  /**
+   * Validates a write concern. Null selects the default and is valid.
+   *
+   * @throws HttpException if the text is not a valid write concern
+   */
   static void checkConcern(@Nullable String concern) {
     if (concern != null) {
       var _ = concern(concern);
     }
   }
 
-  /** Fails when the write was refused. */
+  /** Executes a write. The future fails with a RequestException if the write is rejected. */
   CompletableFuture<WriteReply> write(
-      Operation.Builder operation, @Nullable String concern, RequestContext call) {
+      Operation.Builder operation, @Nullable String concern, RequestContext context) {
     WriteRequest.Builder write =
         WriteRequest.newBuilder().setOperation(operation).setAcceptTentative(true);
     if (concern != null) {
       write.setConcern(concern(concern));
     }
-    return send(write.build(), call).thenApply(KvRequests::accepted);
+    return send(write.build(), context).thenApply(KvRequests::requireAccepted);
   }
 
-  /** Fails without retrying if the node does not serve, because it is starting or stopping. */
-  private CompletableFuture<WriteReply> send(WriteRequest write, RequestContext call) {
-    return ports
-        .get()
+  /**
+   * Sends the write and retries transient rejections. Fails without retrying if the node is
+   * starting or stopping.
+   */
+  private CompletableFuture<WriteReply> send(WriteRequest write, RequestContext context) {
+    return api.get()
         .writes()
-        .writeAll(List.of(write), call, Runnable::run)
+        .writeAll(List.of(write), context, Runnable::run)
         .getFirst()
         .exceptionallyComposeAsync(
             failure ->
-                shouldRetry(failure, call)
-                    ? send(write, call)
+                shouldRetry(failure, context)
+                    ? send(write, context)
                     : CompletableFuture.failedFuture(failure),
             RETRIES);
   }
 
-  private boolean shouldRetry(Throwable failure, RequestContext call) {
+  private boolean shouldRetry(Throwable failure, RequestContext context) {
     if (!(Causes.of(failure) instanceof RequestException rejected)
         || rejected.error().getOutcome() != Outcome.NOT_APPLIED
-        || call.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) < 0) {
+        || context.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) < 0) {
       return false;
     }
     return switch (rejected.error().getCode()) {
@@ -102,7 +113,7 @@ record KvRequests(Supplier<KvApi> ports, BooleanSupplier isVoter) {
     };
   }
 
-  private static WriteReply accepted(WriteReply reply) {
+  private static WriteReply requireAccepted(WriteReply reply) {
     OperationResult result = reply.getResult();
     if (result.hasRejected()) {
       Rejected rejected = result.getRejected();
@@ -112,13 +123,13 @@ record KvRequests(Supplier<KvApi> ports, BooleanSupplier isVoter) {
   }
 
   CompletableFuture<ReadReply> read(
-      ReadRequest.Builder read, @Nullable Freshness consistency, RequestContext call) {
+      ReadRequest.Builder read, @Nullable ReadConsistency consistency, RequestContext context) {
     read.getOptionsBuilder().setConsistency(consistency(consistency));
-    return ports.get().reads().read(read.build(), call);
+    return api.get().reads().read(read.build(), context);
   }
 
-  private static Consistency consistency(@Nullable Freshness freshness) {
-    return switch (freshness) {
+  private static Consistency consistency(@Nullable ReadConsistency level) {
+    return switch (level) {
       case LEASE -> Consistency.LEASE;
       case EVENTUAL -> Consistency.EVENTUAL;
       case LINEARIZABLE -> Consistency.LINEARIZABLE;
@@ -142,7 +153,7 @@ record KvRequests(Supplier<KvApi> ports, BooleanSupplier isVoter) {
               default ->
                   throw HttpException.invalid(
                       "\"concern\" must be default, majority, all, local or a number of members,"
-                          + " each possibly with :applied; found "
+                          + " optionally followed by :applied; found "
                           + text);
             })
         .build();

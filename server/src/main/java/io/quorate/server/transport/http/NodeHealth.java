@@ -3,22 +3,22 @@ package io.quorate.server.transport.http;
 import java.util.Optional;
 
 /**
- * What the node knows of its own state, asked anew for every probe. Any thread; may block for a
- * moment.
+ * Reports the node's health to the HTTP probes. The methods are called for every probe, must be
+ * thread-safe, and may block briefly.
  */
 public interface NodeHealth {
   /**
-   * Why nothing but a restart may help; empty = the process is worth keeping. Must not depend on
-   * other nodes: else a lost quorum restarts the rest.
+   * Returns the reason why the process needs a restart, or empty if it is live. The result must not
+   * depend on other nodes, or a lost quorum would cause the surviving nodes to be restarted.
    */
   Optional<String> notLiveReason();
 
-  /** Why reads are not served here; empty = they are. */
+  /** Returns the reason why this node does not serve reads, or empty if it does. */
   Optional<String> notReadyReason();
 
   /**
-   * Why a write sent here could not be committed now (no leader known and confirmed, disk full, …);
-   * empty = it could.
+   * Returns the reason why a write sent to this node could not be committed now, such as no
+   * confirmed leader or a full disk. Returns empty if the write could be committed.
    */
   Optional<String> notWritableReason();
 }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Describes routes as OpenAPI 3.0 does, from what they take and answer. */
+/** Generates the OpenAPI 3.0 document from the request and response types of the routes. */
 final class OpenApi {
   private OpenApi() {}
 
@@ -34,17 +34,18 @@ final class OpenApi {
         .putObject("token")
         .put("type", "http")
         .put("scheme", "bearer")
-        .put("description", "http.token; needed where one is set");
+        .put("description", "the value of http.token; required if that setting is configured");
     return document;
   }
 
   private static ObjectNode operation(Route<?, ?> route) {
     ObjectNode operation = JsonNodeFactory.instance.objectNode().put("summary", route.summary());
     if (route.hasBody()) {
-      json(operation.putObject("requestBody").put("required", true), schema(route.takes()));
-    } else if (!route.isPage()) {
+      addJsonContent(
+          operation.putObject("requestBody").put("required", true), schema(route.requestType()));
+    } else if (!route.isParameterless()) {
       ArrayNode parameters = operation.putArray("parameters");
-      for (RecordComponent component : route.takes().getRecordComponents()) {
+      for (RecordComponent component : route.requestType().getRecordComponents()) {
         String name = Json.name(component);
         boolean inPath = route.path().contains("{" + name + "}");
         parameters
@@ -55,32 +56,40 @@ final class OpenApi {
             .set("schema", schema(component));
       }
     }
-    if (route.changes()) {
+    if (route.mutating()) {
       ArrayNode security = operation.putArray("security");
       security.addObject();
       security.addObject().putArray("token");
     }
     ObjectNode responses = operation.putObject("responses");
-    answer(responses.putObject("200").put("description", "done"), route.answers());
-    if (HttpReply.WithStatus.class.isAssignableFrom(route.answers())) {
-      answer(responses.putObject("503").put("description", "not so, and why"), route.answers());
+    addResponseContent(
+        responses.putObject("200").put("description", "the request succeeded"),
+        route.responseType());
+    if (HttpReply.WithStatus.class.isAssignableFrom(route.responseType())) {
+      addResponseContent(
+          responses
+              .putObject("503")
+              .put("description", "the probe failed; the body contains the reason"),
+          route.responseType());
     }
-    json(
-        responses.putObject("default").put("description", "what failed, and what to do"),
+    addJsonContent(
+        responses
+            .putObject("default")
+            .put("description", "the request failed; the body describes the error"),
         JsonNodeFactory.instance.objectNode().put("$ref", "#/components/schemas/Failure"));
     return operation;
   }
 
-  private static void answer(ObjectNode response, Class<?> type) {
+  private static void addResponseContent(ObjectNode response, Class<?> type) {
     if (type == String.class) {
       response.putObject("content").putObject("text/plain").set("schema", schema(type));
     } else {
-      json(response, schema(type));
+      addJsonContent(response, schema(type));
     }
   }
 
-  private static void json(ObjectNode of, ObjectNode schema) {
-    of.putObject("content").putObject("application/json").set("schema", schema);
+  private static void addJsonContent(ObjectNode parent, ObjectNode schema) {
+    parent.putObject("content").putObject("application/json").set("schema", schema);
   }
 
   private static ObjectNode schema(RecordComponent component) {
@@ -102,10 +111,10 @@ final class OpenApi {
         yield schema;
       }
       case Class<?> record when record.isRecord() -> fields(schema, record);
-      case Class<?> words when words.isEnum() -> {
+      case Class<?> enumType when enumType.isEnum() -> {
         ArrayNode values = schema.put("type", "string").putArray("enum");
-        Stream.of(words.getEnumConstants())
-            .forEach(word -> values.add(word.toString().toLowerCase(Locale.ROOT)));
+        Stream.of(enumType.getEnumConstants())
+            .forEach(constant -> values.add(constant.toString().toLowerCase(Locale.ROOT)));
         yield schema;
       }
       case Class<?> message when Message.class.isAssignableFrom(message) ->
@@ -113,7 +122,7 @@ final class OpenApi {
               schema,
               Internal.getDefaultInstance(message.asSubclass(Message.class))
                   .getDescriptorForType());
-      case Class<?> plain -> scalar(schema, word(plain));
+      case Class<?> plain -> scalar(schema, typeName(plain));
       default -> throw new IllegalArgumentException("no schema for " + type);
     };
   }
@@ -123,13 +132,16 @@ final class OpenApi {
     return schema;
   }
 
-  /** Without a format, generated clients would take integers for 32 bits long. */
+  /**
+   * Sets a scalar type. Integers get the format int64, because generated clients would otherwise
+   * assume 32 bits.
+   */
   private static ObjectNode scalar(ObjectNode schema, String type) {
     schema.put("type", type);
     return type.equals("integer") ? schema.put("format", "int64") : schema;
   }
 
-  private static String word(Class<?> type) {
+  private static String typeName(Class<?> type) {
     if (type == String.class) {
       return "string";
     }
@@ -154,16 +166,16 @@ final class OpenApi {
     return withRequired(schema, required);
   }
 
-  /** As {@link ProtoJson} writes them. */
+  /** Describes a protobuf message in the JSON form that {@link ProtoJson} produces. */
   private static ObjectNode fields(ObjectNode schema, Descriptor message) {
     ObjectNode properties = schema.put("type", "object").putObject("properties");
     ArrayNode required = JsonNodeFactory.instance.arrayNode();
     for (FieldDescriptor field : message.getFields()) {
-      ObjectNode of = JsonNodeFactory.instance.objectNode();
+      ObjectNode fieldSchema = JsonNodeFactory.instance.objectNode();
       ObjectNode value =
           field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-              ? fields(of, field.getMessageType())
-              : scalar(of, word(field.getJavaType()));
+              ? fields(fieldSchema, field.getMessageType())
+              : scalar(fieldSchema, typeName(field.getJavaType()));
       properties.set(
           field.getName(),
           field.isRepeated() ? array(JsonNodeFactory.instance.objectNode(), value) : value);
@@ -174,12 +186,12 @@ final class OpenApi {
     return withRequired(schema, required);
   }
 
-  /** An empty list would not be valid. */
+  /** Adds the list of required properties unless it is empty, which OpenAPI does not allow. */
   private static ObjectNode withRequired(ObjectNode schema, ArrayNode required) {
     return required.isEmpty() ? schema : schema.set("required", required);
   }
 
-  private static String word(FieldDescriptor.JavaType type) {
+  private static String typeName(FieldDescriptor.JavaType type) {
     return switch (type) {
       case INT, LONG -> "integer";
       case FLOAT, DOUBLE -> "number";

@@ -3,7 +3,10 @@ package io.quorate.server.transport.http;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** 200, or 503 with the reason. */
+/**
+ * The response to a health probe: status 200 if the probe passes, or 503 with the reason if it
+ * fails.
+ */
 sealed interface ProbeReply extends HttpReply.WithStatus {
   @Nullable String reason();
 
@@ -13,20 +16,20 @@ sealed interface ProbeReply extends HttpReply.WithStatus {
   }
 
   record Live(boolean live, @Nullable String reason) implements ProbeReply {
-    static Live of(Optional<String> whyNot) {
-      return new Live(whyNot.isEmpty(), whyNot.orElse(null));
+    static Live of(Optional<String> failureReason) {
+      return new Live(failureReason.isEmpty(), failureReason.orElse(null));
     }
   }
 
   record Ready(boolean ready, @Nullable String reason) implements ProbeReply {
-    static Ready of(Optional<String> whyNot) {
-      return new Ready(whyNot.isEmpty(), whyNot.orElse(null));
+    static Ready of(Optional<String> failureReason) {
+      return new Ready(failureReason.isEmpty(), failureReason.orElse(null));
     }
   }
 
   record Writable(boolean writable, @Nullable String reason) implements ProbeReply {
-    static Writable of(Optional<String> whyNot) {
-      return new Writable(whyNot.isEmpty(), whyNot.orElse(null));
+    static Writable of(Optional<String> failureReason) {
+      return new Writable(failureReason.isEmpty(), failureReason.orElse(null));
     }
   }
 }

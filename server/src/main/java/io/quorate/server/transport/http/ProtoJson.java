@@ -12,9 +12,9 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * A message as JSON with the field names of the .proto (snake_case), every field present, numbers
- * as numbers. Protobuf's own JSON would print 64-bit numbers as text and leave zeros out, which
- * scripts trip over.
+ * Converts protobuf messages to JSON with the snake_case field names of the .proto file, including
+ * default values, and with numbers as JSON numbers. Protobuf's standard JSON format prints 64-bit
+ * integers as strings and omits zeros, which is awkward for scripts.
  */
 final class ProtoJson {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;

@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages of the replication guides of Nexus, Vectorizer and the platform, in their words: who
- * leads is the master, all others are replicas. Any node answers for the whole cluster.
+ * Defines the HTTP endpoints from the replication guides of Nexus, Vectorizer and the platform.
+ * They use the guides' terminology: the leader is the "master", and all other nodes are "replicas".
+ * Any node can report on the whole cluster.
  */
 final class ReplicationRoutes {
   private final HttpConfig config;
@@ -32,9 +33,12 @@ final class ReplicationRoutes {
   private final Function<PromotionRequest, PromotionReply> promotions;
 
   /**
-   * @param cluster throws RequestException while there is none
-   * @param configurator throws ConfigException
-   * @param promotions may block
+   * Creates the replication routes.
+   *
+   * @param cluster the supplier of the cluster API; throws RequestException while it is unavailable
+   * @param configurator the handler that saves replication settings given as JSON; throws
+   *     ConfigException if they are invalid
+   * @param promotions the handler for promotions and mode changes; may block
    */
   ReplicationRoutes(
       HttpConfig config,
@@ -51,28 +55,35 @@ final class ReplicationRoutes {
 
   record Status(
       boolean enabled,
-      @JsonPropertyDescription("of this node: master or replica") String role,
-      @JsonPropertyDescription("where this node listens for others") String bindAddress,
+      @JsonPropertyDescription("the role of this node: master or replica") String role,
+      @JsonPropertyDescription("the address on which this node listens for other nodes")
+          String bindAddress,
       int connectedReplicas,
-      @JsonPropertyDescription("operations kept for replicas that are away or behind")
+      @JsonPropertyDescription(
+              "the number of operations retained for disconnected or lagging replicas")
           long replicationLogSize,
-      @JsonPropertyDescription("operations that this node has applied") long currentOffset,
-      @JsonPropertyDescription("of the replica that is furthest behind; on a replica, its own")
+      @JsonPropertyDescription("the number of operations that this node has applied")
+          long currentOffset,
+      @JsonPropertyDescription(
+              "the largest replica lag in milliseconds; a replica reports its own lag")
           @Nullable Long replicationLagMs) {}
 
   record Stats(
       String role,
-      @JsonPropertyDescription("log bytes sent to all replicas since the start, after compression")
+      @JsonPropertyDescription(
+              "the log bytes sent to all replicas since this node started, after compression")
           long bytesSent,
-      @JsonPropertyDescription("of the log and of checkpoints, since this node started")
+      @JsonPropertyDescription("the log and checkpoint bytes received since this node started")
           long bytesReceived,
-      @JsonPropertyDescription("epoch seconds of the last write that this node has applied")
+      @JsonPropertyDescription(
+              "the Unix time, in seconds, of the last write that this node applied")
           @Nullable Long lastSync,
       @JsonPropertyDescription(
-              "that the furthest replica lacks; on a replica, that it lacks itself")
+              "the largest replica lag in operations; a replica reports its own lag")
           @Nullable Long operationsPending,
       @JsonPropertyDescription(
-              "bytes of the largest checkpoint that a replica began with; 0 = none")
+              "the size in bytes of the largest checkpoint that a replica was initialized from; 0"
+                  + " if there was none")
           long snapshotSize,
       int connectedReplicas,
       long currentOffset,
@@ -84,10 +95,11 @@ final class ReplicationRoutes {
       String id,
       String host,
       int port,
-      @JsonPropertyDescription("Connected, Syncing, Lagging or Disconnected")
+      @JsonPropertyDescription("the replica's state: Connected, Syncing, Lagging or Disconnected")
           @Nullable String status,
       @Nullable Long lagMs,
-      @JsonPropertyDescription("epoch seconds at which the master last heard of it")
+      @JsonPropertyDescription(
+              "the Unix time, in seconds, of the master's last contact with the replica")
           @Nullable Long lastHeartbeat,
       @Nullable Long operationsSynced,
       String address,
@@ -99,64 +111,85 @@ final class ReplicationRoutes {
   record AdminReplica(
       String host,
       @Nullable Long lagBytes,
-      @JsonPropertyDescription("until it has caught up at its present pace")
+      @JsonPropertyDescription(
+              "the estimated seconds until the replica catches up at its current rate")
           @Nullable Double lagSeconds,
-      @JsonPropertyDescription("streaming, catching_up or disconnected") @Nullable String status) {}
+      @JsonPropertyDescription("the replica's state: streaming, catching_up or disconnected")
+          @Nullable String status) {}
 
-  /** Its names are those that the configurator knows. */
+  /**
+   * The body of /replication/configure. The field names must match those that {@code
+   * ReplicationConfigurator} expects.
+   */
   record Configure(
-      @JsonPropertyDescription("master or replica") String role,
+      @JsonPropertyDescription("the role of this node: master or replica") String role,
       @Nullable String bindAddress,
       @Nullable String masterAddress,
-      @JsonPropertyDescription("seconds") @Nullable Long heartbeatInterval,
-      @JsonPropertyDescription("operations") @Nullable Long logSize,
-      @JsonPropertyDescription("seconds") @Nullable Long reconnectInterval) {}
+      @JsonPropertyDescription("the heartbeat interval in seconds")
+          @Nullable Long heartbeatInterval,
+      @JsonPropertyDescription("the number of operations to retain in the replication log")
+          @Nullable Long logSize,
+      @JsonPropertyDescription("the reconnect interval in seconds")
+          @Nullable Long reconnectInterval) {}
 
   record Promote(
-      @JsonPropertyDescription("name, id or address of the replica; this node unless given")
+      @JsonPropertyDescription(
+              "the name, ID or address of the replica to promote; default: this node")
           @Nullable String node,
-      @JsonPropertyDescription("go on where acknowledged writes are lost, or may be")
+      @JsonPropertyDescription(
+              "if true, the promotion proceeds even if acknowledged writes will or may be lost")
           @Nullable Boolean acceptLoss,
-      @JsonPropertyDescription("only say what would happen") @Nullable Boolean plan) {}
+      @JsonPropertyDescription("if true, performs a dry run that only reports what would happen")
+          @Nullable Boolean plan) {}
 
   record SetMode(
-      @JsonPropertyDescription("async, semi-sync or sync") String mode,
-      @JsonPropertyDescription("replicas that must store each write in mode sync")
+      @JsonPropertyDescription("the new replication mode: async, semi-sync or sync") String mode,
+      @JsonPropertyDescription("the number of replicas that must store each write in mode sync")
           @Nullable Integer syncQuorum,
-      @JsonPropertyDescription("proceed although an unreachable replica may have been promoted")
+      @JsonPropertyDescription(
+              "if true, the change proceeds even though an unreachable replica may have been"
+                  + " promoted")
           @Nullable Boolean acceptLoss) {}
 
   record Promoted(
       String from,
       String to,
-      @JsonPropertyDescription("false: it was only planned") boolean done,
+      @JsonPropertyDescription("whether the change was made; false for a dry run") boolean done,
       long epoch,
-      @JsonPropertyDescription("nobody took writes for so long, from the request on")
+      @JsonPropertyDescription(
+              "how long writes were unavailable, in milliseconds, counted from the request")
           long unavailableMs,
       String message) {}
 
   List<Route<?, ?>> all() {
     return List.of(
-        view(
-            "/replication/status", "replication, as this node sees it", Status.class, this::status),
-        view("/replication/stats", "what replication has moved", Stats.class, this::stats),
-        view("/replication/replicas", "all replicas", Replicas.class, this::replicas),
-        view(
+        viewRoute(
+            "/replication/status",
+            "returns this node's view of the replication status",
+            Status.class,
+            this::status),
+        viewRoute(
+            "/replication/stats",
+            "returns replication traffic statistics",
+            Stats.class,
+            this::stats),
+        viewRoute("/replication/replicas", "lists the replicas", Replicas.class, this::replicas),
+        viewRoute(
             "/admin/replication/status",
-            "how far each replica is behind",
+            "returns the lag of each replica",
             AdminStatus.class,
             this::adminStatus),
         new Route<>(
             "POST",
             "/replication/configure",
-            "settings for the next start",
+            "saves replication settings, which take effect at the next start",
             Configure.class,
             ReplicationConfigurator.Reply.class,
             this::configure),
         new Route<>(
             "POST",
             "/replication/promote",
-            "makes a replica the primary: this node, unless another is named",
+            "promotes a replica to primary; by default, this node",
             Promote.class,
             Promoted.class,
             this::promote),
@@ -169,26 +202,26 @@ final class ReplicationRoutes {
             this::setMode));
   }
 
-  private <A> Route<Route.Nothing, A> view(
-      String path, String summary, Class<A> answers, Function<View, A> page) {
+  private <A> Route<Route.NoParameters, A> viewRoute(
+      String path, String summary, Class<A> responseType, Function<View, A> render) {
     return new Route<>(
         "GET",
         path,
         summary,
-        Route.Nothing.class,
-        answers,
-        (nothing, call) -> look(call).thenApply(page));
+        Route.NoParameters.class,
+        responseType,
+        (noParameters, context) -> fetchView(context).thenApply(render));
   }
 
-  private CompletableFuture<View> look(RequestContext call) {
+  private CompletableFuture<View> fetchView(RequestContext context) {
     String id = self.get().getNodeId();
     return cluster
         .get()
-        .status(StatusRequest.getDefaultInstance(), call)
+        .status(StatusRequest.getDefaultInstance(), context)
         .thenApply(status -> View.of(status, id));
   }
 
-  private CompletableFuture<Promoted> promote(Promote fields, RequestContext call) {
+  private CompletableFuture<Promoted> promote(Promote fields, RequestContext context) {
     PromotionRequest request =
         PromotionRequest.newBuilder()
             .setNode(Objects.requireNonNullElse(fields.node, self.get().getNodeId()))
@@ -198,7 +231,7 @@ final class ReplicationRoutes {
     return run(request);
   }
 
-  private CompletableFuture<Promoted> setMode(SetMode fields, RequestContext call) {
+  private CompletableFuture<Promoted> setMode(SetMode fields, RequestContext context) {
     if (fields.mode.isEmpty()) {
       throw HttpException.invalid("mode must be async, semi-sync or sync");
     }
@@ -229,15 +262,18 @@ final class ReplicationRoutes {
   }
 
   private CompletableFuture<ReplicationConfigurator.Reply> configure(
-      Configure fields, RequestContext call) {
+      Configure fields, RequestContext context) {
     try {
-      return CompletableFuture.completedFuture(configurator.apply(Json.text(fields)));
+      return CompletableFuture.completedFuture(configurator.apply(Json.toText(fields)));
     } catch (ConfigException e) {
       throw HttpException.invalid(String.valueOf(e.getMessage()));
     }
   }
 
-  /** The cluster as one node sees it. */
+  /**
+   * The cluster status from one node's point of view. The replicas exclude the leader, the primary
+   * and witnesses.
+   */
   private record View(ClusterStatus cluster, NodeStatus self, List<NodeStatus> others) {
     static View of(ClusterStatus cluster, String id) {
       return new View(
@@ -249,19 +285,19 @@ final class ReplicationRoutes {
           cluster.getNodesList().stream()
               .filter(node -> !node.getId().equals(cluster.getLeader()))
               .filter(node -> !node.getId().equals(cluster.getReplication().getPrimary()))
-              .filter(node -> !node.getRole().equals("witness")) // which has no data
+              .filter(node -> !node.getRole().equals("witness")) // witnesses store no data
               .toList());
     }
 
-    boolean leads() {
+    boolean isLeader() {
       return !cluster.getLeader().isEmpty() && self.getId().equals(cluster.getLeader());
     }
 
     String role() {
-      return leads() ? "master" : "replica";
+      return isLeader() ? "master" : "replica";
     }
 
-    int connected() {
+    int connectedReplicas() {
       return cluster.getLeader().isEmpty()
           ? 0
           : (int)
@@ -271,10 +307,13 @@ final class ReplicationRoutes {
                   .count();
     }
 
-    /** The largest of all replicas; on a replica, its own. Null = not known. */
-    @Nullable Long most(Function<NodeStatus, @Nullable Long> figure) {
-      return (leads() ? others.stream() : Stream.of(self))
-          .map(figure)
+    /**
+     * Returns the maximum of a metric over all replicas, or this node's own value if it is a
+     * replica. Returns null if the value is unknown.
+     */
+    @Nullable Long max(Function<NodeStatus, @Nullable Long> metric) {
+      return (isLeader() ? others.stream() : Stream.of(self))
+          .map(metric)
           .filter(Objects::nonNull)
           .max(Long::compare)
           .orElse(null);
@@ -286,22 +325,22 @@ final class ReplicationRoutes {
         true,
         view.role(),
         config.replicationAddress(),
-        view.connected(),
+        view.connectedReplicas(),
         config.replicationLogSize(),
         view.self.getOperations(),
-        view.most(ReplicationRoutes::lagMs));
+        view.max(ReplicationRoutes::lagMs));
   }
 
   private Stats stats(View view) {
     NodeStatus self = view.self;
     return new Stats(
         view.role(),
-        view.leads() ? view.others.stream().mapToLong(NodeStatus::getLogBytesSent).sum() : 0,
-        self.getBytesReceived() + (view.leads() ? 0 : self.getLogBytesReceived()),
+        view.isLeader() ? view.others.stream().mapToLong(NodeStatus::getLogBytesSent).sum() : 0,
+        self.getBytesReceived() + (view.isLeader() ? 0 : self.getLogBytesReceived()),
         self.getTimeMs() == 0 ? null : self.getTimeMs() / 1000,
-        view.most(ReplicationRoutes::lagOperations),
-        Objects.requireNonNullElse(view.most(NodeStatus::getCheckpointBytes), 0L),
-        view.connected(),
+        view.max(ReplicationRoutes::lagOperations),
+        Objects.requireNonNullElse(view.max(NodeStatus::getCheckpointBytes), 0L),
+        view.connectedReplicas(),
         self.getOperations(),
         config.replicationLogSize());
   }
@@ -323,7 +362,7 @@ final class ReplicationRoutes {
           case "syncing" -> "Syncing";
           case "lagging" -> "Lagging";
           case "disconnected" -> "Disconnected";
-          default -> null; // nobody has said
+          default -> null; // not reported yet
         },
         lagMs(node),
         node.hasLastHeardMs() ? node.getLastHeardMs() / 1000 : null,

@@ -5,69 +5,79 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * One call of the HTTP port, from which its description is made, too.
+ * One HTTP endpoint. Routes are used both to dispatch requests and to generate the OpenAPI
+ * document.
  *
- * @param path its last segment may be a parameter in braces, which takes all that is left of a path
- * @param takes a record. Its components are the fields of the request: those named in the path come
- *     from there, the others from the JSON body of a POST, and else from the query
- * @param changes it may change something, so that not everybody may call it
- * @param answers a record, a protobuf message, or String for plain text
+ * @param path the URL path; its last segment may be a parameter in braces, which matches the rest
+ *     of the request's path
+ * @param requestType the record type of the request. Components that are named in the path come
+ *     from the path. The others come from the JSON body of a POST request, or otherwise from the
+ *     query string
+ * @param mutating whether the endpoint may modify state, and therefore requires authorization
+ * @param responseType the response type: a record, a protobuf message, or String for plain text
  */
 record Route<Q, A>(
     String method,
     String path,
     String summary,
-    boolean changes,
-    Class<Q> takes,
-    Class<A> answers,
+    boolean mutating,
+    Class<Q> requestType,
+    Class<A> responseType,
     Handler<Q, A> handler) {
 
-  /** One that changes something unless its method is GET. */
+  /** Creates a route that counts as mutating unless its method is GET. */
   Route(
       String method,
       String path,
       String summary,
-      Class<Q> takes,
-      Class<A> answers,
+      Class<Q> requestType,
+      Class<A> responseType,
       Handler<Q, A> handler) {
-    this(method, path, summary, !method.equals("GET"), takes, answers, handler);
+    this(method, path, summary, !method.equals("GET"), requestType, responseType, handler);
   }
 
-  /** A question that is too long for a path. */
-  static <Q, A> Route<Q, A> question(
-      String path, String summary, Class<Q> takes, Class<A> answers, Handler<Q, A> handler) {
-    return new Route<>("POST", path, summary, false, takes, answers, handler);
+  /** Creates a read-only route that uses POST because its parameters are too large for a URL. */
+  static <Q, A> Route<Q, A> readOnlyPost(
+      String path,
+      String summary,
+      Class<Q> requestType,
+      Class<A> responseType,
+      Handler<Q, A> handler) {
+    return new Route<>("POST", path, summary, false, requestType, responseType, handler);
   }
 
-  /** Does what is asked; may fail with what {@link HttpErrors} knows. Must not block for long. */
+  /**
+   * Handles the requests of one route. Failures are converted to responses by {@link HttpErrors}.
+   * Implementations must not block for long.
+   */
   interface Handler<Q, A> {
-    CompletableFuture<A> handle(Q fields, RequestContext call);
+    CompletableFuture<A> handle(Q fields, RequestContext context);
   }
 
-  /** What a page takes: whatever its query or body says has no effect. */
-  record Nothing() {}
+  /** The request type of an endpoint without parameters. Any query string or body is ignored. */
+  record NoParameters() {}
 
-  static <A> Route<Nothing, A> page(
-      String path, String summary, Class<A> answers, Supplier<A> page) {
+  static <A> Route<NoParameters, A> simpleGet(
+      String path, String summary, Class<A> responseType, Supplier<A> supplier) {
     return new Route<>(
         "GET",
         path,
         summary,
-        Nothing.class,
-        answers,
-        (nothing, call) -> CompletableFuture.completedFuture(page.get()));
+        NoParameters.class,
+        responseType,
+        (noParameters, context) -> CompletableFuture.completedFuture(supplier.get()));
   }
 
-  /** The path, after the method if that is not GET. */
+  /** Returns the path, prefixed with the method unless the method is GET. */
   String name() {
     return method.equals("GET") ? path : method + " " + path;
   }
 
-  boolean isPage() {
-    return takes == Nothing.class;
+  boolean isParameterless() {
+    return requestType == NoParameters.class;
   }
 
   boolean hasBody() {
-    return method.equals("POST") && !isPage();
+    return method.equals("POST") && !isParameterless();
   }
 }

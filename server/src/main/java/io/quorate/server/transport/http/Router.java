@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** Finds the route of a request by its method and path. */
+/** Finds the route for an HTTP request by its method and path. Thread-safe. */
 final class Router {
   private final List<Route<?, ?>> routes;
 
@@ -17,27 +17,33 @@ final class Router {
     this.routes = routes;
   }
 
-  /** The routes, and at / what there is. */
+  /** Creates a router for the given routes, plus an index of them at {@code /}. */
   static Router withIndex(List<Route<?, ?>> routes) {
     Map<String, String> endpoints = new LinkedHashMap<>();
     routes.forEach(route -> endpoints.put(route.name(), route.summary()));
     List<Route<?, ?>> all = new ArrayList<>(routes);
-    all.add(Route.page("/", "what there is", Index.class, () -> new Index(endpoints)));
+    all.add(Route.simpleGet("/", "lists the endpoints", Index.class, () -> new Index(endpoints)));
     return new Router(all);
   }
 
-  /** From the path of each endpoint, with its method if that is not GET, to what it is for. */
+  /**
+   * The response of {@code GET /}. It maps each endpoint's path, prefixed with the method unless
+   * that is GET, to its summary.
+   */
   record Index(Map<String, String> endpoints) {}
 
   /**
-   * @param parameters what the path says, decoded
+   * A route that matches a request.
+   *
+   * @param parameters the decoded path parameters
    */
   record Match(Route<?, ?> route, Map<String, String> parameters) {}
 
   /**
-   * Throws HttpException when there is none.
+   * Returns the route that matches a request.
    *
-   * @param path as it was sent: a slash that is part of a key may be there as %2F or as itself
+   * @param path the raw request path; a slash within a key may be literal or encoded as %2F
+   * @throws HttpException if no route matches, or the path is not encoded correctly
    */
   Match find(String method, String path) {
     List<Match> matches = new ArrayList<>();
@@ -59,7 +65,7 @@ final class Router {
     }
     if (matches.isEmpty()) {
       throw new HttpException(
-          404, ErrorCode.NOT_FOUND, "nothing is at " + path + "; / names what there is");
+          404, ErrorCode.NOT_FOUND, "no endpoint at " + path + "; GET / lists the endpoints");
     }
     return matches.stream()
         .filter(match -> match.route().method().equals(method.equals("HEAD") ? "GET" : method))
@@ -70,7 +76,7 @@ final class Router {
   private static HttpException wrongMethod(String method, String path, List<Match> matches) {
     TreeSet<String> allowed = new TreeSet<>();
     matches.forEach(match -> allowed.add(match.route().method()));
-    String message = path + " takes " + String.join(" or ", allowed) + ", not " + method;
+    String message = path + " requires method " + String.join(" or ", allowed) + ", not " + method;
     if (allowed.contains("GET")) {
       allowed.add("HEAD");
     }
@@ -84,10 +90,10 @@ final class Router {
       text = URLDecoder.decode(parameter.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
       throw HttpException.invalid(
-          "after each % of a path two hexadecimal digits must stand; found " + parameter);
+          "each % in a path must be followed by two hexadecimal digits; found " + parameter);
     }
-    if (text.indexOf('\uFFFD') >= 0) { // stands for what is none; no other key must be meant by it
-      throw HttpException.invalid("a path must be text in UTF-8; found " + parameter);
+    if (text.indexOf('\uFFFD') >= 0) { // replaces invalid UTF-8; could alias another key
+      throw HttpException.invalid("the path must be valid UTF-8; found " + parameter);
     }
     return text;
   }

@@ -1,12 +1,13 @@
 /**
- * The node's HTTP port: what load balancers, orchestrators and monitoring ask. Liveness never
- * depends on a quorum, readiness on serving reads, writability on being able to get a write
- * committed now; each says why not. Every answer but the metrics is JSON, also errors.
+ * The node's HTTP server, which serves the JSON API as well as load balancers, orchestrators and
+ * monitoring. Liveness never depends on a quorum. Readiness means that the node serves reads, and
+ * writability means that a write could be committed now. A failing probe returns the reason. All
+ * responses except metrics are JSON, including errors.
  *
- * <p>A {@link io.quorate.server.transport.http.Route} is one call; its records are the fields of
- * request and answer. {@link io.quorate.server.transport.http.JettyListener} is Jetty with limits,
- * {@link io.quorate.server.transport.http.ExchangeHandler} brings what arrives to its route. Routes
- * run on Jetty's platform threads and must not block for long.
+ * <p>A {@link io.quorate.server.transport.http.Route} defines one endpoint, with records for its
+ * request and response fields. {@link io.quorate.server.transport.http.JettyListener} runs Jetty
+ * with resource limits, and {@link io.quorate.server.transport.http.ExchangeHandler} dispatches
+ * each request to its route. Routes run on Jetty's platform threads and must not block for long.
  */
 @NullMarked
 package io.quorate.server.transport.http;

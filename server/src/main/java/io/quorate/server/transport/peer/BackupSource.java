@@ -8,25 +8,28 @@ import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.IOException;
 import java.time.Duration;
 
-/** Reads checkpoints that nodes make for one backup. Its user need not be a node. */
+/**
+ * Downloads the checkpoints that nodes create for one backup. It can be used outside a node, for
+ * example by the CLI.
+ */
 public final class BackupSource implements CheckpointSource, AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration CHUNK_TIMEOUT = Duration.ofSeconds(10);
 
   private final NodeChannels channels = new NodeChannels();
   private final CheckpointClient client;
 
-  /** Closes the checkpoint that was opened last. */
-  private volatile Runnable last = () -> {};
+  /** The action that releases the most recently opened checkpoint. */
+  private volatile Runnable closeLastCheckpoint = () -> {};
 
   public BackupSource() {
     String id = CheckpointServer.idForBackup();
-    this.client = new CheckpointClient(channels::to, () -> id, PATIENCE);
+    this.client = new CheckpointClient(channels::to, () -> id, CHUNK_TIMEOUT);
   }
 
   @Override
   public Manifest open(String address, String groupId) throws IOException {
     Manifest manifest = client.open(address, groupId);
-    last = () -> client.close(address, manifest.id());
+    closeLastCheckpoint = () -> client.close(address, manifest.id());
     return manifest;
   }
 
@@ -40,10 +43,13 @@ public final class BackupSource implements CheckpointSource, AutoCloseable {
     client.close(address, checkpointId);
   }
 
-  /** Also lets the node delete what was not copied to its end. */
+  /**
+   * Closes the channels, and releases the last checkpoint so that the node can delete it even if
+   * the download did not finish.
+   */
   @Override
   public void close() {
-    last.run();
+    closeLastCheckpoint.run();
     channels.close();
   }
 }

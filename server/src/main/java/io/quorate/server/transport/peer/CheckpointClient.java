@@ -24,13 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads checkpoints of other nodes over gRPC. A stream asks for one chunk after the other was
- * taken, so that no more than the transport's window waits in memory.
+ * Downloads checkpoints from other nodes over gRPC. A stream requests the next chunk only after the
+ * previous one has been consumed, so at most one flow-control window is buffered in memory.
  */
 public final class CheckpointClient implements CheckpointSource {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointClient.class);
 
-  /** Making a checkpoint reads the whole state of the sender once. */
+  /**
+   * The timeout for opening a checkpoint. It is long because the sender reads all of its data once
+   * to create the checkpoint.
+   */
   private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(10);
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
@@ -40,9 +43,12 @@ public final class CheckpointClient implements CheckpointSource {
   private final Duration chunkTimeout;
 
   /**
-   * @param channels the channel to a node's gRPC address; not closed here
-   * @param nodeId of this node
-   * @param chunkTimeout after which a stream that brings nothing counts as broken
+   * Creates a client.
+   *
+   * @param channels a function that returns the channel for a node's gRPC address; the caller
+   *     closes the channels
+   * @param nodeId the supplier of this node's ID
+   * @param chunkTimeout how long to wait for the next chunk before the stream is considered broken
    */
   public CheckpointClient(
       Function<String, ? extends Channel> channels,
@@ -65,7 +71,7 @@ public final class CheckpointClient implements CheckpointSource {
     } catch (StatusException e) {
       throw CheckpointStatus.fromWire(e);
     } catch (IllegalArgumentException e) {
-      throw new IOException("unacceptable manifest from " + address, e);
+      throw new IOException("invalid checkpoint manifest from " + address, e);
     }
   }
 
@@ -108,7 +114,7 @@ public final class CheckpointClient implements CheckpointSource {
       } catch (StatusException e) {
         throw CheckpointStatus.fromWire(e);
       } catch (TimeoutException e) {
-        throw new IOException("no chunk within " + chunkTimeout, e);
+        throw new IOException("no checkpoint chunk received within " + chunkTimeout, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted");

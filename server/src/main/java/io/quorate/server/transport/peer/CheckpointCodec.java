@@ -9,7 +9,7 @@ import io.quorate.server.replication.snapshot.Chunk;
 import io.quorate.server.replication.snapshot.Manifest;
 import io.quorate.server.replication.snapshot.ManifestFile;
 
-/** Checkpoints between their form on the wire and the {@code transfer} package's. */
+/** Converts checkpoint manifests and chunks to and from their protobuf messages. */
 final class CheckpointCodec {
   private CheckpointCodec() {}
 
@@ -30,7 +30,11 @@ final class CheckpointCodec {
     return wire.build();
   }
 
-  /** Throws IllegalArgumentException when a name, an id or a size is not acceptable. */
+  /**
+   * Decodes a manifest.
+   *
+   * @throws IllegalArgumentException if a file name, an ID or a size is invalid
+   */
   static Manifest fromWire(CheckpointManifest wire) {
     return new Manifest(
         wire.getCheckpointId(),
@@ -41,7 +45,7 @@ final class CheckpointCodec {
             .toList());
   }
 
-  /** Without a copy: the chunk's buffer belongs to the message from now on. */
+  /** Wraps a chunk without copying it. The message takes ownership of the chunk's buffer. */
   static CheckpointChunk toWire(Chunk chunk) {
     return CheckpointChunk.newBuilder()
         .setOffset(chunk.offset())

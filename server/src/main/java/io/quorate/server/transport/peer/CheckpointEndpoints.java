@@ -24,28 +24,28 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The three checkpoint calls of the Node service. They block on the disk and on slow readers, so
- * they run on threads of their own, as many as {@link #MAX_CALLS} at once; more are answered
- * OVERLOADED. A stream holds one chunk beside what the transport buffers.
+ * Implements the three checkpoint RPCs of the Node service. They block on the disk and on slow
+ * receivers, so they run on a dedicated pool of {@link #MAX_CALLS} threads, and further calls fail
+ * with OVERLOADED. Each stream holds one chunk in addition to the transport's buffers.
  */
 public final class CheckpointEndpoints implements Closeable {
   /**
-   * A reader has one stream open; the rest is for streams whose reader is gone and calls that wait
-   * for a checkpoint.
+   * The maximum number of concurrent calls. A receiver uses one stream at a time; the remaining
+   * capacity covers abandoned streams and calls that wait for a checkpoint to be created.
    */
   private static final int MAX_CALLS = 8;
 
-  /** A reader that takes nothing for so long does not keep a thread. */
+  /** How long a receiver may stop reading before its stream fails and its thread is released. */
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
 
   private static final int RETRY_AFTER_MS = 1_000;
 
   private final CheckpointServer checkpoints;
-  private final ExecutorService threads;
+  private final ExecutorService executor;
 
   public CheckpointEndpoints(CheckpointServer checkpoints) {
     this.checkpoints = checkpoints;
-    this.threads =
+    this.executor =
         new ThreadPoolExecutor(
             0,
             MAX_CALLS,
@@ -96,10 +96,10 @@ public final class CheckpointEndpoints implements Closeable {
         });
   }
 
-  /** Interrupts what is under way. */
+  /** Interrupts all calls in progress. */
   @Override
   public void close() {
-    threads.shutdownNow();
+    executor.shutdownNow();
   }
 
   @FunctionalInterface
@@ -109,7 +109,7 @@ public final class CheckpointEndpoints implements Closeable {
 
   private void run(StreamObserver<?> reply, Call call) {
     try {
-      threads.execute(
+      executor.execute(
           () -> {
             try {
               call.run();
@@ -122,37 +122,45 @@ public final class CheckpointEndpoints implements Closeable {
     } catch (RejectedExecutionException e) {
       reply.onError(
           CheckpointStatus.toWire(
-              RequestException.overloaded(RETRY_AFTER_MS, "too many checkpoint calls")));
+              RequestException.overloaded(
+                  RETRY_AFTER_MS, "too many concurrent checkpoint calls; retry later")));
     }
   }
 
-  /** Lets the sending thread wait until the transport wants more. */
+  /** Blocks the sending thread until the transport is ready for more data. */
   private static final class Readiness {
     private final ServerCallStreamObserver<?> call;
 
-    /** Made on the thread that the call came in on: handlers may only be set there. */
+    /**
+     * Installs the call's handlers. Must run on the thread that received the call, because gRPC
+     * allows handlers to be set only there.
+     */
     Readiness(ServerCallStreamObserver<?> call) {
       this.call = call;
-      call.setOnReadyHandler(this::changed);
-      call.setOnCancelHandler(this::changed);
+      call.setOnReadyHandler(this::onStateChange);
+      call.setOnCancelHandler(this::onStateChange);
     }
 
-    private synchronized void changed() {
+    private synchronized void onStateChange() {
       notifyAll();
     }
 
-    /** False when the reader is gone, or alive and not reading. */
+    /**
+     * Blocks until the transport is ready. Returns false if the receiver has canceled the call or
+     * has stopped reading.
+     */
     synchronized boolean await() throws InterruptedException {
       long deadline = System.nanoTime() + STALL_TIMEOUT.toNanos();
       while (!call.isReady() && !call.isCancelled()) {
-        long left = deadline - System.nanoTime();
-        if (left <= 0) {
+        long remainingNanos = deadline - System.nanoTime();
+        if (remainingNanos <= 0) {
           call.onError(
               CheckpointStatus.toWire(
-                  RequestException.unavailable("the reader took nothing in " + STALL_TIMEOUT)));
+                  RequestException.unavailable(
+                      "the checkpoint receiver read nothing for " + STALL_TIMEOUT)));
           return false;
         }
-        TimeUnit.NANOSECONDS.timedWait(this, left);
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       }
       return !call.isCancelled();
     }

@@ -9,30 +9,33 @@ import io.quorate.server.transport.rpc.StatusMapper;
 import java.io.IOException;
 
 /**
- * How the checkpoint calls fail on the wire: a refusal travels whole in the trailers, everything
- * else is a broken connection.
+ * Converts the failures of checkpoint RPCs to and from gRPC statuses. A RequestException is carried
+ * intact in the trailers. The receiver treats any other failure as a broken connection.
  */
 final class CheckpointStatus {
   private CheckpointStatus() {}
 
   static StatusException toWire(Exception e) {
-    if (e instanceof RequestException refusal) {
+    if (e instanceof RequestException rejection) {
       Metadata trailers = new Metadata();
-      trailers.put(StatusMapper.TRAILER, refusal.error());
-      return Status.FAILED_PRECONDITION.withDescription(refusal.getMessage()).asException(trailers);
+      trailers.put(StatusMapper.TRAILER, rejection.error());
+      return Status.FAILED_PRECONDITION
+          .withDescription(rejection.getMessage())
+          .asException(trailers);
     }
     return Status.INTERNAL.withDescription(e.toString()).withCause(e).asException();
   }
 
   /**
-   * Throws what {@link #toWire} was given when it was a refusal; returns the exception to throw
-   * otherwise.
+   * Converts a failed call to an IOException for the caller to throw.
+   *
+   * @throws RequestException if the remote node rejected the call with one
    */
   static IOException fromWire(StatusException e) {
     Metadata trailers = e.getTrailers();
-    Error refusal = trailers == null ? null : trailers.get(StatusMapper.TRAILER);
-    if (refusal != null) {
-      throw new RequestException(refusal);
+    Error rejection = trailers == null ? null : trailers.get(StatusMapper.TRAILER);
+    if (rejection != null) {
+      throw new RequestException(rejection);
     }
     return new IOException(e.getMessage(), e);
   }

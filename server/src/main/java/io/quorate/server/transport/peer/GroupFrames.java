@@ -9,29 +9,33 @@ import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.RequestException;
 import java.util.Optional;
 
-/** Signs the frames that this node sends to others, and checks whom theirs are for. */
+/**
+ * Stamps outgoing peer frames with the group ID and protocol version, and validates both on
+ * incoming frames.
+ */
 public record GroupFrames(ByteString groupId) {
-  /** {@code groupId}: UUID text. */
+  /** Creates an instance for the group with the given ID, a UUID in text form. */
   public static GroupFrames of(String groupId) {
     return new GroupFrames(GroupIdCodec.bytes(groupId));
   }
 
-  public LinkFrame sign(LinkFrame.Builder frame) {
+  public LinkFrame stamp(LinkFrame.Builder frame) {
     return frame.setProtocol(GroupIdentities.PROTOCOL).setGroupId(groupId).build();
   }
 
   /**
-   * What the sender is answered whose frame this node cannot take; empty = it is for this group.
-   * Older nodes name none in their frames: their hello did.
+   * Returns the error for a frame from another group or with a newer protocol version, or empty if
+   * the frame is acceptable. Frames without a group ID are accepted, because older nodes send it
+   * only in the handshake.
    */
-  public Optional<RequestException> refusal(int protocol, ByteString group) {
+  public Optional<RequestException> rejection(int protocol, ByteString group) {
     if (group.isEmpty() || (group.equals(groupId) && protocol <= GroupIdentities.PROTOCOL)) {
       return Optional.empty();
     }
     return Optional.of(
         group.equals(groupId)
             ? RequestException.invalid(
-                "a frame of node protocol %d; this node knows %d"
+                "frame uses node protocol version %d, but this node supports at most version %d"
                     .formatted(protocol, GroupIdentities.PROTOCOL))
             : RequestException.of(
                 ErrorCode.WRONG_CLUSTER,

@@ -14,11 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Hello and Join over gRPC. */
+/** Sends the Hello and Join RPCs to other nodes over gRPC. */
 public final class GrpcHelloClient implements HelloClient {
   private final Function<String, Channel> channels;
 
-  /** {@code channels}: host:port → its channel, which stays open and reconnects. */
+  /**
+   * Creates a client.
+   *
+   * @param channels a function that maps an address (host:port) to a long-lived channel that
+   *     reconnects automatically
+   */
   public GrpcHelloClient(Function<String, Channel> channels) {
     this.channels = channels;
   }

@@ -29,39 +29,44 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * node.proto on the wire. Hello and checkpoints are answered from the start, joins once this node
- * is a running member, a link once its group is open.
+ * Implements the gRPC {@code Node} service of node.proto, which only other nodes call. Hello and
+ * checkpoint requests are served from startup, join requests once this node is a running member,
+ * and peer streams once their group is open.
  */
 public final class NodeService extends NodeGrpc.NodeImplBase {
   private final HelloService hello;
   private final CheckpointEndpoints checkpoints;
-  private final Function<String, Optional<PeerRequestDispatcher>> links;
-  private final Function<TakeOverRequest, TakeOverReply> takeOvers;
-  private final BiConsumer<String, String> strangers;
-  private volatile @Nullable JoinService joins;
+  private final Function<String, Optional<PeerRequestDispatcher>> dispatchers;
+  private final Function<TakeOverRequest, TakeOverReply> promotions;
+  private final BiConsumer<String, String> onUnknownGroup;
+  private volatile @Nullable JoinService joinService;
 
   /**
-   * @param links by group id; empty = it is not open here
-   * @param takeOvers may block
-   * @param strangers told group id and address of each member of a group that is not open here, and
-   *     counts this node's address among its own
+   * Creates the service.
+   *
+   * @param dispatchers a function that returns the dispatcher for a group ID, or empty if that
+   *     group is not open on this node
+   * @param promotions the handler for the steps of a promotion; may block
+   * @param onUnknownGroup a callback that receives the group ID and address of a peer that connects
+   *     on behalf of a group that is not open here, which means that the peer's group lists this
+   *     node's address as a member
    */
   public NodeService(
       HelloService hello,
       CheckpointEndpoints checkpoints,
-      Function<String, Optional<PeerRequestDispatcher>> links,
-      Function<TakeOverRequest, TakeOverReply> takeOvers,
-      BiConsumer<String, String> strangers) {
-    this.strangers = strangers;
+      Function<String, Optional<PeerRequestDispatcher>> dispatchers,
+      Function<TakeOverRequest, TakeOverReply> promotions,
+      BiConsumer<String, String> onUnknownGroup) {
+    this.onUnknownGroup = onUnknownGroup;
     this.hello = hello;
     this.checkpoints = checkpoints;
-    this.links = links;
-    this.takeOvers = takeOvers;
+    this.dispatchers = dispatchers;
+    this.promotions = promotions;
   }
 
-  /** This node is a member from now on: others can join here. */
-  public void joinedBy(JoinService service) {
-    joins = service;
+  /** Starts accepting join requests. Called once this node has become a member. */
+  public void enableJoins(JoinService service) {
+    joinService = service;
   }
 
   @Override
@@ -72,13 +77,13 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
 
   @Override
   public void takeOver(TakeOverRequest request, StreamObserver<TakeOverReply> reply) {
-    reply.onNext(takeOvers.apply(request));
+    reply.onNext(promotions.apply(request));
     reply.onCompleted();
   }
 
   @Override
   public void join(JoinRequest request, StreamObserver<JoinReply> reply) {
-    JoinService service = joins;
+    JoinService service = joinService;
     if (service == null) {
       RequestException starting = RequestException.unavailable("this node is starting");
       reply.onNext(JoinReply.newBuilder().setError(starting.error()).build());
@@ -87,11 +92,11 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     }
     NodeThreads.whenDone(
         service.join(request),
-        (answer, failure) -> {
+        (response, failure) -> {
           if (failure != null) {
             reply.onError(Status.INTERNAL.withDescription(failure.toString()).asRuntimeException());
           } else {
-            reply.onNext(answer);
+            reply.onNext(response);
             reply.onCompleted();
           }
         });
@@ -99,9 +104,9 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
 
   @Override
   public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
-    // Else an answer to a peer that is gone would throw.
+    // Without a cancel handler, replying to a disconnected peer would throw.
     ((ServerCallStreamObserver<LinkFrame>) replies).setOnCancelHandler(() -> {});
-    return new Greeted(replies);
+    return new GroupRouter(replies);
   }
 
   @Override
@@ -122,57 +127,58 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     checkpoints.close(request, reply);
   }
 
-  /** The first frame, the hello, says which group the stream is for. */
-  private final class Greeted implements StreamObserver<LinkFrame> {
+  /** Routes a peer stream to the dispatcher of the group that its first frame, the hello, names. */
+  private final class GroupRouter implements StreamObserver<LinkFrame> {
     private final StreamObserver<LinkFrame> replies;
-    private @Nullable StreamObserver<LinkFrame> group;
-    private boolean refused;
+    private @Nullable StreamObserver<LinkFrame> delegate;
+    private boolean rejected;
 
-    Greeted(StreamObserver<LinkFrame> replies) {
+    GroupRouter(StreamObserver<LinkFrame> replies) {
       this.replies = replies;
     }
 
     @Override
     public void onNext(LinkFrame frame) {
-      if (group == null && !refused) {
-        Optional<PeerRequestDispatcher> handler = links.apply(frame.getHello().getGroupId());
-        refused = handler.isEmpty();
-        if (refused) {
-          strangers.accept(frame.getHello().getGroupId(), frame.getHello().getGrpc());
-          replies.onError(CheckpointStatus.toWire(refusal(frame)));
+      if (delegate == null && !rejected) {
+        Optional<PeerRequestDispatcher> dispatcher =
+            dispatchers.apply(frame.getHello().getGroupId());
+        rejected = dispatcher.isEmpty();
+        if (rejected) {
+          onUnknownGroup.accept(frame.getHello().getGroupId(), frame.getHello().getGrpc());
+          replies.onError(CheckpointStatus.toWire(rejection(frame)));
         } else {
-          group = handler.get().serve(replies);
+          delegate = dispatcher.get().serve(replies);
         }
       }
-      if (group != null) {
-        group.onNext(frame);
+      if (delegate != null) {
+        delegate.onNext(frame);
       }
     }
 
-    private RequestException refusal(LinkFrame frame) {
+    private RequestException rejection(LinkFrame frame) {
       if (!frame.hasHello()) {
-        return RequestException.invalid("a stream between nodes begins with a hello");
+        return RequestException.invalid("a peer stream must begin with a hello frame");
       }
-      return joins == null
+      return joinService == null
           ? RequestException.unavailable("this node is starting")
           : RequestException.of(
               ErrorCode.WRONG_CLUSTER,
               Outcome.NOT_APPLIED,
-              "this node is no member of group " + frame.getHello().getGroupId());
+              "this node is not a member of group " + frame.getHello().getGroupId());
     }
 
     @Override
     public void onError(Throwable failure) {
-      if (group != null) {
-        group.onError(failure);
+      if (delegate != null) {
+        delegate.onError(failure);
       }
     }
 
     @Override
     public void onCompleted() {
-      if (group != null) {
-        group.onCompleted();
-      } else if (!refused) {
+      if (delegate != null) {
+        delegate.onCompleted();
+      } else if (!rejected) {
         replies.onCompleted();
       }
     }

@@ -29,34 +29,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The link to one peer at one address: at most one stream, the questions in flight on it, and the
- * back-off before the next stream.
+ * The connection to one peer at one address. It manages at most one gRPC stream, the requests in
+ * flight on that stream, and the backoff before reconnecting.
  *
- * <p>Fields below {@code context} are touched only inside it: it runs tasks one after another on
- * whichever thread brings them, so nobody waits for a lock and a callback inside a call cannot
- * interleave with it. Answers do not pass through it.
+ * <p>The fields declared after {@code context} are accessed only within that synchronization
+ * context. It runs tasks sequentially on the threads that submit them, so no thread waits for a
+ * lock, and a reentrant callback cannot interleave with a running task. Responses bypass the
+ * context.
  */
 final class PeerConnection {
-  static final int MAX_QUESTIONS = 20_000;
-  static final long MAX_BYTES = 64L * 1024 * 1024;
+  static final int MAX_PENDING_REQUESTS = 20_000;
+  static final long MAX_PENDING_BYTES = 64L * 1024 * 1024;
 
   private static final long BACKOFF_MIN = Duration.ofMillis(20).toNanos();
   private static final long BACKOFF_MAX = Duration.ofMillis(100).toNanos();
 
   private static final long HELLO_TIMEOUT = Duration.ofSeconds(3).toNanos();
-  private static final long MEASURED_EVERY = Duration.ofSeconds(1).toNanos();
+  private static final long RTT_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private static final long SILENCE_PROBED = Duration.ofMillis(500).toNanos();
-  private static final long SILENCE_BROKEN = Duration.ofSeconds(2).toNanos();
+  private static final long PROBE_AFTER_NANOS = Duration.ofMillis(500).toNanos();
+  private static final long PROBE_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private static final class Question {
+  private static final class PendingRequest {
     final long id;
     final LinkFrame frame;
     final Deadline deadline;
-    final CompletableFuture<LinkFrame> answer = new CompletableFuture<>();
-    boolean sent; // only touched in the context
+    final CompletableFuture<LinkFrame> response = new CompletableFuture<>();
+    boolean sent; // accessed only in the context
 
-    Question(long id, LinkFrame frame, Deadline deadline) {
+    PendingRequest(long id, LinkFrame frame, Deadline deadline) {
       this.id = id;
       this.frame = frame;
       this.deadline = deadline;
@@ -73,11 +74,11 @@ final class PeerConnection {
   private final Duration reconnectDelay;
   private final Logger log;
 
-  private final ConcurrentHashMap<Long, Question> questions = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Long, PendingRequest> pending = new ConcurrentHashMap<>();
   private final AtomicLong lastId = new AtomicLong();
-  private final AtomicInteger count = new AtomicInteger();
-  private final AtomicLong bytes = new AtomicLong();
-  private volatile long lastHeard;
+  private final AtomicInteger pendingCount = new AtomicInteger();
+  private final AtomicLong pendingBytes = new AtomicLong();
+  private volatile long lastReceivedAt;
   private volatile long incarnation;
   private volatile boolean connectionBroken;
   private final RoundTripEstimator roundTrips = new RoundTripEstimator();
@@ -85,17 +86,19 @@ final class PeerConnection {
   private final SynchronizationContext context;
   private @Nullable Stream stream;
 
-  /** Who answers instead of the peer; empty = nobody, or the peer does. */
-  private String stranger = "";
+  /** The error message if a different node responds at the peer's address; empty otherwise. */
+  private String wrongPeerReason = "";
 
-  private long notBefore = System.nanoTime();
-  private long notBeforeUnused = notBefore;
+  private long nextDialAt = System.nanoTime();
+  private long nextIdleDialAt = nextDialAt;
   private long backoff = BACKOFF_MIN;
   private boolean closed;
 
   /**
-   * @param sender sends what is asked, and dials for it: who asks has clients to serve, and would
-   *     go on in the context with what others ask
+   * Creates a connection without dialing the peer.
+   *
+   * @param sender the executor that dials and sends requests. Calling threads have clients to
+   *     serve, and would otherwise end up running the context's tasks for other callers
    */
   PeerConnection(
       String peer,
@@ -118,99 +121,110 @@ final class PeerConnection {
     this.log = log;
     this.context =
         new SynchronizationContext(
-            (_, failure) -> log.error("a task of a link between nodes failed", failure));
+            (_, failure) -> log.error("a peer connection task failed", failure));
   }
 
   String address() {
     return address;
   }
 
-  /** Of the process that answered last; 0 = none did yet. */
+  /**
+   * Returns the incarnation ID of the peer process that completed the last handshake, or 0 if there
+   * has been no handshake.
+   */
   long incarnation() {
     return incarnation;
   }
 
-  /** See {@link PeerTransport#isBroken}. */
+  /**
+   * Returns whether the connection was closed, reset or refused, and no handshake has succeeded
+   * since.
+   */
   boolean isBroken() {
     return connectionBroken;
   }
 
-  /** There and back, at best; empty = not known yet. */
+  /** Returns the minimum recent round-trip time, or empty if it has not been measured yet. */
   Optional<Duration> roundTrip() {
     return roundTrips.shortest();
   }
 
-  CompletableFuture<LinkFrame> ask(LinkFrame frame, Deadline deadline) {
+  CompletableFuture<LinkFrame> request(LinkFrame frame, Deadline deadline) {
     long id = lastId.incrementAndGet();
-    Question question = new Question(id, frames.sign(frame.toBuilder().setId(id)), deadline);
-    int size = question.frame.getSerializedSize();
-    if (size > Dialer.FRAME_BYTES) {
+    PendingRequest request =
+        new PendingRequest(id, frames.stamp(frame.toBuilder().setId(id)), deadline);
+    int size = request.frame.getSerializedSize();
+    if (size > Dialer.MAX_FRAME_BYTES) {
       return CompletableFuture.failedFuture(
           RequestException.tooLarge(
-              "frame of "
+              "peer frame of "
                   + size
-                  + " bytes between nodes; at most "
-                  + Dialer.FRAME_BYTES
-                  + " are allowed"));
+                  + " bytes exceeds the limit of "
+                  + Dialer.MAX_FRAME_BYTES
+                  + " bytes"));
     }
-    boolean tooMany = count.incrementAndGet() > MAX_QUESTIONS;
-    if (bytes.addAndGet(size) > MAX_BYTES || tooMany) {
-      count.decrementAndGet();
-      bytes.addAndGet(-size);
+    boolean tooMany = pendingCount.incrementAndGet() > MAX_PENDING_REQUESTS;
+    if (pendingBytes.addAndGet(size) > MAX_PENDING_BYTES || tooMany) {
+      pendingCount.decrementAndGet();
+      pendingBytes.addAndGet(-size);
       return CompletableFuture.failedFuture(
           RequestException.overloaded(
               20,
               "more than "
-                  + MAX_QUESTIONS
+                  + MAX_PENDING_REQUESTS
                   + " requests or "
-                  + MAX_BYTES
+                  + MAX_PENDING_BYTES
                   + " bytes in flight to node "
                   + peer));
     }
     context.executeLater(
         () -> {
-          // Known only from here on: a greeting sends what it finds, and so would this task again.
-          questions.put(id, question);
-          send(question);
+          // Register the request only here. If it were visible earlier, a completing handshake
+          // would send it, and this task would send it a second time.
+          pending.put(id, request);
+          send(request);
         });
     sender.execute(context::drain);
-    return question.answer;
+    return request.response;
   }
 
-  void tell(LinkFrame frame) {
+  void sendNotification(LinkFrame frame) {
     context.executeLater(
         () -> {
-          Stream open = openedOrOpening();
-          if (open != null && open.greeted && open.requests.isReady()) {
-            write(open, frames.sign(frame.toBuilder()));
+          Stream open = ensureStream();
+          if (open != null && open.handshakeDone && open.requests.isReady()) {
+            write(open, frames.stamp(frame.toBuilder()));
           }
         });
     sender.execute(context::drain);
   }
 
   /**
-   * Keeps a stream open, fails what is overdue and breaks a stream that gives no sign of life.
-   * Called every few milliseconds.
+   * Reconnects if necessary, fails requests that are past their deadline, and closes an
+   * unresponsive stream. Called every few milliseconds.
    */
   void sweep() {
     context.execute(
         () -> {
-          for (Question question : questions.values()) {
-            if (question.deadline.isPast()) {
+          for (PendingRequest request : pending.values()) {
+            if (request.deadline.isPast()) {
               fail(
-                  question,
+                  request,
                   PeerConnectionException.timedOut(
-                      question.sent, "no answer from node " + peer + " within the deadline"));
+                      request.sent, "no response from node " + peer + " within the deadline"));
             }
           }
-          Stream current = System.nanoTime() - notBeforeUnused >= 0 ? openedOrOpening() : stream;
+          Stream current = System.nanoTime() - nextIdleDialAt >= 0 ? ensureStream() : stream;
           if (current != null) {
             checkAlive(current);
           }
         });
   }
 
-  /** The channel still open at that moment, to wait for its end. */
+  /**
+   * Closes the connection and fails all pending requests. The future yields the channel that was
+   * open, if any, so that the caller can await its termination.
+   */
   CompletableFuture<@Nullable ManagedChannel> close() {
     var channel = new CompletableFuture<@Nullable ManagedChannel>();
     context.execute(
@@ -218,71 +232,72 @@ final class PeerConnection {
           closed = true;
           Stream last = stream;
           if (last == null) {
-            failAll("the link is closed");
+            failAll("the peer connection is closed");
           } else {
-            drop(last, "the link is closed");
+            discardBroken(last, "the peer connection is closed");
           }
           channel.complete(last == null ? null : last.channel);
         });
     return channel;
   }
 
-  private void send(Question question) {
-    Stream open = openedOrOpening();
+  private void send(PendingRequest request) {
+    Stream open = ensureStream();
     if (open == null) {
       fail(
-          question,
-          stranger.isEmpty()
-              ? PeerConnectionException.broken(false, "no link to node " + peer + " at " + address)
-              : PeerConnectionException.stranger(stranger));
-    } else if (open.greeted) {
-      question.sent = true; // before the attempt: one that fails half-way is unknown
-      write(open, question.frame);
-    } // else: sent when greeted
+          request,
+          wrongPeerReason.isEmpty()
+              ? PeerConnectionException.broken(
+                  false, "no connection to node " + peer + " at " + address)
+              : PeerConnectionException.wrongPeer(wrongPeerReason));
+    } else if (open.handshakeDone) {
+      request.sent = true; // set first: a failed write may still have been delivered
+      write(open, request.frame);
+    } // otherwise it is sent after the handshake
   }
 
-  private @Nullable Stream openedOrOpening() {
-    if (stream == null && !closed && System.nanoTime() - notBefore >= 0) {
+  private @Nullable Stream ensureStream() {
+    if (stream == null && !closed && System.nanoTime() - nextDialAt >= 0) {
       Stream opening = new Stream(dialer.dial(address));
       stream = opening;
       opening.requests =
           (ClientCallStreamObserver<LinkFrame>) NodeGrpc.newStub(opening.channel).link(opening);
-      write(opening, greeting());
+      write(opening, helloFrame());
     }
     return stream;
   }
 
-  private LinkFrame greeting() {
-    return frames.sign(LinkFrame.newBuilder().setHello(hello.get()));
+  private LinkFrame helloFrame() {
+    return frames.stamp(LinkFrame.newBuilder().setHello(hello.get()));
   }
 
   private void write(Stream open, LinkFrame frame) {
     try {
       open.requests.onNext(frame);
-    } catch (IllegalStateException e) { // it has ended, and its onError is on the way
-      drop(open, "it has ended");
+    } catch (IllegalStateException e) { // already closed; onError will follow
+      discardBroken(open, "the stream is closed");
     }
   }
 
-  private void greeted(Stream greeting, LinkHello answer) {
-    if (greeting != stream) {
+  private void onHello(Stream source, LinkHello response) {
+    if (source != stream) {
       return;
     }
-    if (!answer.getFrom().equals(peer)) {
-      stranger = "another node answers at " + address;
-      drop(greeting, stranger);
+    if (!response.getFrom().equals(peer)) {
+      wrongPeerReason = "a different node responded at " + address;
+      discardBroken(source, wrongPeerReason);
       return;
     }
-    if (!greeting.greeted) {
-      greeting.greeted = true;
+    if (!source.handshakeDone) {
+      source.handshakeDone = true;
       connectionBroken = false;
-      stranger = "";
+      wrongPeerReason = "";
       backoff = BACKOFF_MIN;
       long before = incarnation;
-      incarnation = answer.getIncarnation();
-      listener.up(peer, before != 0 && before != incarnation);
-      for (Question waiting : questions.values()) {
-        if (!waiting.sent && questions.containsKey(waiting.id)) { // the stream may break on the way
+      incarnation = response.getIncarnation();
+      listener.onPeerUp(peer, before != 0 && before != incarnation);
+      for (PendingRequest waiting : pending.values()) {
+        if (!waiting.sent && pending.containsKey(waiting.id)) { // a send may break the stream
           send(waiting);
         }
       }
@@ -291,87 +306,97 @@ final class PeerConnection {
 
   private void checkAlive(Stream current) {
     long now = System.nanoTime();
-    if (!current.greeted) {
+    if (!current.handshakeDone) {
       if (now - current.openedAt > HELLO_TIMEOUT) {
-        abandon(
-            current, "no greeting within " + TimeUnit.NANOSECONDS.toSeconds(HELLO_TIMEOUT) + " s");
+        discard(
+            current,
+            "handshake not completed within "
+                + TimeUnit.NANOSECONDS.toSeconds(HELLO_TIMEOUT)
+                + " s");
       }
       return;
     }
-    if (now - current.measuredAt > MEASURED_EVERY) {
+    if (now - current.measuredAt > RTT_INTERVAL_NANOS) {
       current.measuredAt = now;
-      // Its id is when it was sent, and comes back.
-      write(current, frames.sign(LinkFrame.newBuilder().setId(now).setHello(hello.get())));
+      // Measure the round-trip time: the frame ID is the send time, and the peer echoes it.
+      write(current, frames.stamp(LinkFrame.newBuilder().setId(now).setHello(hello.get())));
     }
-    long silentFor = now - lastHeard;
-    if (questions.isEmpty() || silentFor < SILENCE_PROBED) {
+    long idleNanos = now - lastReceivedAt;
+    if (pending.isEmpty() || idleNanos < PROBE_AFTER_NANOS) {
       current.probed = false;
     } else if (!current.probed) {
       current.probed = true;
       current.probedAt = now;
-      write(current, greeting());
-    } else if (now - current.probedAt > SILENCE_BROKEN) {
-      abandon(current, "silent for " + TimeUnit.NANOSECONDS.toMillis(silentFor) + " ms");
+      write(current, helloFrame());
+    } else if (now - current.probedAt > PROBE_TIMEOUT_NANOS) {
+      discard(current, "no response for " + TimeUnit.NANOSECONDS.toMillis(idleNanos) + " ms");
     }
   }
 
-  /** Abandons a stream that has failed, as opposed to one that is open but silent. */
-  private void drop(Stream failed, String cause) {
+  /**
+   * Discards a stream that has failed, and marks the connection as broken. A stream that is merely
+   * unresponsive is discarded without that mark.
+   */
+  private void discardBroken(Stream failed, String cause) {
     if (failed == stream) {
       connectionBroken = true;
     }
-    abandon(failed, cause);
+    discard(failed, cause);
   }
 
-  /** Throws the stream away with its channel: a new channel starts without gRPC's back-off. */
-  private void abandon(Stream broken, String cause) {
+  /**
+   * Discards the stream and fails its requests. The channel is discarded too, so that the next
+   * attempt is not delayed by gRPC's backoff.
+   */
+  private void discard(Stream broken, String cause) {
     if (broken != stream) {
       return;
     }
     stream = null;
     if (!closed) {
-      listener.down(peer); // first: it may be the leader
+      listener.onPeerDown(peer); // notify first: the peer may be the leader
     }
-    notBefore = System.nanoTime() + backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2);
-    notBeforeUnused = broken.greeted ? notBefore : notBefore + reconnectDelay.toNanos();
+    nextDialAt =
+        System.nanoTime() + backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2);
+    nextIdleDialAt = broken.handshakeDone ? nextDialAt : nextDialAt + reconnectDelay.toNanos();
     backoff = Math.min(BACKOFF_MAX, backoff * 2);
     broken.channel.shutdownNow();
-    if (broken.greeted && !closed) {
+    if (broken.handshakeDone && !closed) {
       log.info(
-          "the link to node {} at {} broke: {}; it is dialled again now, then every {} ms",
+          "lost the connection to node {} at {}: {}; reconnecting now, then every {} ms",
           peer,
           address,
           cause,
           reconnectDelay.toMillis());
     } else {
-      log.debug("no link to node {} at {}: {}", peer, address, cause);
+      log.debug("no connection to node {} at {}: {}", peer, address, cause);
     }
-    failAll("the link to node " + peer + " at " + address + " broke: " + cause);
+    failAll("the connection to node " + peer + " at " + address + " failed: " + cause);
   }
 
   private void failAll(String message) {
-    List<Question> lost = new ArrayList<>(questions.values());
-    for (Question question : lost) {
-      fail(question, PeerConnectionException.broken(question.sent, message));
+    List<PendingRequest> lost = new ArrayList<>(pending.values());
+    for (PendingRequest request : lost) {
+      fail(request, PeerConnectionException.broken(request.sent, message));
     }
   }
 
-  private void fail(Question question, RuntimeException failure) {
-    if (forget(question.id) != null) {
-      question.answer.completeExceptionally(failure);
+  private void fail(PendingRequest request, RuntimeException failure) {
+    if (removePending(request.id) != null) {
+      request.response.completeExceptionally(failure);
     }
   }
 
-  private @Nullable Question forget(long id) {
-    Question question = questions.remove(id);
-    if (question != null) {
-      count.decrementAndGet();
-      bytes.addAndGet(-question.frame.getSerializedSize());
+  private @Nullable PendingRequest removePending(long id) {
+    PendingRequest request = pending.remove(id);
+    if (request != null) {
+      pendingCount.decrementAndGet();
+      pendingBytes.addAndGet(-request.frame.getSerializedSize());
     }
-    return question;
+    return request;
   }
 
-  /** One stream and what comes back on it. */
+  /** One gRPC stream to the peer, and the observer of its responses. */
   private final class Stream implements StreamObserver<LinkFrame> {
     final ManagedChannel channel;
     final long openedAt = System.nanoTime();
@@ -379,7 +404,7 @@ final class PeerConnection {
     @SuppressWarnings("NullAway.Init") // set right after construction
     ClientCallStreamObserver<LinkFrame> requests;
 
-    boolean greeted;
+    boolean handshakeDone;
     boolean probed;
     long probedAt;
     long measuredAt = openedAt;
@@ -390,36 +415,40 @@ final class PeerConnection {
 
     @Override
     public void onNext(LinkFrame frame) {
-      lastHeard = System.nanoTime();
-      var stranger = frames.refusal(frame.getProtocol(), frame.getGroupId());
-      if (stranger.isPresent()) {
-        context.execute(() -> drop(this, "it answered for others: " + stranger.get().getMessage()));
+      lastReceivedAt = System.nanoTime();
+      var rejection = frames.rejection(frame.getProtocol(), frame.getGroupId());
+      if (rejection.isPresent()) {
+        context.execute(
+            () ->
+                discardBroken(
+                    this, "received an incompatible frame: " + rejection.get().getMessage()));
         return;
       }
       if (frame.hasHello() && frame.getId() != 0) {
-        roundTrips.measured(lastHeard - frame.getId());
+        roundTrips.addSample(lastReceivedAt - frame.getId());
         return;
       }
       if (frame.hasHello()) {
-        context.execute(() -> greeted(this, frame.getHello()));
+        context.execute(() -> onHello(this, frame.getHello()));
         return;
       }
-      Question question = forget(frame.getId());
+      PendingRequest request = removePending(frame.getId());
       if (frame.hasError() && frame.getError().getCode() == ErrorCode.WRONG_CLUSTER) {
-        log.debug("node {} refuses a frame: {}", peer, frame.getError().getMessage());
+        log.debug("node {} rejected a frame: {}", peer, frame.getError().getMessage());
       }
-      if (question == null) {
-        return; // timed out before
+      if (request == null) {
+        return; // the request has already timed out
       }
       if (frame.hasError() && frame.getError().getCode() == ErrorCode.WRONG_CLUSTER) {
-        // Between nodes, not the caller's affair: whoever asked looks for the right node.
-        question.answer.completeExceptionally(
+        // Report this as a connection failure rather than passing it on to the client, so that the
+        // caller looks for the right node.
+        request.response.completeExceptionally(
             PeerConnectionException.broken(
-                false, "node " + peer + " refuses: " + frame.getError().getMessage()));
+                false, "node " + peer + " rejected the request: " + frame.getError().getMessage()));
       } else if (frame.hasError()) {
-        question.answer.completeExceptionally(new RequestException(frame.getError()));
+        request.response.completeExceptionally(new RequestException(frame.getError()));
       } else {
-        question.answer.complete(frame);
+        request.response.complete(frame);
       }
     }
 
@@ -427,18 +456,19 @@ final class PeerConnection {
     public void onError(Throwable failure) {
       Status status = Status.fromThrowable(failure);
       String detail = status.getDescription() == null ? "" : " " + status.getDescription();
-      boolean refused =
+      boolean wrongCluster =
           StatusMapper.fromStatus(failure).error().getCode() == ErrorCode.WRONG_CLUSTER;
       context.execute(
           () -> {
-            stranger = refused ? "a node of another cluster answers at " + address : "";
-            drop(this, status.getCode() + detail);
+            wrongPeerReason =
+                wrongCluster ? "a node of another cluster responded at " + address : "";
+            discardBroken(this, status.getCode() + detail);
           });
     }
 
     @Override
     public void onCompleted() {
-      context.execute(() -> drop(this, "closed by the peer"));
+      context.execute(() -> discardBroken(this, "closed by the peer"));
     }
   }
 }

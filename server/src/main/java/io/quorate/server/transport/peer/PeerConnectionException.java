@@ -1,24 +1,24 @@
 package io.quorate.server.transport.peer;
 
 /**
- * A question to a peer got no answer: the link broke, or the deadline passed. Carries no stack
- * trace: it is an answer, not a bug.
+ * Signals that a request to a peer got no response, because the connection failed or the deadline
+ * passed. This is an expected outcome, so the exception has no stack trace.
  */
 public final class PeerConnectionException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** The deadline passed while the link was, as far as known, in order. */
+  /** Whether the deadline passed while the connection still appeared healthy. */
   private final boolean timedOut;
 
   private final boolean sent;
-  private final boolean stranger;
+  private final boolean wrongPeer;
 
   private PeerConnectionException(
-      boolean sent, boolean timedOut, boolean stranger, String message) {
+      boolean sent, boolean timedOut, boolean wrongPeer, String message) {
     super(message, null, false, false);
     this.sent = sent;
     this.timedOut = timedOut;
-    this.stranger = stranger;
+    this.wrongPeer = wrongPeer;
   }
 
   static PeerConnectionException broken(boolean sent, String message) {
@@ -29,18 +29,21 @@ public final class PeerConnectionException extends RuntimeException {
     return new PeerConnectionException(sent, true, false, message);
   }
 
-  static PeerConnectionException stranger(String message) {
+  static PeerConnectionException wrongPeer(String message) {
     return new PeerConnectionException(false, false, true, message);
   }
 
-  /** Another node answers at the peer's address, and says what it is. */
-  public boolean isStranger() {
-    return stranger;
+  /**
+   * Returns whether a different node than the expected peer responded at the peer's address. The
+   * message has the details.
+   */
+  public boolean isWrongPeer() {
+    return wrongPeer;
   }
 
   /**
-   * False: the question surely never reached the peer. True: it may have had, or still get, its
-   * effect.
+   * Returns whether the request may have reached the peer. If true, the request may have taken
+   * effect or may still do so. If false, it was definitely not delivered.
    */
   public boolean sent() {
     return sent;

@@ -1,14 +1,19 @@
 package io.quorate.server.transport.peer;
 
-/** Hears of the links to other nodes, on their threads; must not block. */
+/**
+ * Receives notifications when peer connections are established or lost. The methods are called on
+ * the connections' threads and must not block.
+ */
 public interface PeerConnectionListener {
   /**
-   * The peer answers.
+   * Called when the handshake with a peer has completed.
    *
-   * @param renewed another process than the one that answered before
+   * @param restarted whether the peer's process has restarted since the previous handshake
    */
-  void up(String peer, boolean renewed);
+  void onPeerUp(String peer, boolean restarted);
 
-  /** The link broke, or could not be opened; said again and again until it can. */
-  void down(String peer);
+  /**
+   * Called when the connection to a peer is lost, and again after every failed attempt to connect.
+   */
+  void onPeerDown(String peer);
 }

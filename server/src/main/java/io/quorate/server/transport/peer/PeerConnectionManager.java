@@ -24,25 +24,28 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The links of this node to the other members, at the addresses that the membership names. A link
- * is kept open from the start, moved when the peer's address changes and closed when the peer is no
- * longer a member.
+ * Maintains this node's connections to the other members, at the addresses in the current
+ * membership. Connections are opened eagerly, replaced when a peer's address changes, and closed
+ * when the peer leaves the group. Thread-safe.
  */
 public final class PeerConnectionManager
     implements PeerTransport, PeerConnectionListener, AutoCloseable {
-  /** In sweeps. */
-  private static final int FOLLOW_EVERY = 20;
+  /** The number of sweeps between checks for membership changes. */
+  private static final int MEMBERSHIP_CHECK_SWEEPS = 20;
 
   private static final Duration RECONNECT_DELAY = Duration.ofMillis(300);
 
-  private final Consensus replicator;
+  private final Consensus consensus;
   private final Dialer dialer;
   private final Duration reconnectDelay;
   private final Logger log;
   private final GroupFrames frames;
-  private final ConcurrentHashMap<String, PeerConnection> links = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, PeerConnection> connections = new ConcurrentHashMap<>();
 
-  /** Of all links. What comes after the end is refused on the thread that asks. */
+  /**
+   * The thread that sends for all connections. After shutdown, tasks run on the calling thread,
+   * where they fail their requests.
+   */
   private final ExecutorService sender =
       new ThreadPoolExecutor(
           1,
@@ -51,84 +54,90 @@ public final class PeerConnectionManager
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
           NodeThreads.platform().name("quorate-links").factory(),
-          (refusal, ended) -> refusal.run());
+          (task, executor) -> task.run());
 
-  private final Ticker.Look sweeping;
-  private int sweeps; // only touched by the ticker
+  private final Ticker.Registration sweepTask;
+  private int sweeps; // accessed only by the ticker thread
   private final List<PeerConnectionListener> listeners = new CopyOnWriteArrayList<>();
-  private final Set<String> up = ConcurrentHashMap.newKeySet();
+  private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  public PeerConnectionManager(Consensus replicator, Dialer dialer, Ticker ticker, Logger log) {
-    this(replicator, dialer, ticker, RECONNECT_DELAY, log);
+  public PeerConnectionManager(Consensus consensus, Dialer dialer, Ticker ticker, Logger log) {
+    this(consensus, dialer, ticker, RECONNECT_DELAY, log);
   }
 
   /**
-   * @param reconnectDelay between attempts to reach a peer while nobody uses the link: to dial
-   *     takes time of the processors
-   * @param log for links that broke
+   * Creates the manager and starts connecting to the other members.
+   *
+   * @param reconnectDelay the delay between attempts to reach a peer while no request needs the
+   *     connection; dialing costs CPU time
+   * @param log the logger for connection failures
    */
   public PeerConnectionManager(
-      Consensus replicator, Dialer dialer, Ticker ticker, Duration reconnectDelay, Logger log) {
+      Consensus consensus, Dialer dialer, Ticker ticker, Duration reconnectDelay, Logger log) {
     this.log = log;
     this.reconnectDelay = reconnectDelay;
-    this.replicator = replicator;
+    this.consensus = consensus;
     this.dialer = dialer;
-    this.frames = GroupFrames.of(replicator.groupId());
-    this.sweeping = ticker.each(this::sweep);
+    this.frames = GroupFrames.of(consensus.groupId());
+    this.sweepTask = ticker.register(this::sweep);
   }
 
-  /** It hears of what happens from now on. */
-  public void listen(PeerConnectionListener listener) {
+  /** Registers a listener for future connection events. */
+  public void addListener(PeerConnectionListener listener) {
     listeners.add(listener);
   }
 
-  /** Of the peer's process that answered last, random; 0 = none did yet. */
+  /**
+   * Returns the random incarnation ID of the peer process that completed the last handshake, or 0
+   * if there has been no handshake.
+   */
   public long incarnation(String peer) {
-    PeerConnection link = links.get(peer);
-    return link == null ? 0 : link.incarnation();
+    PeerConnection connection = connections.get(peer);
+    return connection == null ? 0 : connection.incarnation();
   }
 
-  /** To the peer and back, at best; empty = not known. */
+  /** Returns the minimum recent round-trip time to the peer, or empty if it is unknown. */
   public Optional<Duration> roundTrip(String peer) {
-    PeerConnection link = links.get(peer);
-    return link == null ? Optional.empty() : link.roundTrip();
+    PeerConnection connection = connections.get(peer);
+    return connection == null ? Optional.empty() : connection.roundTrip();
   }
 
   @Override
-  public CompletableFuture<LinkFrame> ask(String peer, LinkFrame question, Deadline deadline) {
-    PeerConnection link = link(peer);
-    if (link == null) {
+  public CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline) {
+    PeerConnection connection = connectionTo(peer);
+    if (connection == null) {
       return CompletableFuture.failedFuture(
           PeerConnectionException.broken(
-              false, closed ? "the links are closed" : "no address is known for node " + peer));
+              false,
+              closed ? "the peer connections are closed" : "no address is known for node " + peer));
     }
-    return link.ask(question, deadline);
+    return connection.request(request, deadline);
   }
 
   @Override
-  public void tell(String peer, LinkFrame news) {
-    PeerConnection link = link(peer);
-    if (link != null) {
-      link.tell(news);
+  public void sendNotification(String peer, LinkFrame notification) {
+    PeerConnection connection = connectionTo(peer);
+    if (connection != null) {
+      connection.sendNotification(notification);
     }
   }
 
-  private @Nullable PeerConnection link(String peer) {
+  private @Nullable PeerConnection connectionTo(String peer) {
     Optional<String> address = address(peer);
     if (closed || address.isEmpty()) {
       return null;
     }
-    PeerConnection link = links.get(peer);
-    if (link != null && link.address().equals(address.get())) {
-      return link;
+    PeerConnection connection = connections.get(peer);
+    if (connection != null && connection.address().equals(address.get())) {
+      return connection;
     }
     PeerConnection current =
-        links.compute(
+        connections.compute(
             peer,
-            (id, known) ->
-                known != null && known.address().equals(address.get())
-                    ? known
+            (id, existing) ->
+                existing != null && existing.address().equals(address.get())
+                    ? existing
                     : new PeerConnection(
                         peer,
                         address.get(),
@@ -139,92 +148,88 @@ public final class PeerConnectionManager
                         sender,
                         reconnectDelay,
                         log));
-    if (link != null && link != current) {
-      var _ = link.close();
+    if (connection != null && connection != current) {
+      var _ = connection.close();
     }
     return current;
   }
 
   private Optional<String> address(String peer) {
-    return replicator
-        .membership()
-        .peer(peer)
-        .map(PeerAddress::grpc)
-        .filter(grpc -> !grpc.isEmpty());
+    return consensus.membership().peer(peer).map(PeerAddress::grpc).filter(grpc -> !grpc.isEmpty());
   }
 
   private LinkHello hello(String peer) {
     return LinkHello.newBuilder()
-        .setGroupId(replicator.groupId())
-        .setFrom(replicator.self())
+        .setGroupId(consensus.groupId())
+        .setFrom(consensus.self())
         .setTo(peer)
-        .setGrpc(address(replicator.self()).orElse(""))
+        .setGrpc(address(consensus.self()).orElse(""))
         .build();
   }
 
   private void sweep() {
-    if (sweeps++ % FOLLOW_EVERY == 0) {
-      followMembership();
+    if (sweeps++ % MEMBERSHIP_CHECK_SWEEPS == 0) {
+      syncWithMembership();
     }
-    links.values().forEach(PeerConnection::sweep);
+    connections.values().forEach(PeerConnection::sweep);
   }
 
-  private void followMembership() {
-    for (PeerAddress peer : replicator.membership().peers()) {
-      if (!peer.id().equals(replicator.self())) {
-        var _ = link(peer.id());
+  private void syncWithMembership() {
+    for (PeerAddress peer : consensus.membership().peers()) {
+      if (!peer.id().equals(consensus.self())) {
+        var _ = connectionTo(peer.id());
       }
     }
-    links.forEach(
-        (peer, link) -> {
-          if (address(peer).isEmpty() && links.remove(peer, link)) {
-            var _ = link.close();
+    connections.forEach(
+        (peer, connection) -> {
+          if (address(peer).isEmpty() && connections.remove(peer, connection)) {
+            var _ = connection.close();
           }
         });
   }
 
   @Override
   public boolean isUp(String peer) {
-    return up.contains(peer);
+    return connectedPeers.contains(peer);
   }
 
   @Override
   public boolean isBroken(String peer) {
-    PeerConnection link = links.get(peer);
-    return link != null && link.isBroken();
+    PeerConnection connection = connections.get(peer);
+    return connection != null && connection.isBroken();
   }
 
   @Override
-  public void up(String peer, boolean renewed) {
-    up.add(peer);
-    listeners.forEach(listener -> listener.up(peer, renewed));
+  public void onPeerUp(String peer, boolean restarted) {
+    connectedPeers.add(peer);
+    listeners.forEach(listener -> listener.onPeerUp(peer, restarted));
   }
 
   @Override
-  public void down(String peer) {
-    up.remove(peer);
-    listeners.forEach(listener -> listener.down(peer));
+  public void onPeerDown(String peer) {
+    connectedPeers.remove(peer);
+    listeners.forEach(listener -> listener.onPeerDown(peer));
   }
 
-  /** Fails what is in flight; waits up to a second for the connections to end. */
+  /** Fails all in-flight requests, and waits up to one second for each connection to close. */
   @Override
   public void close() {
     closed = true;
-    sweeping.close();
-    for (PeerConnection link : links.values()) {
-      ManagedChannel channel = link.close().join();
+    sweepTask.close();
+    for (PeerConnection connection : connections.values()) {
+      ManagedChannel channel = connection.close().join();
       if (channel != null) {
-        awaitEnd(channel);
+        awaitTermination(channel);
       }
     }
-    links.clear();
+    connections.clear();
     sender.shutdown();
   }
 
-  private void awaitEnd(ManagedChannel channel) {
+  private void awaitTermination(ManagedChannel channel) {
     try {
       if (!channel.awaitTermination(1, TimeUnit.SECONDS)) {
-        log.warn("the connection of a link did not end within a second");
+        log.warn("a peer connection did not close within 1 s");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -37,28 +37,32 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Answers what peers ask on their links. How much is in flight on a stream is bounded by the asking
- * side.
+ * Serves the streams that peers open to this node, and dispatches their requests to {@link
+ * PeerRequestHandlers} without blocking. The requesting side limits the number of in-flight
+ * requests per stream.
  */
 public final class PeerRequestDispatcher implements AutoCloseable {
 
-  private final Consensus replicator;
-  private final PeerRequestHandlers answers;
+  private final Consensus consensus;
+  private final PeerRequestHandlers handlers;
   private final GroupFrames frames;
 
   private final Set<ServedStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  /** Of this run of the process. */
+  /** A random ID that lets peers detect that this process has restarted. */
   private final long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
-  public PeerRequestDispatcher(Consensus replicator, PeerRequestHandlers answers) {
-    this.replicator = replicator;
-    this.answers = answers;
-    this.frames = GroupFrames.of(replicator.groupId());
+  public PeerRequestDispatcher(Consensus consensus, PeerRequestHandlers handlers) {
+    this.consensus = consensus;
+    this.handlers = handlers;
+    this.frames = GroupFrames.of(consensus.groupId());
   }
 
-  /** Serves one stream, which has a handler for its end; returns where its frames go. */
+  /**
+   * Starts serving a peer's stream and returns the observer for its incoming frames. The caller
+   * must already have installed a cancel handler on {@code replies}.
+   */
   public StreamObserver<LinkFrame> serve(StreamObserver<LinkFrame> replies) {
     ServedStream stream = new ServedStream((ServerCallStreamObserver<LinkFrame>) replies);
     streams.add(stream);
@@ -68,21 +72,28 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     return stream;
   }
 
-  /** Ends all streams: peers dial again, and find whatever goes on with the group here. */
+  /**
+   * Closes all streams. Peers then reconnect, and reach the new dispatcher if the group is reopened
+   * on this node.
+   */
   @Override
   public void close() {
     closed = true;
     streams.forEach(
-        stream -> stream.end(Status.UNAVAILABLE.withDescription("its group closes").asException()));
+        stream ->
+            stream.terminate(
+                Status.UNAVAILABLE
+                    .withDescription("the peer's replication group is shutting down")
+                    .asException()));
     streams.clear();
   }
 
   private final class ServedStream implements StreamObserver<LinkFrame> {
-    private final ServerCallStreamObserver<LinkFrame>
-        replies; // called under its own lock: answers come from any thread
-    private String peer = ""; // of the greeting
-    private boolean greeted; // only touched by the stream's callbacks, which gRPC calls one by one
-    private boolean refused;
+    // Guarded by its own monitor, because responses are sent from any thread.
+    private final ServerCallStreamObserver<LinkFrame> replies;
+    private String peer = ""; // set by the handshake
+    private boolean handshakeDone; // accessed only by gRPC's serialized callbacks
+    private boolean terminated;
 
     ServedStream(ServerCallStreamObserver<LinkFrame> replies) {
       this.replies = replies;
@@ -90,21 +101,21 @@ public final class PeerRequestDispatcher implements AutoCloseable {
 
     @Override
     public void onNext(LinkFrame frame) {
-      if (refused) {
+      if (terminated) {
         return;
       }
       if (frame.hasHello()) {
-        greet(frame);
-      } else if (greeted) {
-        answer(frame);
+        handleHello(frame);
+      } else if (handshakeDone) {
+        dispatch(frame);
       } else {
-        refuse(RequestException.invalid("a stream between nodes begins with a hello"));
+        reject(RequestException.invalid("a peer stream must begin with a hello frame"));
       }
     }
 
     @Override
     public void onError(Throwable failure) {
-      // The peer is gone. What it asked for goes on; the answers are dropped.
+      // The peer has disconnected. Its requests keep running, and their responses are dropped.
       streams.remove(this);
     }
 
@@ -112,47 +123,47 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     public void onCompleted() {
       streams.remove(this);
       synchronized (replies) {
-        if (!refused) {
+        if (!terminated) {
           replies.onCompleted();
         }
       }
     }
 
-    private void greet(LinkFrame frame) {
+    private void handleHello(LinkFrame frame) {
       LinkHello hello = frame.getHello();
-      if (!hello.getTo().equals(replicator.self())) {
-        refuse(
+      if (!hello.getTo().equals(consensus.self())) {
+        reject(
             RequestException.refused(
-                "this is node " + replicator.self() + ", not " + hello.getTo()));
-      } else if (!hello.getGroupId().equals(replicator.groupId())) {
-        refuse(
+                "this is node " + consensus.self() + ", not " + hello.getTo()));
+      } else if (!hello.getGroupId().equals(consensus.groupId())) {
+        reject(
             RequestException.of(
                 ErrorCode.WRONG_CLUSTER,
                 Outcome.NOT_APPLIED,
                 "this node is a member of group "
-                    + replicator.groupId()
+                    + consensus.groupId()
                     + ", not "
                     + hello.getGroupId()));
       } else {
-        greeted = true;
+        handshakeDone = true;
         peer = hello.getFrom();
-        var answer =
+        var response =
             LinkHello.newBuilder()
-                .setGroupId(replicator.groupId())
-                .setFrom(replicator.self())
+                .setGroupId(consensus.groupId())
+                .setFrom(consensus.self())
                 .setTo(hello.getFrom())
                 .setIncarnation(incarnation);
-        reply(LinkFrame.newBuilder().setId(frame.getId()).setHello(answer));
+        reply(LinkFrame.newBuilder().setId(frame.getId()).setHello(response));
       }
     }
 
-    private void answer(LinkFrame frame) {
+    private void dispatch(LinkFrame frame) {
       try {
         frames
-            .refusal(frame.getProtocol(), frame.getGroupId())
+            .rejection(frame.getProtocol(), frame.getGroupId())
             .ifPresent(
-                refusal -> {
-                  throw refusal;
+                rejection -> {
+                  throw rejection;
                 });
         switch (frame.getKindCase()) {
           case FORWARD -> reply(frame, forward(frame.getForward(), peer));
@@ -160,29 +171,29 @@ public final class PeerRequestDispatcher implements AutoCloseable {
           case READ_INDEX_REQUEST ->
               reply(
                   frame,
-                  answers
+                  handlers
                       .readIndex()
                       .apply(frame.getReadIndexRequest())
                       .thenApply(index -> LinkFrame.newBuilder().setReadIndex(index)));
           case STATUS_REQUEST ->
-              reply(LinkFrame.newBuilder().setId(frame.getId()).setStatus(answers.status().get()));
-          case PROGRESS_WANTED -> answers.progressWanted().run();
-          case PROGRESS -> answers.progress().accept(frame.getProgress());
-          case REPLICAS -> answers.replicas().accept(frame.getReplicas());
-          case COMMON_LOG -> answers.commonLog().accept(frame.getCommonLog().getMatchIndex());
-          case LEADER_LOST -> answers.leaderLost().accept(peer, frame.getLeaderLost());
-          case LEADERSHIP_INTENT -> answers.intent().accept(frame.getLeadershipIntent());
+              reply(LinkFrame.newBuilder().setId(frame.getId()).setStatus(handlers.status().get()));
+          case PROGRESS_WANTED -> handlers.progressWanted().run();
+          case PROGRESS -> handlers.progress().accept(frame.getProgress());
+          case REPLICAS -> handlers.replicas().accept(frame.getReplicas());
+          case COMMON_LOG -> handlers.minMatchIndex().accept(frame.getCommonLog().getMatchIndex());
+          case LEADER_LOST -> handlers.leaderLost().accept(peer, frame.getLeaderLost());
+          case LEADERSHIP_INTENT -> handlers.intent().accept(frame.getLeadershipIntent());
           case ELECTION_QUESTION ->
               reply(
                   frame,
-                  answers
+                  handlers
                       .election()
                       .apply(peer, frame.getElectionQuestion())
-                      .thenApply(answer -> LinkFrame.newBuilder().setElectionAnswer(answer)));
+                      .thenApply(response -> LinkFrame.newBuilder().setElectionAnswer(response)));
           case FORMER_LEADER ->
               reply(
                   frame,
-                  answers
+                  handlers
                       .formerLeader()
                       .apply(frame.getFormerLeader())
                       .thenApply(
@@ -192,10 +203,10 @@ public final class PeerRequestDispatcher implements AutoCloseable {
           case COMPARE ->
               reply(
                   frame,
-                  answers
+                  handlers
                       .compare()
                       .apply(frame.getCompare())
-                      .thenApply(answer -> LinkFrame.newBuilder().setCompared(answer)));
+                      .thenApply(response -> LinkFrame.newBuilder().setCompared(response)));
           case HELLO,
               FORWARDED,
               TERM,
@@ -205,65 +216,66 @@ public final class PeerRequestDispatcher implements AutoCloseable {
               COMPARED,
               ERROR,
               KIND_NOT_SET ->
-              throw RequestException.invalid("not a question: " + frame.getKindCase());
+              throw RequestException.invalid("frame type is not a request: " + frame.getKindCase());
         }
       } catch (RuntimeException e) {
         reply(LinkFrame.newBuilder().setId(frame.getId()).setError(StatusMapper.errorOf(e)));
       }
     }
 
-    private void reply(LinkFrame question, CompletableFuture<LinkFrame.Builder> answer) {
+    private void reply(LinkFrame request, CompletableFuture<LinkFrame.Builder> response) {
       NodeThreads.whenDone(
-          answer,
+          response,
           (frame, failure) ->
               reply(
                   (frame == null
                           ? LinkFrame.newBuilder().setError(StatusMapper.errorOf(failure))
                           : frame)
-                      .setId(question.getId())));
+                      .setId(request.getId())));
     }
 
     private void reply(LinkFrame.Builder frame) {
-      LinkFrame built = frames.sign(frame);
+      LinkFrame built = frames.stamp(frame);
       synchronized (replies) {
-        if (!refused) {
+        if (!terminated) {
           replies.onNext(built);
         }
       }
     }
 
-    private void refuse(RequestException reason) {
-      end(CheckpointStatus.toWire(reason));
+    private void reject(RequestException reason) {
+      terminate(CheckpointStatus.toWire(reason));
     }
 
-    private void end(StatusException why) {
+    private void terminate(StatusException status) {
       streams.remove(this);
       synchronized (replies) {
-        if (!refused) {
-          refused = true;
-          replies.onError(why);
+        if (!terminated) {
+          terminated = true;
+          replies.onError(status);
         }
       }
     }
   }
 
   /**
-   * Only a voter may confirm a leader. Asking the term is enough: a vote for another leader raises
-   * the voter's term before it is granted.
+   * Returns this node's current term, which a leader uses to confirm its leadership. In a group
+   * with several voters, only a voter may confirm. The term is sufficient, because a voter advances
+   * its term before it votes for another leader.
    */
   private LinkFrame.Builder term() {
-    if (!answers.sound().getAsBoolean()) {
-      throw RequestException.unavailable("this node is halted and confirms no leader");
+    if (!handlers.healthy().getAsBoolean()) {
+      throw RequestException.unavailable("this node is halted and cannot confirm leadership");
     }
-    Membership membership = replicator.membership();
+    Membership membership = consensus.membership();
     boolean followsPrimary = membership.allVoters().count() == 1;
-    if (!followsPrimary && membership.allVoters().noneMatch(replicator.self()::equals)) {
-      throw RequestException.unavailable("this node is not a voter and confirms no leader");
+    if (!followsPrimary && membership.allVoters().noneMatch(consensus.self()::equals)) {
+      throw RequestException.unavailable("this node is not a voter and cannot confirm leadership");
     }
-    Leadership leadership = replicator.leadership();
+    Leadership leadership = consensus.leadership();
     if (leadership.role() == Role.NONE) {
       throw RequestException.unavailable(
-          "this node takes no part in its group now and confirms no leader");
+          "this node is not active in its group and cannot confirm leadership");
     }
     return LinkFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(leadership.term()));
   }
@@ -274,14 +286,15 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     for (WriteRequest write : writes) {
       latest = latest.orLater(Deadline.ofRequest(write.getTimeoutMs()));
     }
-    RequestContext call =
+    RequestContext context =
         new RequestContext(
-            latest, new Caller(Caller.Origin.NODE, replicator.membership().nameOf(peer)));
+            latest, new Caller(Caller.Origin.NODE, consensus.membership().nameOf(peer)));
     RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
         Futures.callAll(
-                writes.size(), () -> answers.writes().writeAll(writes, call, Futures.eventLoop()))
+                writes.size(),
+                () -> handlers.writes().writeAll(writes, context, Futures.eventLoop()))
             .stream()
             .map(
                 write ->
@@ -298,31 +311,37 @@ public final class PeerRequestDispatcher implements AutoCloseable {
             done -> {
               memory.close();
               var reply = ForwardReply.newBuilder();
-              int room = Dialer.FRAME_BYTES - 1024 * results.size();
+              int remainingBytes = Dialer.MAX_FRAME_BYTES - 1024 * results.size();
               for (CompletableFuture<ForwardResult> result : results) {
-                ForwardResult fitting = fitting(result.join(), room);
-                room -= fitting.getSerializedSize();
-                reply.addResults(fitting);
+                ForwardResult limited = limitSize(result.join(), remainingBytes);
+                remainingBytes -= limited.getSerializedSize();
+                reply.addResults(limited);
               }
               return LinkFrame.newBuilder().setForwarded(reply);
             });
   }
 
-  /** Estimates the heap of a write until it is applied; a value has about two objects. */
+  /**
+   * Estimates the heap that a write occupies until it is applied, assuming about two objects per
+   * metadata value.
+   */
   private static long heapBytes(WriteRequest write) {
     return 2L * write.getSerializedSize()
         + 2L * DecodedSize.OBJECT_BYTES * WriteApi.metadataValues(write.getOperation());
   }
 
-  /** A frame over the limit would break the link and with it everything in flight. */
-  private static ForwardResult fitting(ForwardResult result, int room) {
-    if (result.getSerializedSize() <= room || result.hasError()) {
+  /**
+   * Replaces a result that does not fit in the remaining frame space with a TOO_LARGE error. An
+   * oversized frame would break the connection and fail all in-flight requests.
+   */
+  private static ForwardResult limitSize(ForwardResult result, int remainingBytes) {
+    if (result.getSerializedSize() <= remainingBytes || result.hasError()) {
       return result;
     }
     String message =
-        "applied, but its result of "
+        "the write was applied, but its result of "
             + result.getSerializedSize()
-            + " bytes is too large to be passed on; ask the leader itself";
+            + " bytes is too large to forward; send such writes directly to the leader";
     return ForwardResult.newBuilder()
         .setError(
             Error.newBuilder()

@@ -23,30 +23,35 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * What this node answers to questions on a link. None may block; failures are RequestExceptions.
+ * The handlers for requests and notifications from peers. Handlers must not block, and report
+ * failures as RequestException.
  *
- * @param readIndex as leader only
- * @param sound whether this node's state may be trusted: a halted node confirms nobody's leadership
- * @param status of this node
- * @param leaderLost takes a member's word, by its peer id, that it has lost the leader
- * @param intent takes the leader's word of why it is about to give leadership away
- * @param election tells a new leader of the election that it won
- * @param formerLeader takes the word of a leader that was replaced, as leader only
- * @param compare takes a step of a comparison of the members' data
- * @param progress takes a member's news of how far it has applied
- * @param replicas takes the leader's word of how far each replica is, and whose data differs
- * @param progressWanted the leader waits for this member's news
- * @param commonLog takes the index up to which every member has the log, -1 = not known of all
+ * @param readIndex the handler for read index requests, which only the leader serves
+ * @param healthy a check of whether the local state can be trusted; a halted node does not confirm
+ *     leadership
+ * @param status the supplier of this node's status
+ * @param leaderLost the handler for a member's report that it has lost the leader; receives the
+ *     member's peer ID
+ * @param intent the handler for the leader's announcement of why it is about to give up leadership
+ * @param election the handler for a new leader's query about the election that it won
+ * @param formerLeader the handler for a replaced leader's report, which only the leader serves
+ * @param compare the handler for one step of a consistency check between members
+ * @param progress the handler for a member's report of its applied index
+ * @param replicas the handler for the leader's report of each replica's progress and of data
+ *     mismatches
+ * @param progressWanted the handler for the leader's request for a progress report from this member
+ * @param minMatchIndex the handler for the index up to which all members have stored the log; -1 if
+ *     some member's index is unknown
  */
 public record PeerRequestHandlers(
     WriteApi writes,
     Function<ReadIndexRequest, CompletableFuture<ReadIndexReply>> readIndex,
-    BooleanSupplier sound,
+    BooleanSupplier healthy,
     Supplier<NodeStatus> status,
     Consumer<Progress> progress,
     Consumer<Replicas> replicas,
     Runnable progressWanted,
-    LongConsumer commonLog,
+    LongConsumer minMatchIndex,
     BiConsumer<String, LeaderLost> leaderLost,
     Consumer<LeadershipIntent> intent,
     BiFunction<String, ElectionQuestion, CompletableFuture<ElectionAnswer>> election,

@@ -4,30 +4,39 @@ import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.server.api.Deadline;
 import java.util.concurrent.CompletableFuture;
 
-/** The way to other members: questions with answers, and news without. Any thread; never blocks. */
+/**
+ * Sends requests and one-way notifications to the other members. Implementations are thread-safe
+ * and never block.
+ */
 public interface PeerTransport {
   /**
-   * Asks the peer; the frame's id is chosen here. Completes on a thread that must not be blocked.
-   * Fails with a {@link PeerConnectionException} when no answer came, and with a RequestException
-   * when the peer answered with an error, or OVERLOADED when too much is in flight to it (then it
-   * was not sent).
+   * Sends a request to a peer and returns the response. The transport assigns the frame ID. The
+   * future completes on a thread that must not be blocked.
+   *
+   * <p>The future fails with a {@link PeerConnectionException} if no response arrives, and with a
+   * RequestException if the peer returns an error. It fails with OVERLOADED, without sending the
+   * request, if too many requests to the peer are in flight.
    */
-  CompletableFuture<LinkFrame> ask(String peer, LinkFrame question, Deadline deadline);
+  CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline);
 
   /**
-   * Sends a frame that has no answer. It is dropped when the link is not open and ready: tell
-   * again.
+   * Sends a one-way frame on a best-effort basis. The frame is dropped if the connection is not
+   * open and ready, so callers must resend it if it matters.
    */
-  void tell(String peer, LinkFrame news);
+  void sendNotification(String peer, LinkFrame notification);
 
-  /** Whether the peer answered when it was last dialled, and its connection has not ended since. */
+  /**
+   * Returns whether the last connection attempt to the peer succeeded and that connection is still
+   * open.
+   */
   default boolean isUp(String peer) {
     return true;
   }
 
   /**
    * Returns whether the connection to the peer was closed, reset or refused, and no new one has
-   * succeeded since. A peer that accepts connections but does not answer is silent, not broken.
+   * succeeded since. A peer that accepts connections but does not respond is unresponsive, not
+   * broken.
    */
   default boolean isBroken(String peer) {
     return false;

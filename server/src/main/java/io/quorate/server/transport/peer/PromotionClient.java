@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Steps of take-overs over gRPC. */
+/** Sends the steps of the promotion protocol to other nodes over gRPC. */
 public final class PromotionClient implements PromotionTransport {
   private final NodeChannels channels;
 
@@ -24,7 +24,7 @@ public final class PromotionClient implements PromotionTransport {
   }
 
   @Override
-  public CompletableFuture<TakeOverReply> ask(
+  public CompletableFuture<TakeOverReply> send(
       String address, TakeOverRequest request, Duration timeout) {
     return UnaryCall.future(
         () ->

@@ -23,11 +23,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Another node's Cluster service over gRPC. */
+/** Calls another node's Cluster service over gRPC, to forward administrative requests. */
 public final class RemoteClusterClient implements RemoteCluster {
   private final Function<String, Channel> channels;
 
-  /** {@code channels}: host:port → its channel, which stays open and reconnects. */
+  /**
+   * Creates a client.
+   *
+   * @param channels a function that maps an address (host:port) to a long-lived channel that
+   *     reconnects automatically
+   */
   public RemoteClusterClient(Function<String, Channel> channels) {
     this.channels = channels;
   }
@@ -35,56 +40,56 @@ public final class RemoteClusterClient implements RemoteCluster {
   @Override
   public CompletableFuture<LeaderChange> transferLeadership(
       String address, TransferRequest request, Deadline deadline) {
-    TransferRequest sent = request.toBuilder().setTimeoutMs(millis(deadline)).build();
+    TransferRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
     return call(address, deadline, stub -> stub.transferLeadership(sent));
   }
 
   @Override
   public CompletableFuture<LeaderChange> stepDown(
       String address, StepDownRequest request, Deadline deadline) {
-    StepDownRequest sent = request.toBuilder().setTimeoutMs(millis(deadline)).build();
+    StepDownRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
     return call(address, deadline, stub -> stub.stepDown(sent));
   }
 
   @Override
   public CompletableFuture<MembershipReply> addNode(
       String address, AddNodeRequest request, Deadline deadline) {
-    AddNodeRequest sent = request.toBuilder().setTimeoutMs(millis(deadline)).build();
+    AddNodeRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
     return call(address, deadline, stub -> stub.addNode(sent));
   }
 
   @Override
   public CompletableFuture<MembershipReply> removeNode(
       String address, NodeRequest request, Deadline deadline) {
-    NodeRequest sent = limited(request, deadline);
+    NodeRequest sent = withTimeout(request, deadline);
     return call(address, deadline, stub -> stub.removeNode(sent));
   }
 
   @Override
   public CompletableFuture<MembershipReply> promoteNode(
       String address, NodeRequest request, Deadline deadline) {
-    NodeRequest sent = limited(request, deadline);
+    NodeRequest sent = withTimeout(request, deadline);
     return call(address, deadline, stub -> stub.promoteNode(sent));
   }
 
   @Override
   public CompletableFuture<MembershipReply> demoteNode(
       String address, NodeRequest request, Deadline deadline) {
-    NodeRequest sent = limited(request, deadline);
+    NodeRequest sent = withTimeout(request, deadline);
     return call(address, deadline, stub -> stub.demoteNode(sent));
   }
 
   @Override
   public CompletableFuture<MembershipReply> drainNode(
       String address, NodeRequest request, Deadline deadline) {
-    NodeRequest sent = limited(request, deadline);
+    NodeRequest sent = withTimeout(request, deadline);
     return call(address, deadline, stub -> stub.drainNode(sent));
   }
 
   @Override
   public CompletableFuture<ScrubReport> scrub(
       String address, ScrubRequest request, Deadline deadline) {
-    ScrubRequest sent = request.toBuilder().setTimeoutMs(millis(deadline)).build();
+    ScrubRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
     return call(address, deadline, stub -> stub.scrub(sent));
   }
 
@@ -103,17 +108,21 @@ public final class RemoteClusterClient implements RemoteCluster {
 
   /** Returns whether the call failed while connecting, so that the other node never received it. */
   private static boolean neverConnected(Throwable failure) {
-    // These come from connect() and name resolution only. Channels do not retry calls.
+    // These exceptions come only from connect() and name resolution. The channels do not retry
+    // calls.
     Throwable cause = failure.getCause();
     return cause instanceof ConnectException || cause instanceof UnknownHostException;
   }
 
-  private static NodeRequest limited(NodeRequest request, Deadline deadline) {
-    return request.toBuilder().setTimeoutMs(millis(deadline)).build();
+  private static NodeRequest withTimeout(NodeRequest request, Deadline deadline) {
+    return request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
   }
 
-  /** What is left, but never 0, which would mean the default. */
-  private static int millis(Deadline deadline) {
+  /**
+   * Returns the remaining time in milliseconds, but at least 1, because 0 would select the default
+   * timeout.
+   */
+  private static int remainingMillis(Deadline deadline) {
     return Math.clamp(deadline.remaining().toMillis(), 1, Integer.MAX_VALUE);
   }
 }

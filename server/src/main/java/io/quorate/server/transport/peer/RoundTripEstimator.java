@@ -4,31 +4,35 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How long a link takes there and back: the shortest of the last sixty measurements, since what is
- * longer was spent waiting for a processor. Written by one thread at a time.
+ * Estimates a connection's round-trip time as the minimum of the last 60 samples. The minimum is
+ * used because longer samples include time spent waiting for a CPU. Only one thread at a time may
+ * record samples.
  */
 final class RoundTripEstimator {
-  private static final int KEPT = 60;
+  private static final int WINDOW_SIZE = 60;
 
-  /** So many before anything is told: the first ones load classes. */
-  private static final int ENOUGH = 10;
+  /**
+   * The number of samples required before an estimate is reported. The first samples are inflated
+   * by class loading.
+   */
+  private static final int MIN_SAMPLES = 10;
 
-  private final long[] nanos = new long[KEPT];
+  private final long[] nanos = new long[WINDOW_SIZE];
   private int count;
   private volatile long shortest;
 
-  void measured(long took) {
-    nanos[count++ % KEPT] = took;
-    long least = took;
-    for (int i = 0; i < Math.min(count, KEPT); i++) {
-      least = Math.min(least, nanos[i]);
+  void addSample(long sampleNanos) {
+    nanos[count++ % WINDOW_SIZE] = sampleNanos;
+    long min = sampleNanos;
+    for (int i = 0; i < Math.min(count, WINDOW_SIZE); i++) {
+      min = Math.min(min, nanos[i]);
     }
-    shortest = count < ENOUGH ? 0 : least;
+    shortest = count < MIN_SAMPLES ? 0 : min;
   }
 
-  /** Empty = not measured yet. Any thread. */
+  /** Returns the estimate, or empty if there are too few samples. Thread-safe. */
   Optional<Duration> shortest() {
-    long known = shortest;
-    return known == 0 ? Optional.empty() : Optional.of(Duration.ofNanos(known));
+    long estimate = shortest;
+    return estimate == 0 ? Optional.empty() : Optional.of(Duration.ofNanos(estimate));
   }
 }

@@ -1,19 +1,21 @@
 /**
- * Node to node, without Ratis: one stream per ordered pair of nodes carries forwarded writes,
- * questions for terms and read indexes, status and progress, and tells at once when a peer's
- * process dies.
+ * Node-to-node communication outside Ratis. One gRPC stream per ordered pair of nodes carries
+ * forwarded writes, term and read index requests, and status and progress reports. The stream also
+ * reveals immediately when a peer's process dies.
  *
- * <p>The asking side is {@link io.quorate.server.transport.peer.PeerConnectionManager}: one {@code
- * PeerConnection} per peer, opened at the start, thrown away with its channel when it breaks and
- * opened anew after a short back-off of our own (gRPC's grows to minutes). A stream begins with a
- * hello in both directions, so no question reaches a node that took over a peer's address, and a
- * question counts as sent only after the other process has answered. What was never sent has had no
- * effect; what was sent and not answered is unknown: {@link
- * io.quorate.server.transport.peer.PeerConnectionException} tells the two apart.
+ * <p>The client side is {@link io.quorate.server.transport.peer.PeerConnectionManager}, which opens
+ * one {@code PeerConnection} per peer at startup. A broken stream is discarded together with its
+ * channel and reopened after a short backoff, because gRPC's own backoff grows to minutes.
  *
- * <p>The answering side is {@link io.quorate.server.transport.peer.PeerRequestDispatcher}, behind
- * {@link io.quorate.server.transport.peer.NodeService} with the other calls between nodes. Neither
- * side blocks a thread.
+ * <p>A stream begins with a handshake in which both sides send a hello, so no request reaches a
+ * different node that now has the peer's address. Requests are sent only after the handshake. A
+ * request that was never sent had no effect, whereas the outcome of a request that was sent but got
+ * no response is unknown. {@link io.quorate.server.transport.peer.PeerConnectionException}
+ * distinguishes the two cases.
+ *
+ * <p>The server side is {@link io.quorate.server.transport.peer.PeerRequestDispatcher}, reached
+ * through {@link io.quorate.server.transport.peer.NodeService}, which also serves the other
+ * node-to-node RPCs. Neither side blocks a thread.
  */
 @NullMarked
 package io.quorate.server.transport.peer;

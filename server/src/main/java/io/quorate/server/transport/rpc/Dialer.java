@@ -6,39 +6,44 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
 
-/** Makes a channel to an address ({@code host:port}); it connects on its first call. */
+/**
+ * Creates a gRPC channel to an address ({@code host:port}). The channel connects on its first call.
+ */
 @FunctionalInterface
 public interface Dialer {
-  /** Most bytes of one frame. */
-  int FRAME_BYTES = 16 * 1024 * 1024;
+  /** The maximum size of a frame between nodes, in bytes. */
+  int MAX_FRAME_BYTES = 16 * 1024 * 1024;
 
-  /** A connection on which the other side's kernel says nothing for so long is thrown away. */
-  int SILENCE_MS = 2000;
+  /**
+   * The TCP user timeout: a connection is closed if the remote kernel acknowledges nothing for this
+   * long.
+   */
+  int USER_TIMEOUT_MS = 2000;
 
   ManagedChannel dial(String address);
 
-  /** Without TLS. */
+  /** Returns a dialer whose channels do not use TLS. */
   static Dialer plaintext() {
     return address -> configure(NettyChannelBuilder.forTarget(address).usePlaintext()).build();
   }
 
   /**
-   * What every channel between nodes needs, whatever its credentials: callbacks on the transport's
-   * thread (ours never block), room for a frame, an end when packets vanish (on Linux), and a
-   * connection attempt that ends soon, so that the next one sends a new SYN instead of waiting for
-   * the kernel's back-off.
+   * Applies the settings that every node-to-node channel needs, regardless of its credentials.
+   * Callbacks run on the transport thread, since they never block. Messages may be as large as a
+   * frame. On Linux, the connection closes if packets go unacknowledged. The connect timeout is
+   * short, so that the next attempt sends a new SYN instead of waiting for the kernel's backoff.
    */
   static NettyChannelBuilder configure(NettyChannelBuilder channel) {
     if (Epoll.isAvailable()) {
       channel
-          .withOption(EpollChannelOption.TCP_USER_TIMEOUT, SILENCE_MS)
+          .withOption(EpollChannelOption.TCP_USER_TIMEOUT, USER_TIMEOUT_MS)
           .withOption(EpollChannelOption.TCP_KEEPIDLE, 1)
           .withOption(EpollChannelOption.TCP_KEEPINTVL, 1);
     }
     return channel
         .directExecutor()
         .disableRetry()
-        .maxInboundMessageSize(FRAME_BYTES)
+        .maxInboundMessageSize(MAX_FRAME_BYTES)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, 1000);
   }
 }

@@ -15,14 +15,21 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Calls whose failure always arrives in the future, also when the call itself throws. */
+/**
+ * Provides shared executors, and helpers that report a call's failure through its future even if
+ * the call throws.
+ */
 public final class Futures {
-  /** A thread per task: these wait for disks and barriers, not for cores. */
+  /**
+   * Starts a virtual thread per task. Intended for tasks that wait for the disk or for a read
+   * barrier, not for CPU-bound work.
+   */
   public static final Executor VIRTUAL_THREADS =
       task -> NodeThreads.virtual().name("kv-request").start(task);
 
   /**
-   * For the pages of scans: inside of RocksDB a virtual thread keeps its processor from all others.
+   * The pool that reads scan pages. It uses platform threads, because a virtual thread inside
+   * RocksDB pins its carrier and starves other virtual threads.
    */
   public static final Executor SCANS =
       pool(
@@ -30,15 +37,19 @@ public final class Futures {
           Thread.ofPlatform().daemon().name("quorate-scan-", 0).factory());
 
   /**
-   * For answers that belong to no event loop. Not virtual threads: reads of a cold disk keep the
-   * processors of all of those. Must not be blocked.
+   * The executor that completes requests that do not belong to an event loop. It uses a platform
+   * thread, because reads from a cold disk can occupy every carrier of the virtual threads. Its
+   * tasks must not block.
    */
-  public static final Executor ANSWERS =
+  public static final Executor REPLIES =
       pool(1, Thread.ofPlatform().daemon().name("quorate-answers").factory());
 
   private Futures() {}
 
-  /** All nodes of a process share it, so no node ends its threads: each does when it is idle. */
+  /**
+   * Creates a pool whose threads exit when idle. All nodes in a process share the pool, so no node
+   * shuts it down.
+   */
   private static Executor pool(int threads, ThreadFactory factory) {
     var pool =
         new ThreadPoolExecutor(
@@ -47,21 +58,28 @@ public final class Futures {
     return pool;
   }
 
-  /** Runs tasks one after the other, on this thread if that is an event loop. */
+  /**
+   * Returns a sequential executor: the current thread's event loop, or {@link #REPLIES} if this
+   * thread is not an event loop.
+   */
   public static Executor eventLoop() {
     Executor loop = ThreadExecutorMap.currentExecutor();
-    return loop == null ? ANSWERS : loop;
+    return loop == null ? REPLIES : loop;
   }
 
-  /** Runs it here where the executor has ended: others wait for their answers behind this one. */
-  public static void answer(Executor answering, Runnable task) {
+  /**
+   * Submits a task to the executor, or runs it on the calling thread if the executor has shut down.
+   * Throwing instead would keep the caller from completing the remaining requests.
+   */
+  public static void executeOrRun(Executor executor, Runnable task) {
     try {
-      answering.execute(task);
-    } catch (RejectedExecutionException ended) {
+      executor.execute(task);
+    } catch (RejectedExecutionException e) {
       task.run();
     }
   }
 
+  /** Invokes an asynchronous call, and returns a failed future if the call throws. */
   public static <R> CompletableFuture<R> call(Supplier<CompletableFuture<R>> call) {
     try {
       return call.get();
@@ -70,7 +88,10 @@ public final class Futures {
     }
   }
 
-  /** The same of a call that answers {@code count} futures. */
+  /**
+   * Invokes a call that returns {@code count} futures, and returns that many failed futures if the
+   * call throws.
+   */
   public static <R> List<CompletableFuture<R>> callAll(
       int count, Supplier<List<CompletableFuture<R>>> call) {
     try {
@@ -80,10 +101,13 @@ public final class Futures {
     }
   }
 
-  /** Also {@code done} must not throw: nobody would learn of it. */
+  /**
+   * Runs a callback when the future completes. The callback must not throw, because no caller would
+   * see the exception.
+   */
   public static <R> void whenDone(
-      CompletableFuture<R> future, BiConsumer<? super R, ? super @Nullable Throwable> done) {
-    NodeThreads.whenDone(future, done);
+      CompletableFuture<R> future, BiConsumer<? super R, ? super @Nullable Throwable> callback) {
+    NodeThreads.whenDone(future, callback);
   }
 
   public static <R> CompletableFuture<R> callOn(

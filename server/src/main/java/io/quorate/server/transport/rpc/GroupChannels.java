@@ -6,13 +6,19 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Channels, by address, for calls that only members of this node's group may answer. */
+/**
+ * Provides channels, by address, whose calls carry this node's group identity, so that nodes of
+ * other groups reject them.
+ */
 public final class GroupChannels implements Function<String, Channel> {
   private final NodeChannels channels;
   private final Supplier<Optional<GroupIdentity>> group;
 
   /**
-   * @param group asked for each call; empty = this node has none yet, and takes whoever answers
+   * Creates the provider.
+   *
+   * @param group the supplier of this node's group identity, queried for each call; if it is empty,
+   *     the node has no group yet and any node may respond
    */
   public GroupChannels(NodeChannels channels, Supplier<Optional<GroupIdentity>> group) {
     this.channels = channels;
@@ -22,6 +28,6 @@ public final class GroupChannels implements Function<String, Channel> {
   @Override
   public Channel apply(String address) {
     Channel channel = channels.to(address);
-    return group.get().map(own -> GroupHeader.on(channel, own)).orElse(channel);
+    return group.get().map(identity -> GroupHeader.attach(channel, identity)).orElse(channel);
   }
 }

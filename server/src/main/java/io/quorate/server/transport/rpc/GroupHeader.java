@@ -17,8 +17,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells every caller which group answers, and refuses a call that means another one before anything
- * sees it; see group.proto. Costs something for each call, and nothing for what is sent on it.
+ * Adds this node's group identity to the headers of every response, and rejects calls that are
+ * addressed to another group before they reach a service (see group.proto). The check runs once per
+ * call, not per message.
  */
 public final class GroupHeader implements ServerInterceptor {
   public static final Metadata.Key<GroupIdentity> KEY =
@@ -26,19 +27,24 @@ public final class GroupHeader implements ServerInterceptor {
           "quorate-group-bin", ProtoUtils.metadataMarshaller(GroupIdentity.getDefaultInstance()));
 
   private final StatusMapper errors;
-  private volatile @Nullable GroupIdentity own;
+  private volatile @Nullable GroupIdentity ownGroup;
 
   public GroupHeader(StatusMapper errors) {
     this.errors = errors;
   }
 
-  /** Until then nobody is told, or refused. */
-  public void own(GroupIdentity identity) {
-    own = identity;
+  /**
+   * Sets this node's group identity. Until it is set, no header is added and no call is rejected.
+   */
+  public void setIdentity(GroupIdentity identity) {
+    ownGroup = identity;
   }
 
-  /** The same channel for calls that only nodes of this group may answer. */
-  public static Channel on(Channel channel, GroupIdentity group) {
+  /**
+   * Wraps a channel so that its calls carry the group identity, and nodes of other groups reject
+   * them.
+   */
+  public static Channel attach(Channel channel, GroupIdentity group) {
     Metadata headers = new Metadata();
     headers.put(KEY, group);
     return ClientInterceptors.intercept(
@@ -48,40 +54,40 @@ public final class GroupHeader implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    GroupIdentity group = own;
+    GroupIdentity group = ownGroup;
     if (group == null) {
       return next.startCall(call, headers);
     }
-    Optional<RequestException> refusal = refusal(group, headers);
-    if (refusal.isPresent()) {
-      return refuse(call, errors, refusal.get());
+    Optional<RequestException> rejection = rejection(group, headers);
+    if (rejection.isPresent()) {
+      return reject(call, errors, rejection.get());
     }
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
-          public void sendHeaders(Metadata answer) {
-            answer.put(KEY, group);
-            super.sendHeaders(answer);
+          public void sendHeaders(Metadata responseHeaders) {
+            responseHeaders.put(KEY, group);
+            super.sendHeaders(responseHeaders);
           }
         },
         headers);
   }
 
-  private static Optional<RequestException> refusal(GroupIdentity own, Metadata headers) {
+  private static Optional<RequestException> rejection(GroupIdentity ownGroup, Metadata headers) {
     try {
       return Optional.ofNullable(headers.get(KEY))
-          .flatMap(caller -> GroupIdentities.refusal(own, caller));
-    } catch (IllegalArgumentException damaged) {
-      return Optional.of(RequestException.invalid("the header " + KEY.name() + " is damaged"));
+          .flatMap(caller -> GroupIdentities.rejection(ownGroup, caller));
+    } catch (IllegalArgumentException e) {
+      return Optional.of(RequestException.invalid("the header " + KEY.name() + " is malformed"));
     }
   }
 
-  /** Ends the call with the typed error in its trailers. */
-  public static <Q> ServerCall.Listener<Q> refuse(
-      ServerCall<Q, ?> call, StatusMapper errors, RequestException why) {
-    var refusal = errors.toStatus(why);
-    Metadata trailers = Status.trailersFromThrowable(refusal);
-    call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);
+  /** Closes the call with the structured error in its trailers. */
+  public static <Q> ServerCall.Listener<Q> reject(
+      ServerCall<Q, ?> call, StatusMapper errors, RequestException reason) {
+    var rejection = errors.toStatus(reason);
+    Metadata trailers = Status.trailersFromThrowable(rejection);
+    call.close(rejection.getStatus(), trailers == null ? new Metadata() : trailers);
     return new ServerCall.Listener<>() {};
   }
 }

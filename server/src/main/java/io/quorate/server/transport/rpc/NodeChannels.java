@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One channel to each address that this node talks to outside of links: Hello, Join, forwarded
- * admin calls, checkpoints.
+ * Caches one gRPC channel per address for the node-to-node calls that do not use a peer stream:
+ * Hello, Join, forwarded admin calls and checkpoints. Thread-safe.
  */
 public final class NodeChannels implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeChannels.class);
@@ -19,7 +19,10 @@ public final class NodeChannels implements AutoCloseable {
   private final Dialer dialer = Dialer.plaintext();
   private final ConcurrentMap<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-  /** The channel stays open and reconnects at once: gRPC's own back-off may grow to minutes. */
+  /**
+   * Returns the long-lived channel to an address. Resets the channel's reconnect backoff, which
+   * gRPC would otherwise let grow to minutes.
+   */
   public Channel to(String address) {
     ManagedChannel channel = channels.computeIfAbsent(address, dialer::dial);
     channel.resetConnectBackoff();
@@ -27,9 +30,11 @@ public final class NodeChannels implements AutoCloseable {
   }
 
   /**
-   * Before a call that must not miss a node that has just come back. Once a channel has failed to
-   * connect, gRPC fails its calls at once, also while it connects again. After this the next call
-   * waits for an attempt of its own: for up to a second where the host is silent.
+   * Makes the next call to the address wait for a new connection attempt. Use this before a call
+   * that must reach a node that has just restarted.
+   *
+   * <p>After a failed connection attempt, gRPC fails calls immediately, even while it is
+   * reconnecting. The new attempt takes up to one second if the host is unresponsive.
    */
   public void redial(String address) {
     ManagedChannel channel = channels.get(address);
@@ -44,7 +49,7 @@ public final class NodeChannels implements AutoCloseable {
     try {
       for (ManagedChannel channel : channels.values()) {
         if (!channel.awaitTermination(1, TimeUnit.SECONDS)) {
-          LOG.warn("a connection to {} did not end within a second", channel.authority());
+          LOG.warn("the connection to {} did not close within 1 s", channel.authority());
         }
       }
     } catch (InterruptedException e) {

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one place where failures become wire errors and back. A unary call that fails carries its
- * {@link Error} in the trailer {@code quorate-error-bin}; the gRPC code beside it is only for
- * generic tools.
+ * Converts exceptions to protocol errors and back. A failed unary call carries its {@link Error} in
+ * the trailer {@code quorate-error-bin}; the accompanying gRPC status code is only for generic
+ * tools.
  */
 public final class StatusMapper {
   public static final Metadata.Key<Error> TRAILER =
@@ -29,26 +29,32 @@ public final class StatusMapper {
 
   private static final Logger LOG = LoggerFactory.getLogger(StatusMapper.class);
 
-  /** In bytes: gRPC allows 8 KiB for all of a call's trailers. */
-  private static final int MOST_OF_A_REPLY = 4 << 10;
+  /**
+   * The maximum size of a write reply that is embedded in an error. gRPC allows 8 KiB for all
+   * trailers of a call.
+   */
+  private static final int MAX_EMBEDDED_REPLY_BYTES = 4 << 10;
 
   private final String nodeName;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
 
-  /** Errors that do not say which node answered get this node's name. */
+  /** Creates a mapper that sets {@code nodeName} on errors that do not name a node. */
   public StatusMapper(String nodeName) {
     this.nodeName = nodeName;
   }
 
-  /** Never throws. */
+  /**
+   * Converts a failure to a protocol error, adding this node's name if the error has none. Never
+   * throws.
+   */
   public Error toError(Throwable failure) {
     Error error = errorOf(failure, fatalErrors);
     return error.getNode().isEmpty() ? error.toBuilder().setNode(nodeName).build() : error;
   }
 
   /**
-   * Never throws. What is none of the expected failures is a bug: INTERNAL, outcome UNKNOWN, logged
-   * here and nowhere else.
+   * Converts a failure to a protocol error. Never throws. An unexpected exception is a bug: it is
+   * logged here, and only here, and becomes INTERNAL with outcome UNKNOWN.
    */
   public static Error errorOf(Throwable failure) {
     return errorOf(failure, FatalErrorHandler.current());
@@ -65,23 +71,24 @@ public final class StatusMapper {
               RequestException.of(
                   ErrorCode.UNAVAILABLE,
                   Outcome.UNKNOWN,
-                  "this node cannot use its state: " + text(disk));
+                  "this node cannot access its storage: " + text(disk));
           case Throwable bug -> {
-            LOG.error("A request failed in a way that nobody foresaw; please report it", bug);
-            yield RequestException.of(ErrorCode.INTERNAL, Outcome.UNKNOWN, "unexpected: " + bug);
+            LOG.error("a request failed with an unexpected exception; please report this bug", bug);
+            yield RequestException.of(
+                ErrorCode.INTERNAL, Outcome.UNKNOWN, "unexpected error: " + bug);
           }
         };
     return error.error();
   }
 
-  /** With the error in the trailer. */
+  /** Converts a failure to a gRPC status that carries the protocol error in its trailer. */
   public StatusRuntimeException toStatus(Throwable failure) {
     return toStatus(toError(failure));
   }
 
   static StatusRuntimeException toStatus(Error error) {
     Metadata trailers = new Metadata();
-    boolean fits = error.getWrite().getSerializedSize() <= MOST_OF_A_REPLY;
+    boolean fits = error.getWrite().getSerializedSize() <= MAX_EMBEDDED_REPLY_BYTES;
     trailers.put(TRAILER, fits ? error : error.toBuilder().clearWrite().build());
     return grpcCode(error.getCode())
         .toStatus()
@@ -90,9 +97,9 @@ public final class StatusMapper {
   }
 
   /**
-   * The way back, for calls from node to node. Without a trailer the other node's answer is not
-   * known, only the transport's: then the outcome is UNKNOWN, except where gRPC says that no method
-   * was called.
+   * Converts the failure of a node-to-node call back to a RequestException. Without the error
+   * trailer, only the transport's status is known. The outcome is then UNKNOWN, unless gRPC reports
+   * that the method is unimplemented.
    */
   public static RequestException fromStatus(Throwable failure) {
     Throwable cause = unwrap(failure);
@@ -106,7 +113,7 @@ public final class StatusMapper {
     }
     Status status = Status.fromThrowable(cause);
     String message =
-        "gRPC says "
+        "gRPC call failed with status "
             + status.getCode()
             + (status.getDescription() == null ? "" : ": " + status.getDescription());
     return switch (status.getCode()) {

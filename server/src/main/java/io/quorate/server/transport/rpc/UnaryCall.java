@@ -10,8 +10,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A unary call to another node as a future that fails with the RequestException that the other node
- * answered.
+ * Adapts a unary gRPC call to another node to a CompletableFuture, which fails with the
+ * RequestException that the node returned.
  */
 public final class UnaryCall {
   private UnaryCall() {}
@@ -39,9 +39,9 @@ public final class UnaryCall {
             }
           },
           MoreExecutors.directExecutor());
-    } catch (RuntimeException unusable) {
-      // An address that cannot be parsed, or a channel that is closed already.
-      result.completeExceptionally(failures.apply(unusable));
+    } catch (RuntimeException e) {
+      // The address cannot be parsed, or the channel is already closed.
+      result.completeExceptionally(failures.apply(e));
     }
     return result;
   }

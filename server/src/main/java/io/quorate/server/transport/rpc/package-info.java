@@ -1,6 +1,7 @@
 /**
- * gRPC as both sides of it need it: channels to other nodes, one call with its deadline, errors to
- * statuses and back, and the header that names the group which a call is for.
+ * gRPC utilities shared by the client and server sides of a node: channels to other nodes, unary
+ * calls as futures, the conversion between errors and gRPC statuses, and the header that identifies
+ * the group a call is addressed to.
  */
 @NullMarked
 package io.quorate.server.transport.rpc;

@@ -24,23 +24,26 @@ import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
 
 /**
- * Ratis' connections to the other nodes, which can be told another address: Ratis 3.3.0 dials the
- * first one that it hears for as long as the server lives (design 022). No issue is known. Held by
- * {@code MovedNodesIT}. Lives here because Ratis keeps its connections to its package.
+ * Manages Ratis' connections to the other nodes, and allows a peer's address to change. Ratis 3.3.0
+ * uses the first address that it sees for the lifetime of the server (design 022). No upstream
+ * issue is known. Tested by {@code MovedNodesIT}. This class is in Ratis' package because the
+ * connections are not public. Thread-safe.
  */
 public final class PeerConnections {
   private final PeerProxyMap<GrpcServerProtocolClient> connections;
 
-  private final Queue<GrpcServerProtocolClient> dialled = new ConcurrentLinkedQueue<>();
+  private final Queue<GrpcServerProtocolClient> clients = new ConcurrentLinkedQueue<>();
 
   private final Map<String, LongAdder> bytesSent = new ConcurrentHashMap<>();
 
-  /** Where each peer is dialled. */
+  /** The address that is currently used to connect to each peer. */
   private final Map<RaftPeerId, String> addresses = new ConcurrentHashMap<>();
 
   /**
-   * @param server without groups as yet
-   * @param compress entries on their way, but no heartbeats
+   * Hooks into the way the server creates connections.
+   *
+   * @param server a server that has no groups yet
+   * @param compress whether to compress log entries; heartbeats are never compressed
    */
   public PeerConnections(RaftServer server, boolean compress) {
     this.connections = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
@@ -50,8 +53,8 @@ public final class PeerConnections {
         "createProxy",
         dial ->
             peer -> {
-              GrpcServerProtocolClient client = dial.apply(whereItIs(peer));
-              dialled.add(client);
+              GrpcServerProtocolClient client = dial.apply(withCurrentAddress(peer));
+              clients.add(client);
               return configure(
                   client,
                   compress,
@@ -112,16 +115,16 @@ public final class PeerConnections {
     return bytesSent.values().stream().mapToLong(LongAdder::sum).sum();
   }
 
-  private RaftPeer whereItIs(RaftPeer heard) {
-    String address = addresses.computeIfAbsent(heard.getId(), id -> heard.getAddress());
-    return RaftPeer.newBuilder(heard).setAddress(address).build();
+  private RaftPeer withCurrentAddress(RaftPeer peer) {
+    String address = addresses.computeIfAbsent(peer.getId(), id -> peer.getAddress());
+    return RaftPeer.newBuilder(peer).setAddress(address).build();
   }
 
   /**
-   * The peer is dialled there from now on; what is under way elsewhere soon fails. Does not block.
-   * Returns whether it was dialled elsewhere before.
+   * Uses the given address for the peer from now on, and returns whether a different address was in
+   * use before. In-flight calls to the old address fail shortly afterward. Does not block.
    */
-  public boolean moveTo(String peer, String address) {
+  public boolean updateAddress(String peer, String address) {
     RaftPeerId id = RaftPeerId.valueOf(peer);
     String before = addresses.put(id, address);
     if (before == null || before.equals(address)) {
@@ -133,12 +136,12 @@ public final class PeerConnections {
   }
 
   /**
-   * Ends all, before the server is closed: an appender of Ratis 3.3.0 that was refused leaves one
-   * of its two streams open for ever, and each would keep its connection from ending for 3 s
-   * (RATIS-2426). Held by {@code PromotionTest}.
+   * Closes all connections. Call before closing the server: a Ratis 3.3.0 log appender whose call
+   * was rejected never closes one of its two streams, and each such stream would delay the shutdown
+   * of its connection by 3 s (RATIS-2426). Tested by {@code PromotionTest}.
    */
-  public void end() {
-    for (GrpcServerProtocolClient client : dialled) {
+  public void closeAll() {
+    for (GrpcServerProtocolClient client : clients) {
       Stream.of("channel", "hbChannel")
           .map(field -> PrivateField.read(client, GrpcServerProtocolClient.class, field))
           .flatMap(Stream::ofNullable)
@@ -146,7 +149,7 @@ public final class PeerConnections {
     }
   }
 
-  /** The next call to the peer dials at once. */
+  /** Resets the reconnect backoff, so that the next call to the peer connects immediately. */
   public void resetBackoff(String peer) throws IOException {
     connections.getProxy(RaftPeerId.valueOf(peer)).resetConnectBackoff();
   }

@@ -23,12 +23,15 @@ import org.apache.ratis.util.MemoizedSupplier;
 public final class DurableStorage {
   private DurableStorage() {}
 
-  /** Prepares a division whose storage is initialized and whose log is not open yet. */
+  /**
+   * Installs the additional fsyncs in a division whose storage is initialized and whose log is not
+   * open yet.
+   */
   public static void install(RaftServer.Division division) throws IOException {
     Path directory = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
     TruncationMarker.finish(directory);
-    // Ratis counts all that it reads as flushed, but a killed process may have left it in the page
-    // cache only.
+    // Ratis treats every entry that it reads at startup as flushed, but a killed process may have
+    // left entries only in the page cache.
     DurableFiles.syncAll(directory);
     DurableMetadataFile.install(division.getRaftStorage());
     PrivateField.<MemoizedSupplier<RaftLog>>replace(
@@ -46,8 +49,9 @@ public final class DurableStorage {
   }
 
   /**
-   * Discards a log that ends before the state, because Ratis cannot append after a gap. A division
-   * that restarts gets into this situation when it installs a checkpoint that it had fetched.
+   * Deletes a log that ends before the state machine's last applied index, because Ratis cannot
+   * append after a gap. This happens when a restarting division installs a checkpoint that it
+   * fetched earlier.
    */
   private static void discardLogBehindState(RaftServer.Division division, Path directory) {
     SnapshotInfo state = division.getStateMachine().getLatestSnapshot();

@@ -4,7 +4,7 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Keeps a member from starting elections. When its election timeout expires, a paused member
- * becomes a candidate that does nothing, until {@link VoteFile#mend} or a leader makes it a
+ * becomes a candidate that does nothing, until {@link VoteFile#repair} or a leader makes it a
  * follower again. This class is in Ratis' package because the public request needs a running
  * division.
  */

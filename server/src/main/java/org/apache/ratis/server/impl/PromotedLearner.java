@@ -14,19 +14,21 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a learner become a voter without standing still for good. Ratis 3.3.0 waits for the end of
- * the thread that watches for the leader ({@code ServerState.updateConfiguration}), and holds the
- * lock meanwhile that this thread may be waiting for: then the member takes no entries and gives no
- * vote until its process is killed. So the thread is ended before such entries come. Lives here
- * because Ratis shows it to nobody.
+ * Prevents a deadlock when a learner is promoted to a voter. In {@code
+ * ServerState.updateConfiguration}, Ratis 3.3.0 waits for the election timer thread to exit while
+ * holding a lock that this thread may need. The member then accepts no entries and grants no votes
+ * until its process is killed. This interceptor stops the thread before a configuration entry
+ * reaches Ratis. It is in Ratis' package because the thread is not publicly accessible.
  *
- * <p>No issue is known. Held by {@code PromotedLearnerTest}.
+ * <p>No upstream issue is known. Tested by {@code PromotedLearnerTest}.
  */
 public final class PromotedLearner implements ServerInterceptor {
   private final Supplier<RaftServer.@Nullable Division> division;
 
   /**
-   * @param division null while it does not run
+   * Creates the interceptor.
+   *
+   * @param division a supplier of the division, or of null while it is not running
    */
   public PromotedLearner(Supplier<RaftServer.@Nullable Division> division) {
     this.division = division;
@@ -42,9 +44,9 @@ public final class PromotedLearner implements ServerInterceptor {
             && division.get() instanceof RaftServerImpl server
             && server.getInfo().isListener()
             && append.getEntriesList().stream().anyMatch(LogEntryProto::hasConfigurationEntry)) {
-          endWatch(server).join(); // without the lock
+          stopElectionTimer(server).join(); // must not hold the lock here
           super.onMessage(message);
-          watchAgain(server);
+          restartElectionTimer(server);
         } else {
           super.onMessage(message);
         }
@@ -52,21 +54,21 @@ public final class PromotedLearner implements ServerInterceptor {
     };
   }
 
-  private static CompletableFuture<Void> endWatch(RaftServerImpl server) {
-    synchronized (server) { // as for every change of role
+  private static CompletableFuture<Void> stopElectionTimer(RaftServerImpl server) {
+    synchronized (server) { // Ratis takes this lock for every role change
       return server.getInfo().isListener()
           ? server.getRole().shutdownFollowerState()
           : CompletableFuture.completedFuture(null);
     }
   }
 
-  /** If it is still a learner. */
-  private static void watchAgain(RaftServerImpl server) {
+  /** Restarts the election timer thread if the member is still a learner. */
+  private static void restartElectionTimer(RaftServerImpl server) {
     synchronized (server) {
       if (server.getInfo().isListener()
           && server.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
           && server.getRole().getFollowerState().isEmpty()) {
-        server.getRole().startFollowerState(server, "the members have changed");
+        server.getRole().startFollowerState(server, "the membership has changed");
       }
     }
   }

@@ -6,16 +6,17 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.util.ServerStringUtils;
 
 /**
- * The file with a member's term and vote, and what Ratis 3.3.0 leaves behind when it cannot be
- * written: a term that is known in memory only, and a candidate whose election has ended without a
- * result, for good. Lives here because Ratis shows neither to others.
+ * Detects and repairs the effects of a failed write to the file that stores a member's term and
+ * vote. After such a failure, Ratis 3.3.0 keeps a term that exists only in memory, and the member
+ * remains a candidate permanently although its election has been aborted. This class is in Ratis'
+ * package because neither condition is publicly visible.
  *
- * <p>No issue is known. Held by {@code UnwrittenVoteTest}.
+ * <p>No upstream issue is known. Tested by {@code UnwrittenVoteTest}.
  */
 public final class VoteFile {
   private VoteFile() {}
 
-  /** Whether the file says what the member goes by. */
+  /** Returns whether the persisted term equals the member's in-memory term. */
   public static boolean isCurrent(RaftServer.Division division) {
     try {
       return division.getRaftStorage().getMetadataFile().getMetadata().getTerm()
@@ -25,20 +26,22 @@ public final class VoteFile {
     }
   }
 
-  /** Whether the member is a candidate that does nothing to be elected. */
-  public static boolean isStranded(RaftServer.Division division) {
+  /** Returns whether the member is a candidate with no election in progress. */
+  public static boolean isStuckCandidate(RaftServer.Division division) {
     return division.getInfo().isCandidate() && !hasElection(division);
   }
 
   /**
-   * Writes the file if it is not current; a stranded candidate then follows, and will stand for
-   * election again after a time-out. Leaves it to an election that is under way.
+   * Persists the term and vote if the file is out of date. A stuck candidate then becomes a
+   * follower and starts a new election after its timeout. Does nothing while an election is in
+   * progress.
    *
-   * @throws IOException it still cannot be written; nothing has changed
+   * @throws IOException if the file still cannot be written, in which case nothing has changed
    */
-  public static void mend(RaftServer.Division division) throws IOException {
+  public static void repair(RaftServer.Division division) throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
-    synchronized (server) { // as for every change of term, vote and role but those of an election
+    // Ratis takes this lock for every change of term, vote or role outside of an election.
+    synchronized (server) {
       if (hasElection(server)) {
         return;
       }
@@ -51,7 +54,10 @@ public final class VoteFile {
     }
   }
 
-  /** An election is a thread of that name, and others whose names go on after it. */
+  /**
+   * Returns whether the member's election thread is alive. The election's helper threads are
+   * excluded; their names add a suffix to that thread's name.
+   */
   private static boolean hasElection(RaftServer.Division division) {
     String name =
         ServerStringUtils.generateUnifiedName(division.getMemberId(), LeaderElection.class);
@@ -60,6 +66,8 @@ public final class VoteFile {
     int count = group.enumerate(threads, false);
     return Arrays.stream(threads, 0, count)
         .map(Thread::getName)
-        .anyMatch(each -> each.startsWith(name) && each.indexOf('-', name.length()) < 0);
+        .anyMatch(
+            threadName ->
+                threadName.startsWith(name) && threadName.indexOf('-', name.length()) < 0);
   }
 }

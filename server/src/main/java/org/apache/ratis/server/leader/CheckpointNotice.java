@@ -6,22 +6,23 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * What a leader tells a member that needs a checkpoint. Ratis 3.3.0 takes the division's lock for
- * it and then names the term of that moment. So a leader that was replaced while it waited for the
- * lock is taken for the leader of the new term: a learner follows it until the next election. And a
- * leader that steps down waits five seconds for this thread, and holds the lock. Lives here because
- * Ratis shows the builder to nobody.
+ * Builds the InstallSnapshot notification that a leader sends to a member that needs a checkpoint.
+ * Ratis 3.3.0 builds it under the division's lock and uses the term at that moment, which causes
+ * two problems. A leader that was deposed while it waited for the lock appears to be the leader of
+ * the new term, and a learner follows it until the next election. Also, a leader that steps down
+ * holds the lock while it waits five seconds for the blocked appender thread. This class is in
+ * Ratis' package because the request builder is not public.
  *
- * <p>No issue is known. Held by {@code PurgedLogTest}.
+ * <p>No upstream issue is known. Tested by {@code PurgedLogTest}.
  */
 public final class CheckpointNotice {
   private CheckpointNotice() {}
 
   /**
-   * Without the lock.
+   * Builds the notification without taking the division's lock.
    *
-   * @param term in which this node was elected
-   * @param first entry of the leader's log
+   * @param term the term in which this node was elected leader
+   * @param first the position of the first entry in the leader's log
    */
   public static InstallSnapshotRequestProto of(
       RaftServer.Division leader, RaftPeerId member, long term, TermIndex first) {

@@ -7,10 +7,10 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The file {@code raft-meta}, with an fsync of its directory after every change. Ratis 3.3.0
- * replaces the file by a rename that it never makes durable, so a node could forget a term or a
- * vote in a power cut. This class is in Ratis' package because the class that it extends is not
- * public. Thread-safe.
+ * Writes the {@code raft-meta} file and fsyncs its directory after every change. Ratis 3.3.0
+ * replaces the file by a rename that it never makes durable, so a node could lose its term or vote
+ * in a power failure. This class is in Ratis' package because its superclass is not public.
+ * Thread-safe.
  */
 public final class DurableMetadataFile extends RaftStorageMetadataFileImpl {
   private final File file;

@@ -51,15 +51,15 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Calls that arrive at a in {a, b, c}. */
+/** Tests administration requests received by node a in the cluster {a, b, c}. */
 class ClusterAdminTest {
   private final FakeReplicator raft =
-      new FakeReplicator("a").voters("a", "b", "c").current("b", "c");
+      new FakeReplicator("a").voters("a", "b", "c").caughtUp("b", "c");
   private final List<String> forwarded = new ArrayList<>();
   private final List<LeadershipIntent> intents = new ArrayList<>();
-  private final ClusterAdmin calls = calls();
+  private final ClusterAdmin admin = createAdmin();
 
-  private ClusterAdmin calls() {
+  private ClusterAdmin createAdmin() {
     FakeNetwork network = new FakeNetwork();
     Identity self = FakeNetwork.identity(peer("a"));
     FakeRegistry registry = new FakeRegistry(raft);
@@ -68,12 +68,12 @@ class ClusterAdminTest {
         (id, timeout) ->
             CompletableFuture.completedFuture(
                 NodeStatus.newBuilder().setState("running").setLeaderReady(true).build());
-    LeadershipTransfer handover =
+    LeadershipTransfer leadershipTransfer =
         new LeadershipTransfer(raft, new TransferTargets(raft, health, probe), intents::add);
     Reconfiguration reconfiguration = new Reconfiguration(raft);
     Registration registration =
         new Registration(raft, registry, registry, health, () -> self, () -> false);
-    MembershipReconciler steward =
+    MembershipReconciler reconciler =
         new MembershipReconciler(
             raft, reconfiguration, registration, health, registry, new EntryVersions(() -> 1));
     return new ClusterAdmin(
@@ -88,25 +88,25 @@ class ClusterAdminTest {
             (former, term) -> FailureReport.NONE,
             InstantSource.system(),
             Runnable::run),
-        handover,
-        new DrainState(raft, handover),
-        new MembershipAdmin(raft, reconfiguration, registration, steward, health, registry),
+        leadershipTransfer,
+        new DrainState(raft, leadershipTransfer),
+        new MembershipAdmin(raft, reconfiguration, registration, reconciler, health, registry),
         new Remote(),
         (request, ids) ->
             ScrubReport.newBuilder().setResult(new TreeSet<>(ids).toString()).build());
   }
 
   private final class Remote implements RemoteCluster {
-    private <T> CompletableFuture<T> sent(String what, String address, boolean marked, T reply) {
+    private <T> CompletableFuture<T> sent(String action, String address, boolean marked, T reply) {
       assertTrue(marked, "a forwarded call is marked");
-      forwarded.add(what + " to " + address);
+      forwarded.add(action + " to " + address);
       return CompletableFuture.completedFuture(reply);
     }
 
     private CompletableFuture<MembershipReply> sent(
-        String what, String address, NodeRequest request) {
+        String action, String address, NodeRequest request) {
       return sent(
-          what + " " + request.getNode(),
+          action + " " + request.getNode(),
           address,
           request.getForwarded(),
           MembershipReply.newBuilder().setNode(request.getNode()).build());
@@ -187,12 +187,12 @@ class ClusterAdminTest {
   @Test
   void aFollowerForwardsToTheLeaderOnce() {
     raft.follow("b", 5);
-    calls.transferLeadership(TransferRequest.newBuilder().setTarget("c").build(), CALL).join();
-    calls.stepDown(StepDownRequest.getDefaultInstance(), CALL).join();
-    calls.addNode(AddNodeRequest.newBuilder().setAddress("d:0").build(), CALL).join();
-    calls.removeNode(node("c"), CALL).join();
-    calls.promoteNode(node("c"), CALL).join();
-    calls.demoteNode(node("c"), CALL).join();
+    admin.transferLeadership(TransferRequest.newBuilder().setTarget("c").build(), CALL).join();
+    admin.stepDown(StepDownRequest.getDefaultInstance(), CALL).join();
+    admin.addNode(AddNodeRequest.newBuilder().setAddress("d:0").build(), CALL).join();
+    admin.removeNode(node("c"), CALL).join();
+    admin.promoteNode(node("c"), CALL).join();
+    admin.demoteNode(node("c"), CALL).join();
     assertEquals(
         List.of(
             "transfer c to b:0",
@@ -205,36 +205,36 @@ class ClusterAdminTest {
   }
 
   @Test
-  void aCallThatWasForwardedIsNotForwardedAgain() {
+  void doesNotForwardARequestTwice() {
     raft.follow("b", 5);
     assertEquals(
         ErrorCode.NOT_LEADER,
         code(
             () ->
-                calls.transferLeadership(
+                admin.transferLeadership(
                     TransferRequest.newBuilder().setTarget("c").build(), FORWARDED)));
-    assertEquals(ErrorCode.NOT_LEADER, code(() -> calls.removeNode(node("c"), FORWARDED)));
+    assertEquals(ErrorCode.NOT_LEADER, code(() -> admin.removeNode(node("c"), FORWARDED)));
     assertEquals(List.of(), forwarded);
   }
 
   @Test
-  void withoutALeaderItSaysSoInTime() {
+  void failsWithinTheDeadlineWithoutALeader() {
     assertEquals(
         ErrorCode.UNAVAILABLE,
         code(
             () ->
-                calls.stepDown(
+                admin.stepDown(
                     StepDownRequest.getDefaultInstance(),
-                    RequestContext.own(Duration.ofMillis(100)))));
+                    RequestContext.internal(Duration.ofMillis(100)))));
   }
 
   @Test
-  void aNewLeaderThatIsNotReadyIsWaitedFor() {
+  void waitsForANewLeaderToBecomeReady() {
     raft.become(new Leadership(Role.LEADER, 5, "a", false));
     Thread ready = Thread.startVirtualThread(() -> raft.lead(5));
     assertEquals(
         "b",
-        calls
+        admin
             .transferLeadership(TransferRequest.newBuilder().setTarget("b").build(), CALL)
             .join()
             .getLeader());
@@ -242,52 +242,52 @@ class ClusterAdminTest {
   }
 
   @Test
-  void aTransferToTheLeaderItselfIsDoneAlready() {
+  void transferToTheCurrentLeaderIsANoOp() {
     raft.lead(5);
     LeaderChange change =
-        calls.transferLeadership(TransferRequest.newBuilder().setTarget("a").build(), CALL).join();
+        admin.transferLeadership(TransferRequest.newBuilder().setTarget("a").build(), CALL).join();
     assertEquals("a", change.getLeader());
     assertEquals("a", change.getPrevious());
     assertEquals(List.of(), raft.transfers);
   }
 
   @Test
-  void aLeaderThatIsToLeaveHandsOverAndLetsTheNextOneDoIt() {
+  void leaderTransfersLeadershipAndForwardsItsOwnRemoval() {
     raft.lead(5);
-    calls.removeNode(node("a"), CALL).join();
+    admin.removeNode(node("a"), CALL).join();
     assertEquals(1, raft.transfers.size());
-    assertEquals("alice", intents.getFirst().getBy(), "the record of the election says who asked");
+    assertEquals("alice", intents.getFirst().getBy(), "the announcement names the requester");
     assertEquals(List.of("remove a to " + raft.transfers.getFirst() + ":0"), forwarded);
     assertEquals(List.of(), raft.changes);
   }
 
   @Test
-  void aFollowerIsRemovedByTheLeaderItself() {
+  void leaderRemovesAFollowerDirectly() {
     raft.lead(5);
-    assertEquals(List.of("a", "b"), calls.removeNode(node("c"), CALL).join().getVotersList());
+    assertEquals(List.of("a", "b"), admin.removeNode(node("c"), CALL).join().getVotersList());
     assertEquals(Set.of("a", "b"), raft.membership().voters());
     assertEquals(List.of(), forwarded);
   }
 
   @Test
-  void drainGoesToTheNodeThatIsMeant() {
+  void forwardsADrainToTheTargetNode() {
     raft.lead(5);
-    calls.drainNode(node("c"), CALL).join();
+    admin.drainNode(node("c"), CALL).join();
     assertEquals(List.of("drain c to c:0"), forwarded);
-    assertTrue(calls.drainNode(node("a"), CALL).join().getMessage().contains("does not lead"));
+    assertTrue(admin.drainNode(node("a"), CALL).join().getMessage().contains("is not the leader"));
     assertEquals(1, raft.transfers.size());
     assertTrue(
-        calls
+        admin
             .drainNode(node("a").toBuilder().setUndo(true).build(), CALL)
             .join()
             .getMessage()
-            .contains("may lead again"));
+            .contains("eligible for leadership again"));
   }
 
   @Test
-  void theLeaderScrubsAllOrOneBesideItself() {
+  void scrubsAllMembersOrOneMemberAndTheLeader() {
     raft.follow("b", 5);
-    calls.scrub(ScrubRequest.getDefaultInstance(), CALL).join();
+    admin.scrub(ScrubRequest.getDefaultInstance(), CALL).join();
     assertEquals(List.of("scrub to b:0"), forwarded);
     raft.lead(6);
     assertEquals("[a, b, c]", scrubbed(""));
@@ -296,19 +296,19 @@ class ClusterAdminTest {
   }
 
   private String scrubbed(String node) {
-    return calls.scrub(ScrubRequest.newBuilder().setNode(node).build(), CALL).join().getResult();
+    return admin.scrub(ScrubRequest.newBuilder().setNode(node).build(), CALL).join().getResult();
   }
 
   @Test
-  void unknownNodesAndRolesAreRefused() {
+  void rejectsUnknownNodesAndRoles() {
     raft.lead(5);
-    assertEquals(ErrorCode.NOT_FOUND, code(() -> calls.removeNode(node("x"), CALL)));
-    assertEquals(ErrorCode.NOT_FOUND, code(() -> calls.drainNode(node("x"), CALL)));
+    assertEquals(ErrorCode.NOT_FOUND, code(() -> admin.removeNode(node("x"), CALL)));
+    assertEquals(ErrorCode.NOT_FOUND, code(() -> admin.drainNode(node("x"), CALL)));
     assertEquals(
         ErrorCode.INVALID_ARGUMENT,
         code(
             () ->
-                calls.addNode(
+                admin.addNode(
                     AddNodeRequest.newBuilder().setAddress("d:0").setAs("witness").build(), CALL)));
   }
 }

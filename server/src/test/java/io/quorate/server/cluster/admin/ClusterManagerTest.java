@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node alone, from an empty directory to a recorded election, in the order in which the node
- * starts.
+ * Starts the components of a single node in production order, from an empty data directory to a
+ * recorded election.
  */
 class ClusterManagerTest {
   private static final class EmptyReplica implements StateAccess {
@@ -69,7 +69,7 @@ class ClusterManagerTest {
   }
 
   @Test
-  void aNodeStartsRegistersAndRecordsWhyItLeads(@TempDir Path temp) throws Exception {
+  void singleNodeRegistersItselfAndRecordsItsElection(@TempDir Path temp) throws Exception {
     NodeProfile profile =
         new NodeProfile(
             "c",
@@ -82,10 +82,10 @@ class ClusterManagerTest {
             "0.1.0");
     try (DataDirectory directory = DataDirectory.open(temp, "c", "n1")) {
       FakeNetwork network = new FakeNetwork();
-      BootstrapState standing = new BootstrapState(profile, directory);
-      HelloService hello = new HelloService(profile, directory, standing);
+      BootstrapState bootstrapState = new BootstrapState(profile, directory);
+      HelloService hello = new HelloService(profile, directory, bootstrapState);
       String id =
-          new Bootstrap(profile, directory, standing, network).run().voters().getFirst().id();
+          new Bootstrap(profile, directory, bootstrapState, network).run().voters().getFirst().id();
       assertEquals(directory.nodeId(), id);
 
       FakeReplicator raft =
@@ -97,7 +97,7 @@ class ClusterManagerTest {
                   RemoteCluster.class.getClassLoader(),
                   new Class<?>[] {RemoteCluster.class},
                   (proxy, method, arguments) -> {
-                    throw new AssertionError("nobody to forward to: " + method);
+                    throw new AssertionError("unexpected forwarded request: " + method);
                   });
       ClusterManager.Ports ports =
           new ClusterManager.Ports(
@@ -117,17 +117,18 @@ class ClusterManagerTest {
               (request, ids) -> ScrubReport.getDefaultInstance(),
               status -> status.setKeys(3),
               Duration.ofMinutes(5),
-              why -> {});
-      try (ClusterManager topology = new ClusterManager(profile, directory, hello, ports)) {
-        topology.start();
+              reason -> {});
+      try (ClusterManager manager = new ClusterManager(profile, directory, hello, ports)) {
+        manager.start();
         raft.lead(1);
         await().until(() -> registry.nodes().containsKey(id) && !registry.elections(1).isEmpty());
         assertEquals("bootstrap", registry.elections(1).getFirst().trigger());
         assertEquals("n1:0", hello.hello(HelloRequest.getDefaultInstance()).getLeaderGrpc());
         var status =
-            topology
-                .calls()
-                .status(StatusRequest.getDefaultInstance(), RequestContext.own(Deadline.DEFAULT))
+            manager
+                .api()
+                .status(
+                    StatusRequest.getDefaultInstance(), RequestContext.internal(Deadline.DEFAULT))
                 .join();
         assertTrue(status.getWritable(), status::toString);
         NodeStatus own = status.getNodes(0);

@@ -33,14 +33,14 @@ class BootstrapDecisionTest {
         "0.1.0");
   }
 
-  private static HelloReply answer(String name, UnaryOperator<Identity.Builder> change) {
+  private static HelloReply reply(String name, UnaryOperator<Identity.Builder> change) {
     return HelloReply.newBuilder()
         .setSelf(change.apply(profile(name, ALL).identity("id-" + name, false).toBuilder()))
         .build();
   }
 
-  private static HelloReply answer(String name) {
-    return answer(name, UnaryOperator.identity());
+  private static HelloReply reply(String name) {
+    return reply(name, UnaryOperator.identity());
   }
 
   private static HelloReply member(String name, String leader, String... peers) {
@@ -51,31 +51,31 @@ class BootstrapDecisionTest {
             Stream.of(peers)
                 .map(p -> new GroupSpec.Member("id-" + p, p, p + ":0", p + ":1", "", true))
                 .toList());
-    return answer(name, identity -> identity.setGroup(group.toProto())).toBuilder()
+    return reply(name, identity -> identity.setGroup(group.toProto())).toBuilder()
         .setLeaderGrpc(leader)
         .build();
   }
 
-  private static BootstrapDecision decide(String name, Map<String, HelloReply> answers) {
+  private static BootstrapDecision decide(String name, Map<String, HelloReply> replies) {
     return BootstrapDecision.decide(
-        profile(name, ALL), new FakeIdentity("id-" + name, false), answers);
+        profile(name, ALL), new FakeIdentity("id-" + name, false), replies);
   }
 
-  private static String failure(Map<String, HelloReply> answers) {
-    return assertInstanceOf(BootstrapDecision.Fail.class, decide("n1", answers)).reason();
+  private static String failure(Map<String, HelloReply> replies) {
+    return assertInstanceOf(BootstrapDecision.Fail.class, decide("n1", replies)).reason();
   }
 
-  private static String waiting(String name, Map<String, HelloReply> answers) {
-    return assertInstanceOf(BootstrapDecision.Wait.class, decide(name, answers)).reason();
+  private static String waiting(String name, Map<String, HelloReply> replies) {
+    return assertInstanceOf(BootstrapDecision.Wait.class, decide(name, replies)).reason();
   }
 
   @Test
-  void aNodeAloneFoundsItsCluster() {
+  void soleInitialMemberBootstrapsACluster() {
     NodeProfile alone = profile("n1", "n1");
     BootstrapDecision decision =
         BootstrapDecision.decide(alone, new FakeIdentity("id", false), Map.of());
-    var founded = assertInstanceOf(BootstrapDecision.Found.class, decision);
-    assertEquals(List.of(GroupSpec.Member.of(alone.address("id"), true)), founded.voters());
+    var created = assertInstanceOf(BootstrapDecision.Create.class, decision);
+    assertEquals(List.of(GroupSpec.Member.of(alone.address("id"), true)), created.voters());
   }
 
   @Test
@@ -87,41 +87,41 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void theFirstByNameFoundsWhenAllAnswered() {
-    var founded =
+  void firstMemberByNameBootstrapsOnceAllHaveResponded() {
+    var created =
         assertInstanceOf(
-            BootstrapDecision.Found.class,
-            decide("n1", Map.of("n2", answer("n2"), "n3", answer("n3"))));
+            BootstrapDecision.Create.class,
+            decide("n1", Map.of("n2", reply("n2"), "n3", reply("n3"))));
     assertEquals(
         List.of("id-n1", "id-n2", "id-n3"),
-        founded.voters().stream().map(GroupSpec.Member::id).toList());
-    assertTrue(founded.voters().stream().allMatch(GroupSpec.Member::voter));
+        created.voters().stream().map(GroupSpec.Member::id).toList());
+    assertTrue(created.voters().stream().allMatch(GroupSpec.Member::voter));
   }
 
   @Test
-  void theOthersWaitForTheFirst() {
+  void otherMembersWaitForTheBootstrapNode() {
     assertEquals(
-        "waiting for n1 to found the cluster",
-        waiting("n2", Map.of("n1", answer("n1"), "n3", answer("n3"))));
+        "waiting for n1 to bootstrap the cluster",
+        waiting("n2", Map.of("n1", reply("n1"), "n3", reply("n3"))));
   }
 
   @Test
-  void aMajorityIsNotEnoughToFound() {
-    assertEquals("waiting for n3 (n3:0)", waiting("n1", Map.of("n2", answer("n2"))));
+  void aMajorityIsNotEnoughToBootstrap() {
+    assertEquals("waiting for n3 (n3:0)", waiting("n1", Map.of("n2", reply("n2"))));
     assertEquals("waiting for n2 (n2:0), n3 (n3:0)", waiting("n1", Map.of()));
   }
 
   @Test
-  void aGroupThatListsThisIdentityIsEntered() {
+  void entersAGroupThatListsThisIdentity() {
     var entered =
         assertInstanceOf(
             BootstrapDecision.Enter.class,
-            decide("n2", Map.of("n1", member("n1", "", "n1", "n2", "n3"), "n3", answer("n3"))));
+            decide("n2", Map.of("n1", member("n1", "", "n1", "n2", "n3"), "n3", reply("n3"))));
     assertEquals("g", entered.group().groupId());
   }
 
   @Test
-  void aGroupWithoutThisIdentityIsAskedForAdmissionLeaderFirst() {
+  void asksToJoinAnExistingGroupStartingWithTheLeader() {
     var join =
         assertInstanceOf(
             BootstrapDecision.AskToJoin.class,
@@ -137,23 +137,25 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void oneMemberLeftStopsAMajorityThatWasWipedFromFounding() {
+  void oneSurvivorPreventsAWipedMajorityFromBootstrapping() {
     assertInstanceOf(
         BootstrapDecision.AskToJoin.class,
-        decide("n1", Map.of("n2", answer("n2"), "n3", member("n3", "", "n1-old", "n2-old", "n3"))));
+        decide("n1", Map.of("n2", reply("n2"), "n3", member("n3", "", "n1-old", "n2-old", "n3"))));
   }
 
   @Test
-  void membersThatLostTheirLogsDoNotFound() {
+  void membersThatLostTheirLogsDoNotBootstrap() {
     String reason =
         waiting(
             "n1",
-            Map.of("n2", answer("n2"), "n3", answer("n3", identity -> identity.setRejoins(true))));
-    assertTrue(reason.contains("n3 had it once"), reason);
+            Map.of("n2", reply("n2"), "n3", reply("n3", identity -> identity.setRejoins(true))));
+    assertTrue(reason.contains("n3 previously had it"), reason);
     BootstrapDecision own =
         BootstrapDecision.decide(profile("n1", "n1"), new FakeIdentity("id-n1", true), Map.of());
     assertTrue(
-        assertInstanceOf(BootstrapDecision.Wait.class, own).reason().contains("n1 had it once"));
+        assertInstanceOf(BootstrapDecision.Wait.class, own)
+            .reason()
+            .contains("n1 previously had it"));
   }
 
   @Test
@@ -161,7 +163,7 @@ class BootstrapDecisionTest {
     NodeProfile fourth = profile("n4", ALL);
     var self = new FakeIdentity("id-n4", false);
     Map<String, HelloReply> unformed =
-        Map.of("n1", answer("n1"), "n2", answer("n2"), "n3", answer("n3"));
+        Map.of("n1", reply("n1"), "n2", reply("n2"), "n3", reply("n3"));
     assertInstanceOf(
         BootstrapDecision.Wait.class, BootstrapDecision.decide(fourth, self, unformed));
     Map<String, HelloReply> formed = Map.of("n1", member("n1", "n1:0", ALL));
@@ -175,7 +177,7 @@ class BootstrapDecisionTest {
         failure(
             Map.of(
                 "n2",
-                answer(
+                reply(
                     "n2",
                     identity -> identity.clearInitialMembers().addInitialMembers("n2=n2:0"))));
     assertTrue(
@@ -183,7 +185,7 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void aClusterThatExistsMayHaveGrownSince() {
+  void acceptsDifferentInitialMembersOnceTheClusterExists() {
     HelloReply grown = member("n2", "n2:0", "n2", "n3").toBuilder().build();
     HelloReply other =
         grown.toBuilder()
@@ -193,14 +195,14 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void anotherClusterProtocolOrNameFails() {
-    assertTrue(failure(Map.of("n2", answer("n2", i -> i.setCluster("d")))).contains("\"d\""));
-    assertTrue(failure(Map.of("n2", answer("n2", i -> i.setProtocol(2)))).contains("protocol 2"));
-    assertTrue(failure(Map.of("n2", answer("n2", i -> i.setName("n9")))).contains("named n9"));
+  void failsOnAMismatchedClusterProtocolOrName() {
+    assertTrue(failure(Map.of("n2", reply("n2", i -> i.setCluster("d")))).contains("\"d\""));
+    assertTrue(failure(Map.of("n2", reply("n2", i -> i.setProtocol(2)))).contains("protocol 2"));
+    assertTrue(failure(Map.of("n2", reply("n2", i -> i.setName("n9")))).contains("named n9"));
   }
 
   @Test
-  void aFormedNodeStartsWhateverOthersSay() {
+  void nodeWithARecordedGroupIgnoresOtherResponses() {
     var self = new FakeIdentity("id-n1", false);
     GroupSpec own =
         new GroupSpec(
@@ -209,6 +211,6 @@ class BootstrapDecisionTest {
     assertEquals(
         new BootstrapDecision.Enter(own),
         BootstrapDecision.decide(
-            profile("n1", ALL), self, Map.of("n2", answer("n2", i -> i.setCluster("d")))));
+            profile("n1", ALL), self, Map.of("n2", reply("n2", i -> i.setCluster("d")))));
   }
 }

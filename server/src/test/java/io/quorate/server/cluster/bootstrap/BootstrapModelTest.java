@@ -18,29 +18,35 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
 /**
- * Nodes that look for their group, with the real decisions, in a network that delays, reorders and
- * loses, while processes are killed and directories wiped at any instant. Admission to an existing
- * group is not modelled: it makes learners, who do not count here.
+ * Runs the real bootstrap logic in a randomized simulation. The network delays, reorders and drops
+ * messages, and processes are killed and data directories wiped at arbitrary points. Joining an
+ * existing group is not modeled, because it only adds learners, which do not affect quorums.
  */
 class BootstrapModelTest {
   private static final int STEPS = 400;
 
-  /** A message on its way. It is delivered at any later step, to the process that is there then. */
+  /**
+   * A message in flight. It can be delivered at any later step, to whichever process is running at
+   * the destination then.
+   */
   private interface Message {
     void deliver();
   }
 
-  /** A data directory and the process on it. Each start is another Run object. */
+  /**
+   * A data directory and the process that currently uses it. Each restart creates a new process
+   * object.
+   */
   private static final class Node {
     final NodeProfile profile;
     FakeIdentity identity;
     int wipes;
-    Run process;
+    NodeProcess process;
 
     Node(NodeProfile profile) {
       this.profile = profile;
       this.identity = new FakeIdentity(profile.name() + "#0", false);
-      this.process = new Run(this);
+      this.process = new NodeProcess(this);
     }
 
     String name() {
@@ -48,13 +54,13 @@ class BootstrapModelTest {
     }
   }
 
-  private static final class Run {
-    final BootstrapState standing;
-    final Map<String, BootstrapState.Heard> heard = new HashMap<>();
-    boolean asking;
+  private static final class NodeProcess {
+    final BootstrapState state;
+    final Map<String, BootstrapState.TimedReply> replies = new HashMap<>();
+    boolean roundInProgress;
 
-    Run(Node node) {
-      standing = new BootstrapState(node.profile, node.identity, () -> "g" + GROUPS.next());
+    NodeProcess(Node node) {
+      state = new BootstrapState(node.profile, node.identity, () -> "g" + GROUPS.next());
     }
   }
 
@@ -71,7 +77,7 @@ class BootstrapModelTest {
   private final List<Node> nodes = new ArrayList<>();
   private final List<Message> network = new ArrayList<>();
   private final Map<String, GroupSpec> groups = new HashMap<>();
-  private int lived;
+  private int runsWithLiveCluster;
 
   private void simulate(long seed, int size, int faultPercent) {
     Random random = new Random(seed);
@@ -86,7 +92,8 @@ class BootstrapModelTest {
       Node node = nodes.get(random.nextInt(size));
       int dice = random.nextInt(100);
       if (dice < faultPercent) {
-        // The founder more often than others: what it has told to some is what can go wrong.
+        // Restart the bootstrap node more often, because its partly announced group is the main
+        // risk.
         restart(random.nextBoolean() ? nodes.getFirst() : node, random.nextInt(3) > 0);
       } else if (!network.isEmpty() && (dice < 50 || network.size() > 6 * size)) {
         Message message = network.remove(random.nextInt(network.size()));
@@ -98,79 +105,84 @@ class BootstrapModelTest {
       }
       check(seed, size);
     }
-    settle(seed, size, random);
+    runWithoutFaults(seed, size, random);
   }
 
-  /** Starts a round of questions, or ends it with the answers that came. */
+  /**
+   * Starts a round of Hello requests, or finishes the current round with the responses received so
+   * far.
+   */
   private void advance(Node node) {
-    Run process = node.process;
-    if (!process.asking) {
-      process.asking = true;
-      process.heard.clear();
-      ask(node);
+    NodeProcess process = node.process;
+    if (!process.roundInProgress) {
+      process.roundInProgress = true;
+      process.replies.clear();
+      sendHellos(node);
       return;
     }
-    process.asking = false;
-    if (process.standing.decide(process.heard) instanceof BootstrapDecision.Enter(var group)) {
+    process.roundInProgress = false;
+    if (process.state.decide(process.replies) instanceof BootstrapDecision.Enter(var group)) {
       groups.putIfAbsent(group.groupId(), group);
     }
   }
 
-  private void ask(Node node) {
-    Run process = node.process;
+  private void sendHellos(Node node) {
+    NodeProcess process = node.process;
     FakeIdentity identity = node.identity;
-    long asked = process.standing.asking();
-    Identity from = node.profile.identity(identity.nodeId(), identity.rejoins());
+    long sentAt = process.state.logicalTime();
+    Identity from = node.profile.identity(identity.nodeId(), identity.isRejoining());
     for (Node other : nodes) {
       if (other != node) {
-        network.add(() -> answer(other, from, process, asked));
+        network.add(() -> respond(other, from, process, sentAt));
       }
     }
   }
 
-  private void answer(Node node, Identity from, Run asker, long asked) {
+  private void respond(Node node, Identity from, NodeProcess requester, long sentAt) {
     Identity.Builder self = node.profile.identity(node.identity.nodeId(), false).toBuilder();
-    node.process.standing.answer(from).ifPresent(group -> self.setGroup(group.toProto()));
+    node.process.state.onHello(from).ifPresent(group -> self.setGroup(group.toProto()));
     HelloReply reply = HelloReply.newBuilder().setSelf(self).build();
-    // Rounds of one process overlap here on purpose: a late answer is put into a later round.
-    network.add(() -> asker.heard.put(node.name(), new BootstrapState.Heard(reply, asked)));
+    // Rounds overlap deliberately: a late response is delivered into a later round.
+    network.add(
+        () -> requester.replies.put(node.name(), new BootstrapState.TimedReply(reply, sentAt)));
   }
 
   private static void restart(Node node, boolean wiped) {
     if (wiped) {
       node.identity = new FakeIdentity(node.name() + "#" + ++node.wipes, false);
     }
-    node.process = new Run(node);
+    node.process = new NodeProcess(node);
   }
 
-  /** Members of the group that live and vote in it. */
-  private Set<String> living(GroupSpec group) {
-    Set<String> living = new HashSet<>();
+  /** Returns the IDs of the group's voters that have entered it and have not been wiped. */
+  private Set<String> liveVoters(GroupSpec group) {
+    Set<String> voters = new HashSet<>();
     for (Node node : nodes) {
       node.identity
-          .formed()
+          .enteredGroup()
           .filter(formed -> formed.groupId().equals(group.groupId()))
           .filter(formed -> formed.peer(node.identity.nodeId()).orElseThrow().voter())
-          .ifPresent(formed -> living.add(node.identity.nodeId()));
+          .ifPresent(formed -> voters.add(node.identity.nodeId()));
     }
-    return living;
+    return voters;
   }
 
   private boolean hasQuorum(GroupSpec group) {
-    return living(group).size() > group.peers().size() / 2;
+    return liveVoters(group).size() > group.peers().size() / 2;
   }
 
   private void check(long seed, int size) {
     List<String> alive =
         groups.values().stream().filter(this::hasQuorum).map(GroupSpec::groupId).toList();
-    assertTrue(alive.size() <= 1, () -> "two clusters live: " + alive + describe(seed, size));
+    assertTrue(
+        alive.size() <= 1, () -> "two clusters have a quorum: " + alive + describe(seed, size));
   }
 
   /**
-   * Without further faults everybody gets a group, and nobody is stranded in one whose majority was
-   * never wiped.
+   * Runs without further faults, then asserts that a cluster was bootstrapped and that no node is
+   * stranded in a group without a quorum, unless a majority of that group was wiped.
    */
-  private void settle(long seed, int size, Random random) {
+  private void runWithoutFaults(long seed, int size, Random random) {
     for (int round = 0; round < 12; round++) {
       for (Node node : nodes) {
         advance(node);
@@ -181,14 +193,14 @@ class BootstrapModelTest {
         check(seed, size);
       }
     }
-    boolean living = groups.values().stream().anyMatch(this::hasQuorum);
-    lived += living ? 1 : 0;
+    boolean hasLiveCluster = groups.values().stream().anyMatch(this::hasQuorum);
+    runsWithLiveCluster += hasLiveCluster ? 1 : 0;
     for (Node node : nodes) {
-      var formed = node.identity.formed();
+      var formed = node.identity.enteredGroup();
       if (formed.isEmpty()) {
         assertTrue(
-            nodes.stream().anyMatch(other -> other.identity.formed().isPresent()),
-            () -> "nobody founded a cluster" + describe(seed, size));
+            nodes.stream().anyMatch(other -> other.identity.enteredGroup().isPresent()),
+            () -> "no node bootstrapped a cluster" + describe(seed, size));
       } else {
         assertTrue(
             hasQuorum(formed.get()) || isMajorityWiped(formed.get()),
@@ -210,27 +222,30 @@ class BootstrapModelTest {
     StringBuilder text = new StringBuilder("; seed " + seed + ", " + size + " nodes:");
     for (Node node : nodes) {
       text.append(' ').append(node.identity.nodeId()).append('=');
-      text.append(node.identity.formed().map(GroupSpec::groupId).orElse("-"));
+      text.append(node.identity.enteredGroup().map(GroupSpec::groupId).orElse("-"));
     }
     return text.toString();
   }
 
-  /** It is told of a group by one whose other members are gone, and one of them has said so. */
+  /**
+   * Replays a seed in which a node receives a delayed response about a group whose other members
+   * were wiped, after one of their replacements has already contacted it.
+   */
   @Test
-  void nobodyIsStrandedThoughTheFounderAndAnotherAreWipedAtOnce() {
+  void noNodeIsStrandedWhenTheBootstrapNodeAndAnotherAreWiped() {
     simulate(3196030459516766936L, 5, 3);
   }
 
   @RepeatedTest(5)
-  void twoClustersNeverLive() {
+  void neverProducesTwoLiveClusters() {
     long seed = new Random().nextLong();
     for (int run = 0; run < 500; run++) {
       simulate(seed + run, 3 + 2 * (run % 2), run % 4 * 3);
     }
     assertTrue(
-        lived > 100,
-        "the runs must end in living clusters often enough to mean something: "
-            + lived
+        runsWithLiveCluster > 100,
+        "too few runs ended with a live cluster for the test to be meaningful: "
+            + runsWithLiveCluster
             + "; seed "
             + seed);
   }
@@ -240,7 +255,7 @@ class BootstrapModelTest {
     for (int seed = 0; seed < 200; seed++) {
       simulate(seed, 5, 0);
       assertTrue(
-          groups.size() == 1 && living(groups.values().iterator().next()).size() == 5,
+          groups.size() == 1 && liveVoters(groups.values().iterator().next()).size() == 5,
           describe(seed, 5));
     }
   }

@@ -15,54 +15,56 @@ class BootstrapStateTest {
   private final NodeProfile n1 = BootstrapDecisionTest.profile("n1", "n1", "n2");
   private final NodeProfile n2 = BootstrapDecisionTest.profile("n2", "n1", "n2");
   private final FakeIdentity identity = new FakeIdentity("b", false);
-  private final BootstrapState standing = new BootstrapState(n2, identity);
+  private final BootstrapState state = new BootstrapState(n2, identity);
 
-  private HelloReply founded(String founder) {
+  private HelloReply replyWithGroup(String bootstrapNodeId) {
     GroupSpec group =
         new GroupSpec(
-            "g-" + founder,
+            "g-" + bootstrapNodeId,
             1,
             List.of(
-                GroupSpec.Member.of(n1.address(founder), true),
+                GroupSpec.Member.of(n1.address(bootstrapNodeId), true),
                 GroupSpec.Member.of(n2.address("b"), true)));
     return HelloReply.newBuilder()
-        .setSelf(n1.identity(founder, false).toBuilder().setGroup(group.toProto()))
+        .setSelf(n1.identity(bootstrapNodeId, false).toBuilder().setGroup(group.toProto()))
         .build();
   }
 
-  private BootstrapDecision hear(HelloReply reply, long asked) {
-    return standing.decide(Map.of("n1", new BootstrapState.Heard(reply, asked)));
+  private BootstrapDecision receive(HelloReply reply, long sentAt) {
+    return state.decide(Map.of("n1", new BootstrapState.TimedReply(reply, sentAt)));
   }
 
   @Test
-  void aDelayedAnswerOfAWipedFounderIsVoidOnceItsSuccessorWasAnswered() {
-    long asked = standing.asking();
-    assertEquals(Optional.empty(), standing.answer(n1.identity("a2", false)));
-    assertInstanceOf(BootstrapDecision.Wait.class, hear(founded("a1"), asked));
-    assertEquals(Optional.empty(), identity.formed());
-    var entered = assertInstanceOf(BootstrapDecision.Enter.class, hear(founded("a2"), asked));
+  void ignoresADelayedReplyFromAWipedNodeAfterRespondingToItsReplacement() {
+    long sentAt = state.logicalTime();
+    assertEquals(Optional.empty(), state.onHello(n1.identity("a2", false)));
+    assertInstanceOf(BootstrapDecision.Wait.class, receive(replyWithGroup("a1"), sentAt));
+    assertEquals(Optional.empty(), identity.enteredGroup());
+    var entered =
+        assertInstanceOf(BootstrapDecision.Enter.class, receive(replyWithGroup("a2"), sentAt));
     assertEquals("g-a2", entered.group().groupId());
   }
 
   @Test
-  void aDelayedAnswerThatIsHeardFirstBindsTheNodeForTheSuccessorToo() {
-    assertInstanceOf(BootstrapDecision.Enter.class, hear(founded("a1"), standing.asking()));
-    assertEquals("g-a1", standing.answer(n1.identity("a2", false)).orElseThrow().groupId());
+  void reportsTheOldGroupToTheReplacementIfTheDelayedReplyArrivedFirst() {
+    assertInstanceOf(
+        BootstrapDecision.Enter.class, receive(replyWithGroup("a1"), state.logicalTime()));
+    assertEquals("g-a1", state.onHello(n1.identity("a2", false)).orElseThrow().groupId());
   }
 
   @Test
-  void aDelayedQuestionOfTheWipedFounderDoesNotReviveItsAnswer() {
-    long asked = standing.asking();
-    standing.answer(n1.identity("a2", false));
-    standing.answer(n1.identity("a1", false)); // was on the way for long
-    assertInstanceOf(BootstrapDecision.Wait.class, hear(founded("a1"), asked));
+  void delayedRequestFromAWipedNodeDoesNotRevalidateItsReply() {
+    long sentAt = state.logicalTime();
+    state.onHello(n1.identity("a2", false));
+    state.onHello(n1.identity("a1", false)); // a long-delayed request
+    assertInstanceOf(BootstrapDecision.Wait.class, receive(replyWithGroup("a1"), sentAt));
   }
 
   @Test
-  void aDelayedQuestionOfAWipedNodeDoesNotShutOutTheLivingOne() {
-    standing.answer(n1.identity("a2", false));
-    standing.answer(n1.identity("a1", false)); // was on the way for long
-    long asked = standing.asking();
-    assertInstanceOf(BootstrapDecision.Enter.class, hear(founded("a2"), asked));
+  void delayedRequestFromAWipedNodeDoesNotBlockItsReplacement() {
+    state.onHello(n1.identity("a2", false));
+    state.onHello(n1.identity("a1", false)); // a long-delayed request
+    long sentAt = state.logicalTime();
+    assertInstanceOf(BootstrapDecision.Enter.class, receive(replyWithGroup("a2"), sentAt));
   }
 }

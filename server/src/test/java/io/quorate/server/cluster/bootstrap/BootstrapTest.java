@@ -40,21 +40,21 @@ class BootstrapTest {
 
   private final class Node {
     final FakeIdentity identity;
-    final BootstrapState standing;
+    final BootstrapState state;
     final HelloService hello;
     final Bootstrap bootstrap;
 
     Node(NodeProfile profile, String id) {
       identity = new FakeIdentity(id, false);
-      standing = new BootstrapState(profile, identity);
-      hello = new HelloService(profile, identity, standing);
-      bootstrap = new Bootstrap(profile, identity, standing, network);
-      network.answers(profile.grpc(), hello::hello);
+      state = new BootstrapState(profile, identity);
+      hello = new HelloService(profile, identity, state);
+      bootstrap = new Bootstrap(profile, identity, state, network);
+      network.onHello(profile.grpc(), hello::hello);
     }
   }
 
   @Test
-  void threeNodesFoundOneCluster() throws Exception {
+  void threeNodesBootstrapOneCluster() throws Exception {
     List<Node> nodes = new ArrayList<>();
     for (String name : List.of("n3", "n1", "n2")) {
       nodes.add(new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), "id-" + name));
@@ -74,7 +74,7 @@ class BootstrapTest {
   }
 
   @Test
-  void anEmptyNodeJoinsAsALearnerAndSurvivesARefusal() throws Exception {
+  void emptyNodeRetriesAfterARejectionAndJoinsAsALearner() throws Exception {
     GroupSpec group =
         new GroupSpec(
             "g",
@@ -83,11 +83,11 @@ class BootstrapTest {
                 GroupSpec.Member.of(BootstrapDecisionTest.profile("n1").address("id-n1"), true)));
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2"), "id-n1");
     n1.identity.enter(group);
-    AtomicInteger asked = new AtomicInteger();
-    network.admits(
+    AtomicInteger joinRequests = new AtomicInteger();
+    network.onJoin(
         "n1:0",
         request -> {
-          if (asked.incrementAndGet() == 1) {
+          if (joinRequests.incrementAndGet() == 1) {
             return JoinReply.newBuilder()
                 .setError(RequestException.refused("not yet").error())
                 .build();
@@ -106,13 +106,13 @@ class BootstrapTest {
         });
     Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1", "n2"), "id-n2");
     GroupSpec joined = n2.bootstrap.run();
-    assertEquals(2, asked.get());
+    assertEquals(2, joinRequests.get());
     assertFalse(joined.peer("id-n2").orElseThrow().voter());
-    assertEquals(joined, n2.identity.formed().orElseThrow());
+    assertEquals(joined, n2.identity.enteredGroup().orElseThrow());
   }
 
   @Test
-  void aConfigurationThatCanNeverWorkEndsTheStart() {
+  void startupFailsOnConflictingMemberLists() {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2"), "id-n1");
     new Node(BootstrapDecisionTest.profile("n2", "n2", "n3"), "id-n2");
     String message =
@@ -121,19 +121,22 @@ class BootstrapTest {
         message.contains("[n1=n1:0, n2=n2:0]") && message.contains("[n2=n2:0, n3=n3:0]"), message);
   }
 
-  /** Of three that are configured, those with another directory, started before it. */
-  private Node startedBeside(String... others) {
+  /**
+   * Returns n1 of a three-member configuration, after starting the given members with the data
+   * directories of a different cluster.
+   */
+  private Node nodeAmongForeignMembers(String... others) {
     for (String name : others) {
       Node other = new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), name);
       other.identity.enter(group("theirs"));
     }
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "n1");
     n1.identity.enter(group("ours"));
-    n1.identity.settle(List.of("n1", "n2=n2:0", "n3=n3:0"));
+    n1.identity.recordInitialMembers(List.of("n1", "n2=n2:0", "n3=n3:0"));
     return n1;
   }
 
-  /** Both clusters name their members alike. */
+  /** Returns a group of n1, n2 and n3, so that different clusters have the same member names. */
   private static GroupSpec group(String id) {
     return new GroupSpec(
         id,
@@ -144,46 +147,49 @@ class BootstrapTest {
   }
 
   @Test
-  void theDirectoryOfAnotherClusterOfTheSameNameEndsTheStart() {
-    Node n1 = startedBeside("n2", "n3");
+  void startupFailsOnTheDirectoryOfAnotherClusterWithTheSameName() {
+    Node n1 = nodeAmongForeignMembers("n2", "n3");
     String message =
         String.valueOf(assertThrows(StartupException.class, n1.bootstrap::run).getMessage());
     assertEquals(
-        "data directory /data/n1 belongs to another cluster named \"c\": its group is ours, that of"
-            + " n2 and n3 is theirs. Correct node.data_dir, or give this node another, empty"
-            + " directory: it then joins them (keep this one until you know that nobody needs its"
-            + " data). If the directory is right, correct members or replication.primary_address",
+        "data directory /data/n1 belongs to another cluster named \"c\": its group is ours, but the"
+            + " group of n2 and n3 is theirs. Correct node.data_dir, or start this node with a new,"
+            + " empty directory to join that group (keep the current directory until you are sure"
+            + " that its data is not needed). If the directory is correct, check members or"
+            + " replication.primary_address",
         message);
   }
 
   @Test
-  void oneMemberWithAnotherDirectoryDoesNotKeepTheRestFromStarting() throws Exception {
-    assertEquals("ours", startedBeside("n2").bootstrap.run().groupId());
+  void oneMemberWithAForeignDirectoryDoesNotBlockStartup() throws Exception {
+    assertEquals("ours", nodeAmongForeignMembers("n2").bootstrap.run().groupId());
   }
 
-  /** The directory of a cluster of one, among three that are configured. */
-  private Node withTheDirectoryOfAClusterOfOne() {
+  /**
+   * Returns n1 of a three-member configuration, with the data directory of a single-node cluster.
+   */
+  private Node nodeWithSingleNodeDirectory() {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "n1");
     n1.identity.enter(
         new GroupSpec("alone", 1, List.of(GroupSpec.Member.of(FakeReplicator.peer("n1"), true))));
     return n1;
   }
 
-  private void starts(String name, String group) {
+  private void startMember(String name, String group) {
     Node node = new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), name);
     node.identity.enter(group(group));
   }
 
   @Test
-  void aDirectoryThatTheConfiguredMembersDoNotKnowWaitsForThem() throws Exception {
-    Node n1 = withTheDirectoryOfAClusterOfOne();
+  void unconfirmedDirectoryWaitsForTheConfiguredMembers() throws Exception {
+    Node n1 = nodeWithSingleNodeDirectory();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<GroupSpec> started = threads.submit(n1.bootstrap::run);
       await().until(() -> n1.bootstrap.reason().contains("n2 (n2:0), n3 (n3:0)"));
-      starts("n2", "theirs");
-      await().until(() -> n1.bootstrap.reason().contains("n2 is of group theirs"));
+      startMember("n2", "theirs");
+      await().until(() -> n1.bootstrap.reason().contains("n2 reported group theirs"));
       assertFalse(started.isDone());
-      starts("n3", "theirs");
+      startMember("n3", "theirs");
       var failure = assertThrows(ExecutionException.class, () -> started.get(20, TimeUnit.SECONDS));
       assertTrue(
           String.valueOf(failure.getMessage()).contains("Correct node.data_dir"),
@@ -192,25 +198,25 @@ class BootstrapTest {
   }
 
   @Test
-  void anotherClusterIsFoundWhenTheMembersThatWereSilentAtTheStartAnswer() throws Exception {
-    Node n1 = startedBeside();
+  void detectsAClusterMismatchWhenMembersRespondAfterStartup() throws Exception {
+    Node n1 = nodeAmongForeignMembers();
     n1.bootstrap.run();
-    assertEquals(Optional.empty(), n1.bootstrap.refuted());
-    starts("n2", "theirs");
-    starts("n3", "theirs");
-    assertTrue(n1.bootstrap.refuted().orElseThrow().contains("n2 and n3 is theirs"));
+    assertEquals(Optional.empty(), n1.bootstrap.clusterMismatch());
+    startMember("n2", "theirs");
+    startMember("n3", "theirs");
+    assertTrue(n1.bootstrap.clusterMismatch().orElseThrow().contains("n2 and n3 is theirs"));
   }
 
   @Test
-  void aNodeThatWasRemovedDoesNotStartAndSaysSo() throws Exception {
+  void removedNodeFailsToStartAndReportsWhy() throws Exception {
     FakeReplicator others = new FakeReplicator("n2").voters("n2", "n3").lead(7);
     Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1", "n2", "n3"), "n2");
     n2.identity.enter(group("group"));
-    n2.hello.started(others, from -> {});
+    n2.hello.onGroupStarted(others, from -> {});
     Node late = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "n1");
     late.identity.enter(group("group"));
-    late.identity.settle(List.of("n1", "n2=n2:0", "n3=n3:0"));
-    network.admits(
+    late.identity.recordInitialMembers(List.of("n1", "n2=n2:0", "n3=n3:0"));
+    network.onJoin(
         "n2:0",
         request ->
             JoinReply.newBuilder()
@@ -218,15 +224,15 @@ class BootstrapTest {
                 .setError(RequestException.refused("n1 was removed").error())
                 .build());
     for (int start = 0; start < 2; start++) {
-      StartupException refusal = assertThrows(StartupException.class, late.bootstrap::run);
-      assertTrue(refusal.isRetired(), refusal::toString);
+      StartupException rejection = assertThrows(StartupException.class, late.bootstrap::run);
+      assertTrue(rejection.isRetired(), rejection::toString);
       assertEquals("n1 was removed", late.bootstrap.reason());
-      network.stops(FakeReplicator.peer("n2")); // the second time it knows by itself
+      network.stopNode(FakeReplicator.peer("n2")); // the second start uses the marker
     }
   }
 
   @Test
-  void theLeaderDecidesWhetherANodeThatALaterEpochLacksJoinsAgain() {
+  void leaderDecidesWhetherANodeMissingFromALaterEpochMayRejoin() {
     Node late = new Node(BootstrapDecisionTest.profile("n4", "n1"), "n4");
     GroupSpec first = group("group").withLearner(FakeReplicator.peer("n4"));
     GroupSpec later = new GroupSpec("group", 2, group("group").peers());
@@ -236,59 +242,62 @@ class BootstrapTest {
             assertThrows(RequestException.class, () -> late.bootstrap.rejoin(later))
                 .error()
                 .getCode();
-    network.admits("n1:0", _ -> JoinReply.newBuilder().setGroup(first.toProto()).build());
+    network.onJoin("n1:0", _ -> JoinReply.newBuilder().setGroup(first.toProto()).build());
     assertEquals(ErrorCode.UNAVAILABLE, failure.get(), "a former primary does not count");
-    JoinReply refusal =
+    JoinReply rejection =
         JoinReply.newBuilder().setError(RequestException.refused("no").error()).build();
-    network.admits("n2:0", _ -> refusal);
-    assertEquals(ErrorCode.UNAVAILABLE, failure.get(), "it asks again");
-    network.admits("n2:0", _ -> JoinReply.newBuilder().setGroup(admitted.toProto()).build());
+    network.onJoin("n2:0", _ -> rejection);
+    assertEquals(ErrorCode.UNAVAILABLE, failure.get(), "a rejection is retryable");
+    network.onJoin("n2:0", _ -> JoinReply.newBuilder().setGroup(admitted.toProto()).build());
     assertEquals(admitted, late.bootstrap.rejoin(later));
-    assertEquals(Optional.empty(), late.identity.removed());
-    network.admits("n2:0", _ -> refusal.toBuilder().setRemoved(true).build());
+    assertEquals(Optional.empty(), late.identity.removalReason());
+    network.onJoin("n2:0", _ -> rejection.toBuilder().setRemoved(true).build());
     assertEquals(ErrorCode.REFUSED, failure.get());
-    assertEquals(Optional.of("no"), late.identity.removed());
+    assertEquals(Optional.of("no"), late.identity.removalReason());
   }
 
-  /** It asks the leader first, and then the others: one may have taken over. */
+  /**
+   * The joining node contacts the leader first and then the other members, in case leadership has
+   * moved.
+   */
   @Test
-  void whatTheLeaderSaidIsNotHiddenByWhoDoesNotLead() throws Exception {
+  void notLeaderErrorsDoNotHideTheLeadersRejection() throws Exception {
     for (String name : List.of("n1", "n2")) {
       new Node(BootstrapDecisionTest.profile(name, "n1", "n2", "n3"), name)
           .identity.enter(group("group"));
     }
-    network.admits(
+    network.onJoin(
         "n1:0",
         request ->
             JoinReply.newBuilder()
-                .setError(RequestException.refused("n3 is alive elsewhere: stop it").error())
+                .setError(RequestException.refused("n3 is already running; stop it").error())
                 .build());
-    AtomicInteger asked = new AtomicInteger();
-    network.admits(
+    AtomicInteger joinRequests = new AtomicInteger();
+    network.onJoin(
         "n2:0",
         request -> {
-          asked.incrementAndGet();
+          joinRequests.incrementAndGet();
           return JoinReply.newBuilder()
-              .setError(RequestException.notLeader("n1:0", "this node does not lead").error())
+              .setError(RequestException.notLeader("n1:0", "this node is not the leader").error())
               .build();
         });
     Node n3 = new Node(BootstrapDecisionTest.profile("n3", "n1", "n2", "n3"), "another");
     Thread starting =
         Thread.startVirtualThread(
             () -> assertThrows(InterruptedException.class, n3.bootstrap::run));
-    await().until(() -> asked.get() >= 2); // so the first round is over
+    await().until(() -> joinRequests.get() >= 2); // the first round has finished
     String reason = n3.bootstrap.reason();
     starting.interrupt();
     starting.join();
-    assertTrue(reason.endsWith("n3 is alive elsewhere: stop it"), reason);
+    assertTrue(reason.endsWith("n3 is already running; stop it"), reason);
   }
 
   @Test
-  void aNodeWithoutMembersJoinsWhoInvitesIt() throws Exception {
+  void nodeWithoutMembersJoinsTheClusterThatInvitesIt() throws Exception {
     Node n4 = new Node(BootstrapDecisionTest.profile("n4"), "n4");
     Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1", "n2", "n3"), "n2");
     n2.identity.enter(group("group"));
-    network.admits(
+    network.onJoin(
         "n2:0",
         request -> {
           List<GroupSpec.Member> members = new ArrayList<>(group("group").peers());
@@ -299,24 +308,27 @@ class BootstrapTest {
         });
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<GroupSpec> joined = threads.submit(n4.bootstrap::run);
-      await().until(() -> n4.bootstrap.reason().contains("names no members"));
-      Identity host = BootstrapDecisionTest.profile("n2").identity("n2", false);
+      await().until(() -> n4.bootstrap.reason().contains("no members are configured"));
+      Identity inviter = BootstrapDecisionTest.profile("n2").identity("n2", false);
       n4.hello.hello(
           HelloRequest.newBuilder()
-              .setFrom(host.toBuilder().setCluster("another"))
+              .setFrom(inviter.toBuilder().setCluster("another"))
               .setInvites(true)
               .build());
       assertFalse(joined.isDone());
-      n4.hello.hello(HelloRequest.newBuilder().setFrom(host).setInvites(true).build());
+      n4.hello.hello(HelloRequest.newBuilder().setFrom(inviter).setInvites(true).build());
       assertEquals("group", joined.get(20, TimeUnit.SECONDS).groupId());
     }
   }
 
-  /** The first primary names nobody but itself, and its replicas go on without it. */
+  /**
+   * The original primary lists only itself as a member, and its replicas keep running after it
+   * loses its disk.
+   */
   @Test
-  void aFounderWhoseDiskIsGoneJoinsTheMembersThatDialIt() throws Exception {
-    starts("n2", "group");
-    network.admits(
+  void wipedBootstrapNodeJoinsTheClusterThatContactsIt() throws Exception {
+    startMember("n2", "group");
+    network.onJoin(
         "n2:0",
         request ->
             JoinReply.newBuilder()
@@ -326,46 +338,46 @@ class BootstrapTest {
                         .toProto())
                 .build());
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1"), "new");
-    n1.bootstrap.listening(Duration.ofSeconds(20));
+    n1.bootstrap.onListening(Duration.ofSeconds(20));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<GroupSpec> started = threads.submit(n1.bootstrap::run);
       await().until(() -> n1.bootstrap.reason().contains("membership.found_after"));
-      n1.standing.dialledBy("group", "n2:0");
+      n1.state.onPeerConnected("group", "n2:0");
       assertEquals("group", started.get(20, TimeUnit.SECONDS).groupId());
     }
   }
 
   @Test
-  void aClusterThatWasFoundedBesideAnotherGivesWay() throws Exception {
+  void newSingleNodeClusterDetectsAnExistingClusterAtItsAddress() throws Exception {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1"), "new");
     n1.bootstrap.run();
-    n1.standing.dialledBy(n1.identity.formed().orElseThrow().groupId(), "n3:0");
-    assertEquals(Optional.empty(), n1.bootstrap.refuted());
-    starts("n2", "group");
-    n1.standing.dialledBy("group", "n2:0");
-    String why = n1.bootstrap.refuted().orElseThrow();
-    assertTrue(why.startsWith("n2 at n2:0 has data of another cluster \"c\""), why);
+    n1.state.onPeerConnected(n1.identity.enteredGroup().orElseThrow().groupId(), "n3:0");
+    assertEquals(Optional.empty(), n1.bootstrap.clusterMismatch());
+    startMember("n2", "group");
+    n1.state.onPeerConnected("group", "n2:0");
+    String reason = n1.bootstrap.clusterMismatch().orElseThrow();
+    assertTrue(reason.startsWith("n2 at n2:0 has data of another cluster \"c\""), reason);
   }
 
   @Test
-  void aClusterOfOneThatGrewStartsOnceAMajorityIsThere() throws Exception {
-    starts("n3", "alone");
-    assertEquals("alone", withTheDirectoryOfAClusterOfOne().bootstrap.run().groupId());
+  void grownSingleNodeClusterStartsOnceAMajorityConfirmsIt() throws Exception {
+    startMember("n3", "alone");
+    assertEquals("alone", nodeWithSingleNodeDirectory().bootstrap.run().groupId());
   }
 
   @Test
-  void aLoneMemberThatLostItsDiskDoesNotSpeakForThoseThatHaveTheData() throws Exception {
+  void wipedSoleMemberDoesNotOverruleMembersWithData() throws Exception {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1"), "new");
     n1.identity.enter(
         new GroupSpec("anew", 1, List.of(new GroupSpec.Member("new", "n1", "n1:0", "", "", true))));
     Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1"), "n2");
     n2.identity.enter(group("ours"));
-    n2.identity.settle(List.of("n1=n1:0"));
+    n2.identity.recordInitialMembers(List.of("n1=n1:0"));
     assertEquals("ours", n2.bootstrap.run().groupId());
   }
 
   @Test
-  void aRunningMemberTellsTheMembershipInForceAndItsLeader() {
+  void runningMemberReportsTheCurrentMembershipAndLeader() {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1"), "n1");
     n1.identity.enter(
         new GroupSpec("group", 1, List.of(GroupSpec.Member.of(FakeReplicator.peer("n1"), true))));
@@ -373,15 +385,16 @@ class BootstrapTest {
         new FakeReplicator("n1")
             .members(List.of(FakeReplicator.peer("n1")), List.of(FakeReplicator.peer("n2")));
     replicator.become(new Leadership(Role.LEADER, 7, "n1", true));
-    List<String> greeted = new ArrayList<>();
-    n1.hello.started(replicator, from -> greeted.add(from.getName()));
+    List<String> callers = new ArrayList<>();
+    n1.hello.onGroupStarted(replicator, from -> callers.add(from.getName()));
     var reply =
         n1.hello.hello(
             HelloRequest.newBuilder().setFrom(Identity.newBuilder().setName("n2")).build());
     assertEquals("n1:0", reply.getLeaderGrpc());
     assertEquals(7, reply.getTerm());
-    assertEquals(List.of("n2"), greeted);
-    GroupSpec told = GroupSpec.of(reply.getSelf().getGroup());
-    assertTrue(told.peer("n1").orElseThrow().voter() && !told.peer("n2").orElseThrow().voter());
+    assertEquals(List.of("n2"), callers);
+    GroupSpec reported = GroupSpec.of(reply.getSelf().getGroup());
+    assertTrue(
+        reported.peer("n1").orElseThrow().voter() && !reported.peer("n2").orElseThrow().voter());
   }
 }

@@ -14,37 +14,40 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** On n1, whose directory is of group "a". */
+/** Tests the data directory check on node n1, whose directory belongs to group "a". */
 class DirectoryCheckTest {
   private static String[] names(String text) {
     return text.isEmpty() ? new String[0] : text.split(" ", -1);
   }
 
-  /** {@code answers}: "n2=b n3=-": its group, "-" for none, "?" for another cluster's node. */
+  /**
+   * Each response has the form {@code name=group}, where "-" means no group and "?" means a node
+   * with a different cluster name.
+   */
   @ParameterizedTest
   @CsvSource({
     "n1,          '',              Confirmed",
-    "n1 n2 n3,    '',              Open",
+    "n1 n2 n3,    '',              Undecided",
     "n1 n2 n3,    n2=a,            Confirmed",
-    "n1 n2 n3,    n2=b,            Open",
+    "n1 n2 n3,    n2=b,            Undecided",
     "n1 n2 n3,    n2=b n3=a,       Confirmed",
-    "n1 n2 n3,    n2=b n3=b,       Refuted",
-    "n1 n2 n3,    n2=b n3=c,       Open",
-    "n1 n2 n3,    n2=b n3=-,       Open",
-    "n1 n2 n3,    n2=-,            Open",
+    "n1 n2 n3,    n2=b n3=b,       Mismatch",
+    "n1 n2 n3,    n2=b n3=c,       Undecided",
+    "n1 n2 n3,    n2=b n3=-,       Undecided",
+    "n1 n2 n3,    n2=-,            Undecided",
     "n1 n2 n3,    n2=- n3=-,       Confirmed",
-    "n1 n2 n3,    n2=? n3=?,       Open",
-    "n1 n2,       n2=b,            Open",
+    "n1 n2 n3,    n2=? n3=?,       Undecided",
+    "n1 n2,       n2=b,            Undecided",
     "n1 n2,       n2=a,            Confirmed",
-    "n2 n3 n4,    n2=a,            Open",
+    "n2 n3 n4,    n2=a,            Undecided",
     "n2 n3 n4,    n2=a n3=a,       Confirmed",
-    "n1 n2 n3 n4 n5, n2=a n3=b,    Open",
-    "n1 n2 n3 n4 n5, n2=b n3=b n4=b, Refuted",
+    "n1 n2 n3 n4 n5, n2=a n3=b,    Undecided",
+    "n1 n2 n3 n4 n5, n2=b n3=b n4=b, Mismatch",
   })
-  void theConfiguredMembersThatAnswerDecide(String members, String answers, String expected) {
+  void decidesFromTheGroupsOfRespondingMembers(String members, String responses, String expected) {
     Map<String, HelloReply> replies = new TreeMap<>();
-    for (String answer : names(answers)) {
-      String[] parts = answer.split("=", 2);
+    for (String response : names(responses)) {
+      String[] parts = response.split("=", 2);
       Identity.Builder self =
           Identity.newBuilder()
               .setName(parts[0])
@@ -58,15 +61,18 @@ class DirectoryCheckTest {
         expected, check(BootstrapDecisionTest.profile("n1", names(members)), replies, "n1"));
   }
 
-  /** A node to be added must not serve by itself what it finds in its directory. */
+  /**
+   * A node that is waiting to be added must not serve a single-node cluster that it finds in its
+   * data directory.
+   */
   @ParameterizedTest
-  @CsvSource({"n1, Refuted", "n1 n2 n3, Confirmed"})
-  void withoutMembersAClusterOfOneIsNotServed(String voters, String expected) {
+  @CsvSource({"n1, Mismatch", "n1 n2 n3, Confirmed"})
+  void rejectsASingleNodeDirectoryIfNoMembersAreConfigured(String voters, String expected) {
     assertEquals(expected, check(BootstrapDecisionTest.profile("n1"), Map.of(), names(voters)));
   }
 
   private static String check(
-      NodeProfile profile, Map<String, HelloReply> answers, String... voters) {
+      NodeProfile profile, Map<String, HelloReply> responses, String... voters) {
     GroupSpec group =
         new GroupSpec(
             "a",
@@ -74,6 +80,8 @@ class DirectoryCheckTest {
             Stream.of(voters)
                 .map(name -> GroupSpec.Member.of(FakeReplicator.peer(name), true))
                 .toList());
-    return DirectoryCheck.of(profile, Path.of("/data"), group, answers).getClass().getSimpleName();
+    return DirectoryCheck.of(profile, Path.of("/data"), group, responses)
+        .getClass()
+        .getSimpleName();
   }
 }

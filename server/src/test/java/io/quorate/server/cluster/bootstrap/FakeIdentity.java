@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A data directory in memory. */
+/** An in-memory node identity that stands in for a data directory. */
 final class FakeIdentity implements NodeIdentity {
   private final String nodeId;
   private final boolean rejoins;
@@ -31,27 +31,27 @@ final class FakeIdentity implements NodeIdentity {
   }
 
   @Override
-  public boolean rejoins() {
+  public boolean isRejoining() {
     return rejoins;
   }
 
   @Override
-  public Optional<GroupSpec> formed() {
+  public Optional<GroupSpec> enteredGroup() {
     return Optional.ofNullable(formed);
   }
 
   @Override
-  public boolean wasAmong(List<String> asked) {
-    return asked.equals(members);
+  public boolean matchesInitialMembers(List<String> configured) {
+    return configured.equals(members);
   }
 
   @Override
-  public void settle(List<String> now) {
+  public void recordInitialMembers(List<String> now) {
     members = now;
   }
 
   @Override
-  public Optional<String> removed() {
+  public Optional<String> removalReason() {
     return Optional.ofNullable(removed);
   }
 
@@ -63,10 +63,11 @@ final class FakeIdentity implements NodeIdentity {
   @Override
   public void enter(GroupSpec group) {
     if (formed != null && !formed.groupId().equals(group.groupId())) {
-      throw new AssertionError(nodeId + " is in " + formed + " and enters " + group);
+      throw new AssertionError(
+          nodeId + " is already in " + formed + " but tried to enter " + group);
     }
     if (group.peer(nodeId).isEmpty()) {
-      throw new AssertionError(nodeId + " enters a group that does not list it: " + group);
+      throw new AssertionError(nodeId + " tried to enter a group that does not list it: " + group);
     }
     formed = group;
   }

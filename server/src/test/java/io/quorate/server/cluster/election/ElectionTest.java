@@ -33,7 +33,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** What the new leader b of {a, b, c} records; a led term 5. */
+/**
+ * Tests the election records written by b, the new leader of {a, b, c}, after a was the leader in
+ * term 5.
+ */
 class ElectionTest {
   private static final RecordElection EARLIER =
       new RecordElection(1, 5, "", "a", "bootstrap", "", -1, -1, -1, ElectionDetails.NONE);
@@ -41,8 +44,8 @@ class ElectionTest {
   private final FakeReplicator raft = new FakeReplicator("b").voters("a", "b", "c").follow("a", 5);
   private final FakeRegistry registry = new FakeRegistry(raft).with(EARLIER);
   private final LeadershipIntents intents = new LeadershipIntents();
-  private final FakeElectionSignals signals = new FakeElectionSignals().led(5, "a");
-  private volatile FailureReport testimony = FailureReport.NONE;
+  private final FakeElectionSignals signals = new FakeElectionSignals().withLeader(5, "a");
+  private volatile FailureReport failureReport = FailureReport.NONE;
 
   private static LeadershipIntent intent(String from, long term, String trigger) {
     return LeadershipIntent.newBuilder()
@@ -62,15 +65,15 @@ class ElectionTest {
         registry,
         signals,
         intents,
-        (former, term) -> testimony,
+        (former, term) -> failureReport,
         InstantSource.fixed(Instant.ofEpochMilli(7777)),
         Thread::startVirtualThread);
   }
 
-  /** Of b, which has won and is ready. */
+  /** Makes b the leader in the given term and returns the resulting election record. */
   private RecordElection recordOf(long term) {
     int before = registry.elections(10).size();
-    signals.wins(term, "b");
+    signals.withWonElection(term, "b");
     recorder().start();
     raft.lead(term);
     await().until(() -> registry.elections(10).size() > before);
@@ -78,13 +81,13 @@ class ElectionTest {
     return registry.elections(1).getFirst();
   }
 
-  private static void see(ElectionTest test, ProbeResult a, ProbeResult b) {
-    test.testimony = new FailureReport(Map.of("b", a, "c", b), 2);
+  private static void setProbeResults(ElectionTest test, ProbeResult a, ProbeResult b) {
+    test.failureReport = new FailureReport(Map.of("b", a, "c", b), 2);
   }
 
   @Test
-  void aSilentLeaderOfWhichNobodySawMoreIsATimeoutWithItsDurations() {
-    testimony = new FailureReport(Map.of(), 2);
+  void recordsATimeoutWithDurationsIfThereAreNoProbeResults() {
+    failureReport = new FailureReport(Map.of(), 2);
     assertEquals(
         new RecordElection(
             7777,
@@ -92,7 +95,7 @@ class ElectionTest {
             "a",
             "b",
             "timeout",
-            "no sign of a for 310 ms",
+            "no heartbeat from a for 310 ms",
             310,
             20,
             370,
@@ -101,48 +104,51 @@ class ElectionTest {
   }
 
   @Test
-  void aProcessThatIsGoneIsSeenByWhomeverAndWhoeverWins() {
-    see(this, ProbeResult.UNREACHABLE, ProbeResult.GONE);
+  void recordsAProcessExitReportedByAnyVoter() {
+    setProbeResults(this, ProbeResult.UNREACHABLE, ProbeResult.GONE);
     RecordElection record = recordOf(6);
     assertEquals("process_gone", record.trigger());
-    assertEquals("process_gone", record.account().kind());
+    assertEquals("process_gone", record.details().kind());
     assertEquals(
-        "the process of a is gone: 1 of 3 voters saw its connections end and new ones refused",
+        "the process of a exited: 1 of 3 voters reported that its connections closed and new ones"
+            + " were refused",
         record.cause());
   }
 
   @Test
-  void aProcessThatTakesConnectionsInSilenceStandsStill() {
-    see(this, ProbeResult.SILENT, ProbeResult.SILENT);
+  void recordsAPauseIfTheProcessAcceptsConnectionsWithoutResponding() {
+    setProbeResults(this, ProbeResult.SILENT, ProbeResult.SILENT);
     RecordElection record = recordOf(6);
     assertEquals("timeout", record.trigger());
-    assertEquals("pause", record.account().kind());
-    assertTrue(record.cause().contains("2 of 3 voters saw it take connections"), record.cause());
+    assertEquals("pause", record.details().kind());
+    assertTrue(
+        record.cause().contains("2 of 3 voters reported that it accepts connections"),
+        record.cause());
   }
 
   @Test
-  void aProcessToWhichNoWayLeadsLostItsLink() {
-    see(this, ProbeResult.UNREACHABLE, ProbeResult.UNREACHABLE);
+  void recordsLostConnectivityIfTheProcessIsUnreachable() {
+    setProbeResults(this, ProbeResult.UNREACHABLE, ProbeResult.UNREACHABLE);
     RecordElection record = recordOf(6);
     assertEquals("timeout", record.trigger());
-    assertEquals("link_lost", record.account().kind());
+    assertEquals("link_lost", record.details().kind());
   }
 
   @Test
-  void aProcessThatAnswersIsNotExplained() {
-    see(this, ProbeResult.ALIVE, ProbeResult.ALIVE);
-    assertEquals("unknown", recordOf(6).account().kind());
+  void recordsAnUnknownCauseIfTheProcessResponds() {
+    setProbeResults(this, ProbeResult.ALIVE, ProbeResult.ALIVE);
+    assertEquals("unknown", recordOf(6).details().kind());
   }
 
   @Test
-  void anAnnouncedChangeNamesItsReasonAndWhoAsked() {
+  void announcedChangeNamesItsReasonAndRequester() {
     for (String trigger : List.of("transfer", "step_down", "drain", "stop", "remove", "demote")) {
       ElectionCause cause =
           ElectionCause.of(
-              new ElectionCause.Scene(
+              new ElectionCause.Context(
                   "b",
                   false,
-                  signals.before(6),
+                  signals.leaderBefore(6),
                   Optional.of(intent("a", 5, trigger)),
                   -1,
                   new FailureReport(Map.of("b", ProbeResult.GONE), 2),
@@ -152,66 +158,70 @@ class ElectionTest {
       assertEquals("asked", cause.kind());
       assertTrue(cause.cause().startsWith("a "), cause.cause());
       if (!trigger.equals("stop")) {
-        assertTrue(cause.cause().contains("asked by alice"), cause.cause());
+        assertTrue(cause.cause().contains("requested by alice"), cause.cause());
       }
     }
   }
 
   @Test
-  void aHandOverThatEndsWithTheSameLeaderSaysSo() {
-    signals.led(5, "b");
-    intents.received(intent("b", 5, "transfer").toBuilder().setTarget("c").build());
+  void recordsATransferThatReelectsTheSameLeader() {
+    signals.withLeader(5, "b");
+    intents.add(intent("b", 5, "transfer").toBuilder().setTarget("c").build());
     RecordElection record = recordOf(7);
     assertEquals("transfer", record.trigger());
     assertEquals(
-        "b handed leadership to c, asked by alice, and was elected again itself", record.cause());
+        "b transferred leadership to c, requested by alice, but was then re-elected",
+        record.cause());
   }
 
   @Test
-  void aLeaderThatResignedForItsDiskIsExplainedByThat() {
-    intents.received(intent("a", 5, "disk_stalled"));
+  void recordsAResignationCausedByADiskStall() {
+    intents.add(intent("a", 5, "disk_stalled"));
     RecordElection record = recordOf(6);
     assertEquals("disk_stalled", record.trigger());
-    assertEquals("disk_stall", record.account().kind());
-    assertEquals("the disk of a takes no writes: a write hangs", record.cause());
+    assertEquals("disk_stall", record.details().kind());
+    assertEquals("the disk of a stalled: a write hangs", record.cause());
   }
 
   @Test
-  void whatALeaderAnnouncedInAnEarlierTermDoesNotExplainTheEndOfALaterOne() {
-    intents.received(intent("a", 5, "drain"));
-    signals.led(6, "c").led(7, "a");
+  void ignoresAnAnnouncementFromAnEarlierTerm() {
+    intents.add(intent("a", 5, "drain"));
+    signals.withLeader(6, "c").withLeader(7, "a");
     registry.with(
         new RecordElection(1, 7, "c", "a", "transfer", "", -1, -1, -1, ElectionDetails.NONE));
-    see(this, ProbeResult.GONE, ProbeResult.GONE);
+    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
     assertEquals("process_gone", recordOf(8).trigger());
   }
 
   @Test
-  void whatALeaderTookBackExplainsNothing() {
-    intents.received(intent("a", 5, "transfer"));
-    intents.received(intent("a", 5, ""));
-    see(this, ProbeResult.GONE, ProbeResult.GONE);
+  void ignoresAWithdrawnAnnouncement() {
+    intents.add(intent("a", 5, "transfer"));
+    intents.add(intent("a", 5, ""));
+    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
     assertEquals("process_gone", recordOf(6).trigger());
   }
 
   @Test
-  void anAnnouncementOfTheNewTermSaysNothingOfTheOld() {
-    intents.received(intent("a", 6, "transfer"));
-    assertEquals(Optional.empty(), intents.ending(5, 6));
-    intents.received(intent("a", 5, "stop"));
-    assertEquals("stop", intents.ending(5, 6).orElseThrow().getTrigger());
-    assertEquals("stop", intents.ending(4, 6).orElseThrow().getTrigger(), "it was not heard of");
+  void ignoresAnAnnouncementFromTheNewTerm() {
+    intents.add(intent("a", 6, "transfer"));
+    assertEquals(Optional.empty(), intents.announcementBefore(5, 6));
+    intents.add(intent("a", 5, "stop"));
+    assertEquals("stop", intents.announcementBefore(5, 6).orElseThrow().getTrigger());
+    assertEquals(
+        "stop",
+        intents.announcementBefore(4, 6).orElseThrow().getTrigger(),
+        "the leader of term 5 was not observed");
   }
 
   @Test
-  void theFirstLeaderOfAllIsTheBootstrap() {
+  void recordsTheFirstElectionAsBootstrap() {
     FakeRegistry fresh = new FakeRegistry(raft);
-    FakeElectionSignals nobody = new FakeElectionSignals();
+    FakeElectionSignals noLeaders = new FakeElectionSignals();
     new ElectionRecorder(
             raft,
             fresh,
             fresh,
-            nobody,
+            noLeaders,
             intents,
             (former, term) -> FailureReport.NONE,
             InstantSource.system(),
@@ -220,7 +230,7 @@ class ElectionTest {
     raft.lead(1);
     RecordElection record = fresh.elections(1).getFirst();
     assertEquals("bootstrap", record.trigger());
-    assertEquals("founded", record.account().kind());
+    assertEquals("founded", record.details().kind());
     assertEquals(
         List.of(-1L, -1L, -1L),
         List.of(record.detectedMs(), record.electedMs(), record.unavailableMs()));
@@ -228,13 +238,13 @@ class ElectionTest {
   }
 
   @Test
-  void aLeaderThatKnowsNoOtherWasRestarted() {
+  void recordsARestartIfNoPreviousLeaderIsKnown() {
     ElectionCause cause =
         ElectionCause.of(
-            new ElectionCause.Scene(
+            new ElectionCause.Context(
                 "b",
                 false,
-                signals.before(1),
+                signals.leaderBefore(1),
                 Optional.empty(),
                 -1,
                 FailureReport.NONE,
@@ -244,20 +254,20 @@ class ElectionTest {
   }
 
   @Test
-  void aLeaderThatFollowsItselfSaysWhatAiledIt() {
-    signals.led(5, "b");
-    signals.ailment = Optional.of(new Stall("pause", "stood still for 900 ms"));
+  void reelectedLeaderRecordsItsOwnStall() {
+    signals.withLeader(5, "b");
+    signals.stall = Optional.of(new Stall("pause", "was paused for 900 ms"));
     RecordElection record = recordOf(6);
     assertEquals("lost_quorum", record.trigger());
-    assertEquals("pause", record.account().kind());
-    assertEquals("b led before, stood still for 900 ms and was elected again", record.cause());
+    assertEquals("pause", record.details().kind());
+    assertEquals("b was paused for 900 ms, lost leadership, and was re-elected", record.cause());
   }
 
   @Test
-  void aLeaderThatEndedBeforeItWasReadyIsRecordedByTheNext() {
-    signals.led(6, "c");
-    intents.received(intent("a", 5, "transfer"));
-    see(this, ProbeResult.GONE, ProbeResult.GONE);
+  void recordsAPredecessorThatFailedBeforeItWasReady() {
+    signals.withLeader(6, "c");
+    intents.add(intent("a", 5, "transfer"));
+    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
     RecordElection own = recordOf(8);
     assertEquals("c", own.from());
     assertEquals("process_gone", own.trigger());
@@ -273,8 +283,8 @@ class ElectionTest {
   }
 
   @Test
-  void aLeaderThatOnlyAnotherVoterHeardOfIsRecordedAndIsThePredecessor() {
-    signals.wins(8, "b");
+  void recordsAPredecessorKnownOnlyToAnotherVoter() {
+    signals.withWonElection(8, "b");
     var recorder =
         new ElectionRecorder(
             raft,
@@ -283,7 +293,7 @@ class ElectionTest {
             signals,
             intents,
             (former, term) -> {
-              signals.led(6, "c");
+              signals.withLeader(6, "c");
               return new FailureReport(
                   former.leader().equals("c") ? Map.of("a", ProbeResult.GONE) : Map.of(), 2);
             },
@@ -298,11 +308,11 @@ class ElectionTest {
   }
 
   @Test
-  void aTermThatALaterLeaderSkippedIsRecordedAfterAllAndThePredecessorCorrected() {
-    signals.led(6, "c");
+  void backfillsASkippedTermAndCorrectsTheNextRecord() {
+    signals.withLeader(6, "c");
     registry.with(
         new RecordElection(1, 7, "a", "a", "timeout", "no", -1, -1, -1, ElectionDetails.NONE));
-    signals.led(7, "a");
+    signals.withLeader(7, "a");
     recordOf(8);
     await()
         .untilAsserted(
@@ -313,16 +323,16 @@ class ElectionTest {
   }
 
   @Test
-  void whatAFormerLeaderHeardIsRecordedToo() {
-    signals.wins(9, "b");
+  void recordsLeadersReportedByAFormerLeader() {
+    signals.withWonElection(9, "b");
     registry.with(
         new RecordElection(1, 8, "c", "a", "timeout", "no", -1, -1, 9, ElectionDetails.NONE));
     raft.become(new Leadership(Role.LEADER, 9, "b", true));
-    FormerLeader.Builder word = FormerLeader.newBuilder().setNodeId("a").setTerm(8);
+    FormerLeader.Builder report = FormerLeader.newBuilder().setNodeId("a").setTerm(8);
     for (int term = 5; term <= 8; term++) {
-      word.addLed(TermLeader.newBuilder().setTerm(term).setNodeId(term % 2 == 0 ? "a" : "c"));
+      report.addLed(TermLeader.newBuilder().setTerm(term).setNodeId(term % 2 == 0 ? "a" : "c"));
     }
-    assertThrows(CompletionException.class, () -> recorder().amend(word.build()).join());
+    assertThrows(CompletionException.class, () -> recorder().amend(report.build()).join());
     assertEquals(
         List.of("8 c a", "7 a c", "6 a a", "5  a"),
         registry.elections(10).stream().map(ElectionTest::brief).toList());
@@ -334,8 +344,8 @@ class ElectionTest {
   }
 
   @Test
-  void whatALeaderCouldNotLogItHandsToTheNextOneWithItsMeasurements() {
-    signals.wins(6, "b");
+  void passesUncommittedRecordsWithTimingsToTheNextLeader() {
+    signals.withWonElection(6, "b");
     var cutOff =
         new ElectionRecorder(
             raft,
@@ -343,7 +353,7 @@ class ElectionTest {
             command -> CompletableFuture.failedFuture(RequestException.unavailable("no quorum")),
             signals,
             intents,
-            (former, term) -> testimony,
+            (former, term) -> failureReport,
             InstantSource.fixed(Instant.ofEpochMilli(7777)),
             Thread::startVirtualThread);
     cutOff.start();
@@ -379,10 +389,10 @@ class ElectionTest {
     raft.lead(6);
     raft.lead(6);
     await().until(() -> registry.elections(10).size() == 2);
-    signals.led(6, "b").led(7, "a");
+    signals.withLeader(6, "b").withLeader(7, "a");
     registry.with(
         new RecordElection(1, 7, "b", "a", "transfer", "", -1, -1, -1, ElectionDetails.NONE));
-    intents.received(intent("a", 7, "stop"));
+    intents.add(intent("a", 7, "stop"));
     raft.lead(8);
     await().until(() -> registry.elections(10).size() == 4);
     List<Election> listed = recorder.elections(0).getElectionsList();
@@ -397,16 +407,16 @@ class ElectionTest {
   }
 
   @Test
-  void anAnnouncementThatComesAMomentLateStillExplains() {
+  void usesAnAnnouncementThatArrivesSlightlyLate() {
     recorder().start();
     raft.lead(6);
-    intents.received(intent("a", 5, "transfer"));
+    intents.add(intent("a", 5, "transfer"));
     await().until(() -> registry.elections(10).size() == 2);
     assertEquals("transfer", registry.elections(1).getFirst().trigger());
   }
 
   @Test
-  void aLeaderThatLosesLeadershipBeforeItIsLoggedStopsTrying() {
+  void stopsRetryingAfterLosingLeadership() {
     List<Thread> threads = new CopyOnWriteArrayList<>();
     ElectionRecorder recorder =
         new ElectionRecorder(
@@ -426,51 +436,52 @@ class ElectionTest {
     assertEquals(1, registry.elections(10).size());
   }
 
-  // ---- the word of the leader before ----
+  // ---- Reports from the former leader ----
 
   private static FormerLeader former(String node, long term, String kind) {
     return FormerLeader.newBuilder()
         .setNodeId(node)
         .setTerm(term)
         .setKind(kind)
-        .setCause("stood still for 2034 ms")
+        .setCause("was paused for 2034 ms")
         .setUnknownEntries(3)
         .build();
   }
 
   @Test
-  void theLeaderBeforeKnowsBetterWhatAiledIt() {
-    see(this, ProbeResult.UNREACHABLE, ProbeResult.UNREACHABLE);
+  void formerLeadersDiagnosisOverridesTheVotersObservations() {
+    setProbeResults(this, ProbeResult.UNREACHABLE, ProbeResult.UNREACHABLE);
     RecordElection before = recordOf(6);
     recorder().amend(former("a", 5, "pause")).join();
     RecordElection amended = registry.elections(1).getFirst();
     assertEquals(
-        "a stood still for 2034 ms, as it measured itself (" + before.cause() + ")",
+        "a was paused for 2034 ms, according to its own measurements (" + before.cause() + ")",
         amended.cause());
-    assertEquals(new ElectionDetails("pause", 2, 4, 3, true), amended.account());
+    assertEquals(new ElectionDetails("pause", 2, 4, 3, true), amended.details());
     assertEquals(before.term(), amended.term());
     assertEquals(before.detectedMs(), amended.detectedMs());
     recorder().amend(former("a", 5, "pause")).join();
-    assertEquals(2, registry.log.size(), "it is heard once");
+    assertEquals(2, registry.log.size(), "a repeated report is ignored");
   }
 
   @Test
-  void whoSpeaksWasNotGone() {
-    see(this, ProbeResult.GONE, ProbeResult.GONE);
+  void reportFromTheFormerLeaderDisprovesAProcessExit() {
+    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
     RecordElection before = recordOf(6);
     recorder().amend(former("a", 5, "")).join();
     RecordElection amended = registry.elections(1).getFirst();
     assertEquals(
-        "a lived on; its gRPC port refused the others, who took it for gone ("
+        "a kept running, but connections to its gRPC port were refused, so the other voters assumed"
+            + " that it had exited ("
             + before.cause()
             + ")",
         amended.cause());
     assertEquals("process_gone", amended.trigger());
-    assertEquals(new ElectionDetails("link_lost", 2, 4, 3, true), amended.account());
+    assertEquals(new ElectionDetails("link_lost", 2, 4, 3, true), amended.details());
   }
 
   @Test
-  void votersAreAskedAtOnceAndNotAfterAnAnnouncementWasWaitedFor() {
+  void queriesVotersWhileWaitingForAnAnnouncement() {
     List<Runnable> tasks = new CopyOnWriteArrayList<>();
     var recorder =
         new ElectionRecorder(
@@ -479,33 +490,33 @@ class ElectionTest {
             registry,
             signals,
             intents,
-            (former, term) -> testimony,
+            (former, term) -> failureReport,
             InstantSource.fixed(Instant.ofEpochMilli(7777)),
             tasks::add);
     recorder.start();
     raft.lead(6);
     Thread.startVirtualThread(tasks.getFirst());
-    // The question is a task of its own beside the wait for an announcement.
+    // The voters are queried in a separate task, concurrently with the wait for an announcement.
     await().until(() -> tasks.size() == 2);
-    intents.received(intent("a", 5, "transfer"));
+    intents.add(intent("a", 5, "transfer"));
     tasks.getLast().run();
     await().until(() -> registry.elections(10).size() == 2);
     assertEquals("transfer", registry.elections(1).getFirst().trigger());
   }
 
   @Test
-  void whoWasAskedToGiveWayOnlyAddsWhatItLeftUnanswered() {
-    intents.received(intent("a", 5, "transfer"));
+  void reportAfterARequestedTransferOnlyAddsUnknownEntries() {
+    intents.add(intent("a", 5, "transfer"));
     RecordElection before = recordOf(6);
     recorder().amend(former("a", 5, "pause")).join();
     RecordElection amended = registry.elections(1).getFirst();
     assertEquals(before.cause(), amended.cause());
-    assertEquals("asked", amended.account().kind());
-    assertEquals(3, amended.account().unknownEntries());
+    assertEquals("asked", amended.details().kind());
+    assertEquals(3, amended.details().unknownEntries());
   }
 
   @Test
-  void aWordThatComesBeforeTheRecordIsToBeSaidAgainAndOneOfAStrangerIsDropped() {
+  void rejectsAnEarlyReportAndIgnoresOneFromAnotherNode() {
     raft.lead(6);
     CompletionException early =
         assertThrows(
@@ -537,11 +548,11 @@ class ElectionTest {
             registry,
             signals,
             intents,
-            (former, term) -> testimony,
+            (former, term) -> failureReport,
             () -> Instant.ofEpochMilli(clock.get()),
             tasks::add);
     recorder.start();
-    signals.led(6, "c");
+    signals.withLeader(6, "c");
     raft.lead(7);
     clock.set(2000);
     // The former leader's report arrives before the election of term 7 is recorded.

@@ -17,14 +17,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** a led term 5 of {a, b, c}. */
+/** Tests the reports sent by node a, which was the leader of {a, b, c} in term 5. */
 class FormerLeaderReporterTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").lead(5);
-  private final FakeElectionSignals signals = new FakeElectionSignals().wins(5, "a");
+  private final FakeElectionSignals signals = new FakeElectionSignals().withWonElection(5, "a");
   private final List<String> sent = new ArrayList<>();
   private FormerLeader last = FormerLeader.getDefaultInstance();
   private boolean recovered = true;
-  private boolean heard = true;
+  private boolean accepted = true;
   private long nanos = 1;
   private final FakeRegistry registry = new FakeRegistry(raft);
   private final ElectionRecorder elections =
@@ -37,44 +37,44 @@ class FormerLeaderReporterTest {
           (former, term) -> FailureReport.NONE,
           InstantSource.system(),
           Thread::startVirtualThread);
-  private final FormerLeaderReporter report =
+  private final FormerLeaderReporter reporter =
       new FormerLeaderReporter(
           raft,
           signals,
           elections,
           () -> recovered,
-          (leader, word) -> {
+          (leader, message) -> {
             sent.add(leader);
-            last = word;
-            return heard
+            last = message;
+            return accepted
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(RequestException.unavailable("not yet"));
           },
           () -> nanos);
 
-  private int look(int times) {
+  private int poll(int times) {
     for (int i = 0; i < times; i++) {
-      report.look();
+      reporter.poll();
     }
     return sent.size();
   }
 
   @Test
-  void aLeaderThatWasReplacedTellsTheNextOneOnceWhatAiledIt() {
-    assertEquals(0, look(3), "it leads");
-    signals.ailment = Optional.of(new Stall("gc", "stood still"));
+  void reportsItsStallToTheNextLeaderOnce() {
+    assertEquals(0, poll(3), "a is still the leader");
+    signals.stall = Optional.of(new Stall("gc", "was paused"));
     signals.unknownEntries = 2;
     raft.follow("", 6);
-    assertEquals(0, look(3), "nobody leads");
+    assertEquals(0, poll(3), "there is no leader");
     raft.follow("c", 6);
-    assertEquals(1, look(5));
+    assertEquals(1, poll(5));
     assertEquals(List.of("c"), sent);
     assertEquals(
         FormerLeader.newBuilder()
             .setNodeId("a")
             .setTerm(5)
             .setKind("gc")
-            .setCause("stood still")
+            .setCause("was paused")
             .setUnknownEntries(2)
             .addLed(TermLeader.newBuilder().setTerm(5).setNodeId("a"))
             .build(),
@@ -82,54 +82,54 @@ class FormerLeaderReporterTest {
   }
 
   @Test
-  void itTellsWhoeverLeadsUntilItIsHeard() {
-    heard = false;
+  void retriesWithTheCurrentLeaderUntilAccepted() {
+    accepted = false;
     raft.follow("c", 6);
-    assertEquals(2, look(2));
+    assertEquals(2, poll(2));
     raft.follow("b", 7);
-    heard = true;
-    assertEquals(3, look(4));
+    accepted = true;
+    assertEquals(3, poll(4));
     assertEquals(List.of("c", "c", "b"), sent);
   }
 
   @Test
-  void itTellsOfEachTermThatItLed() {
+  void reportsOnceForEachTermAsLeader() {
     raft.follow("c", 6);
-    assertEquals(1, look(1));
-    signals.wins(7, "a");
+    assertEquals(1, poll(1));
+    signals.withWonElection(7, "a");
     raft.lead(7);
-    assertEquals(1, look(2));
+    assertEquals(1, poll(2));
     raft.follow("b", 8);
-    assertEquals(2, look(3));
+    assertEquals(2, poll(3));
     assertEquals(7, last.getTerm());
   }
 
   @Test
-  void itTellsOnlyWhenItIsWellAgainAndNotForEver() {
+  void waitsForRecoveryAndEventuallyStopsRetrying() {
     recovered = false;
     raft.follow("c", 6);
-    assertEquals(0, look(3));
+    assertEquals(0, poll(3));
     recovered = true;
-    heard = false;
-    assertEquals(2, look(2));
+    accepted = false;
+    assertEquals(2, poll(2));
     nanos += Duration.ofMinutes(6).toNanos();
-    assertEquals(2, look(3));
+    assertEquals(2, poll(3));
   }
 
   @Test
-  void itHandsOverTheElectionsThatItCouldNotRecord() {
+  void sendsUncommittedElectionRecords() {
     elections.start();
     await().until(() -> !elections.unrecorded().isEmpty());
     raft.follow("c", 6);
-    assertEquals(1, look(3));
+    assertEquals(1, poll(3));
     assertEquals(5, last.getUnrecorded(0).getTerm());
     assertEquals(List.of(), elections.unrecorded());
   }
 
   @Test
-  void aNodeThatNeverLedSaysNothing() {
+  void sendsNothingIfItWasNeverTheLeader() {
     signals.won = new FakeElectionSignals().won;
     raft.follow("c", 6);
-    assertEquals(0, look(3));
+    assertEquals(0, poll(3));
   }
 }

@@ -29,19 +29,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
-/** The leader a of {a, b, c} gives leadership away. */
+/** Tests leadership transfers and draining on node a, the leader of {a, b, c}. */
 class LeadershipTest {
   private final FakeReplicator raft =
-      new FakeReplicator("a").voters("a", "b", "c").lead(5).current("b", "c");
+      new FakeReplicator("a").voters("a", "b", "c").lead(5).caughtUp("b", "c");
   private final Map<String, String> states =
       new ConcurrentHashMap<>(Map.of("b", "running", "c", "running"));
-  private final Map<String, Integer> places = new ConcurrentHashMap<>();
+  private final Map<String, Integer> priorities = new ConcurrentHashMap<>();
   private final List<LeadershipIntent> announced = new ArrayList<>();
   private final FakeNetwork network = new FakeNetwork();
   private final PeerHealth health =
       new PeerHealth(
           raft, network, network, () -> FakeNetwork.identity(peer("a")), Duration.ofSeconds(30));
-  private final TransferTargets placement =
+  private final TransferTargets targets =
       new TransferTargets(
           raft,
           health,
@@ -50,22 +50,22 @@ class LeadershipTest {
                   ? CompletableFuture.completedFuture(
                       NodeStatus.newBuilder()
                           .setState(states.get(id))
-                          .setSuccession(places.getOrDefault(id, 100))
+                          .setSuccession(priorities.getOrDefault(id, 100))
                           .setLeaderReady(true)
                           .build())
-                  : CompletableFuture.failedFuture(RequestException.unavailable("silent")));
-  private final LeadershipTransfer handover =
-      new LeadershipTransfer(raft, placement, announced::add);
+                  : CompletableFuture.failedFuture(RequestException.unavailable("no response")));
+  private final LeadershipTransfer leadershipTransfer =
+      new LeadershipTransfer(raft, targets, announced::add);
 
   private static Deadline soon() {
     return Deadline.after(Duration.ofSeconds(2));
   }
 
   private List<String> order() {
-    return placement.choose().able().stream().map(PeerAddress::id).toList();
+    return targets.rank().eligible().stream().map(PeerAddress::id).toList();
   }
 
-  private static String refused(org.junit.jupiter.api.function.Executable call) {
+  private static String rejectionMessage(org.junit.jupiter.api.function.Executable call) {
     RequestException failure = assertThrows(RequestException.class, call);
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
     return failure.error().getMessage();
@@ -76,22 +76,22 @@ class LeadershipTest {
     raft.matchIndexes.putAll(Map.of("b", 90L, "c", 100L));
     assertEquals(List.of("c", "b"), order());
     raft.matchIndexes.put("b", 100L);
-    raft.silences.putAll(Map.of("b", Duration.ofMillis(10), "c", Duration.ofMillis(400)));
+    raft.lastReplyAges.putAll(Map.of("b", Duration.ofMillis(10), "c", Duration.ofMillis(400)));
     assertEquals(List.of("b", "c"), order());
   }
 
   @Test
-  void thePlaceInTheOrderOfSuccessionComesBeforeTheLog() {
+  void electionPriorityOutranksLogLength() {
     raft.matchIndexes.putAll(Map.of("b", 90L, "c", 100L));
-    places.put("b", 1);
+    priorities.put("b", 1);
     assertEquals(List.of("b", "c"), order());
   }
 
   @Test
-  void whoIsSilentBehindDrainingOrIllIsNotChosen() {
-    raft.silent("b");
+  void skipsUnresponsiveLaggingDrainingAndUnhealthyVoters() {
+    raft.unresponsive("b");
     assertEquals(List.of("c"), order());
-    raft.current("b").commitIndex = 5000;
+    raft.caughtUp("b").commitIndex = 5000;
     raft.matchIndexes.put("c", 5000L);
     assertEquals(List.of("c"), order(), "b is 4900 entries behind");
     raft.matchIndexes.put("b", 5000L);
@@ -102,7 +102,7 @@ class LeadershipTest {
       assertEquals(List.of("c"), order(), state);
     }
     states.remove("b");
-    assertEquals(List.of("c"), order(), "its link is broken");
+    assertEquals(List.of("c"), order(), "b does not respond to status requests");
   }
 
   @Test
@@ -110,18 +110,21 @@ class LeadershipTest {
     raft.members(List.of(peer("a"), peer("b")), List.of(peer("c")));
     assertEquals(List.of("b"), order());
     assertTrue(
-        refused(() -> handover.to(peer("c"), "transfer", "", soon())).contains("c is not a voter"));
+        rejectionMessage(() -> leadershipTransfer.transferTo(peer("c"), "transfer", "", soon()))
+            .contains("c is not a voter"));
   }
 
   @Test
-  void aPatientCallerDoesNotStopWritesForLong() {
-    var _ = handover.to(peer("c"), "transfer", "", Deadline.after(Duration.ofMinutes(5)));
+  void capsTheTransferTimeoutDespiteALongDeadline() {
+    var _ =
+        leadershipTransfer.transferTo(
+            peer("c"), "transfer", "", Deadline.after(Duration.ofMinutes(5)));
     assertTrue(raft.longestTransfer.toSeconds() <= 2, raft.longestTransfer::toString);
   }
 
   @Test
   void aTransferAnnouncesFirstAndReportsTheChange() {
-    LeaderChange change = handover.to(peer("c"), "transfer", "alice", soon());
+    LeaderChange change = leadershipTransfer.transferTo(peer("c"), "transfer", "alice", soon());
     assertEquals("c", change.getLeader());
     assertEquals("a", change.getPrevious());
     assertEquals(6, change.getTerm());
@@ -138,130 +141,142 @@ class LeadershipTest {
   }
 
   @Test
-  void aTransferToSomebodyUnfitIsRefusedWithTheReasonAndNotAnnounced() {
+  void rejectsAnIneligibleTargetWithoutAnnouncing() {
     raft.commitIndex = 5000;
     assertTrue(
-        refused(() -> handover.to(peer("b"), "transfer", "", soon()))
+        rejectionMessage(() -> leadershipTransfer.transferTo(peer("b"), "transfer", "", soon()))
             .contains("b is 4900 entries behind"));
     assertEquals(List.of(), announced);
     assertEquals(List.of(), raft.transfers);
   }
 
   @Test
-  void aTransferThatSomebodyElseWinsReportsTheWinner() {
-    raft.upsets.put("c", new FakeReplicator.Upset("b", transferTimedOut()));
-    LeaderChange change = handover.to(peer("c"), "transfer", "", soon());
+  void reportsTheWinnerIfAnotherVoterIsElected() {
+    raft.failedTransfers.put("c", new FakeReplicator.FailedTransfer("b", transferTimedOut()));
+    LeaderChange change = leadershipTransfer.transferTo(peer("c"), "transfer", "", soon());
     assertEquals("b", change.getLeader());
     assertEquals("a", change.getPrevious());
     assertEquals(6, change.getTerm());
   }
 
   @Test
-  void aTransferThatNobodyWinsFails() {
-    raft.upsets.put("c", new FakeReplicator.Upset("", transferTimedOut()));
+  void transferFailsIfNoNewLeaderIsElected() {
+    raft.failedTransfers.put("c", new FakeReplicator.FailedTransfer("", transferTimedOut()));
     RequestException failure =
-        assertThrows(RequestException.class, () -> handover.to(peer("c"), "transfer", "", soon()));
-    assertEquals("c did not take it in time", failure.error().getMessage());
+        assertThrows(
+            RequestException.class,
+            () -> leadershipTransfer.transferTo(peer("c"), "transfer", "", soon()));
+    assertEquals("the transfer to c timed out", failure.error().getMessage());
     assertEquals(
         List.of("transfer", ""),
         announced.stream().map(LeadershipIntent::getTrigger).toList(),
-        "and is taken back");
-    assertTrue(raft.leadership().leads());
+        "the announcement is withdrawn");
+    assertTrue(raft.leadership().isLeader());
   }
 
   @Test
-  void aTransferThatWasRefusedFailsWhoeverLeadsNow() {
-    raft.upsets.put("c", new FakeReplicator.Upset("b", RequestException.refused("not now")));
-    assertEquals("not now", refused(() -> handover.to(peer("c"), "transfer", "", soon())));
+  void rejectedTransferFailsEvenIfLeadershipMoved() {
+    raft.failedTransfers.put(
+        "c", new FakeReplicator.FailedTransfer("b", RequestException.refused("not now")));
+    assertEquals(
+        "not now",
+        rejectionMessage(() -> leadershipTransfer.transferTo(peer("c"), "transfer", "", soon())));
   }
 
   private static RequestException transferTimedOut() {
-    return RequestException.timeout(Outcome.UNKNOWN, "c did not take it in time");
+    return RequestException.timeout(Outcome.UNKNOWN, "the transfer to c timed out");
   }
 
   @Test
-  void aStepDownTriesTheNextWhenTheBestDoesNotTakeIt() {
+  void stepDownTriesTheNextVoterAfterARejection() {
     raft.matchIndexes.put("c", 99L);
-    raft.unwilling.add("b");
-    assertEquals("c", handover.stepDown("step_down", "", soon()).getLeader());
+    raft.rejectingTargets.add("b");
+    assertEquals("c", leadershipTransfer.stepDown("step_down", "", soon()).getLeader());
     assertEquals(List.of("b", "c"), raft.transfers);
   }
 
   @Test
-  void aStepDownWithNobodyToTakeOverIsRefusedWithAllReasons() {
-    raft.silent("b");
+  void stepDownWithoutEligibleVotersListsAllReasons() {
+    raft.unresponsive("b");
     states.put("c", "draining");
-    String message = refused(() -> handover.stepDown("step_down", "", soon()));
+    String message = rejectionMessage(() -> leadershipTransfer.stepDown("step_down", "", soon()));
     assertTrue(
-        message.contains("b does not answer the leader") && message.contains("c is draining"),
+        message.contains("b is not responding to the leader") && message.contains("c is draining"),
         message);
     raft.voters("a");
     assertTrue(
-        refused(() -> handover.stepDown("step_down", "", soon())).contains("no other voter"));
+        rejectionMessage(() -> leadershipTransfer.stepDown("step_down", "", soon()))
+            .contains("no other voter"));
   }
 
   @Test
-  void aFollowerCannotGiveLeadershipAway() {
+  void followerCannotStepDown() {
     raft.follow("b", 6);
     RequestException failure =
-        assertThrows(RequestException.class, () -> handover.stepDown("step_down", "", soon()));
+        assertThrows(
+            RequestException.class, () -> leadershipTransfer.stepDown("step_down", "", soon()));
     assertEquals(ErrorCode.NOT_LEADER, failure.error().getCode());
     assertEquals("b:0", failure.error().getLeader());
   }
 
   @Test
-  void aStopHandsOverAndNeverFails() {
-    assertTrue(handover.run("stop", Duration.ofSeconds(2)));
+  void shutdownTransfersLeadershipAndNeverThrows() {
+    assertTrue(leadershipTransfer.tryStepDown("stop", Duration.ofSeconds(2)));
     assertEquals("stop", announced.getFirst().getTrigger());
-    assertTrue(handover.run("stop", Duration.ofSeconds(2)), "it does not lead any more");
+    assertTrue(
+        leadershipTransfer.tryStepDown("stop", Duration.ofSeconds(2)), "a is no longer the leader");
     assertEquals(1, announced.size());
-    raft.lead(9).silent("b", "c");
-    assertFalse(handover.run("stop", Duration.ofSeconds(2)));
+    raft.lead(9).unresponsive("b", "c");
+    assertFalse(leadershipTransfer.tryStepDown("stop", Duration.ofSeconds(2)));
   }
 
   @Test
-  void nothingIsHandedOverDuringAMembershipChange() {
+  void rejectsATransferDuringAMembershipChange() {
     raft.joint(Set.of("a", "b"), Set.of("a", "b", "c"));
     assertTrue(
-        refused(() -> handover.stepDown("step_down", "", soon())).contains("membership change"));
+        rejectionMessage(() -> leadershipTransfer.stepDown("step_down", "", soon()))
+            .contains("membership change"));
   }
 
   @Test
-  void aDrainingNodeYieldsAgainWhenItWins() {
-    try (DrainState drain = new DrainState(raft, handover)) {
+  void drainingNodeStepsDownAgainIfReelected() {
+    try (DrainState drain = new DrainState(raft, leadershipTransfer)) {
       drain.begin("", soon());
       assertTrue(drain.isDraining());
       assertEquals(1, raft.transfers.size());
       raft.become(new Leadership(Role.LEADER, 8, "a", true));
       await().until(() -> raft.transfers.size() == 2);
-      drain.end();
+      drain.undo();
       raft.become(new Leadership(Role.LEADER, 12, "a", true));
       assertFalse(drain.isDraining());
-      assertTrue(raft.leadership().leads());
+      assertTrue(raft.leadership().isLeader());
     }
   }
 
-  /** As when the thread that looks after a drain is faster than who asked for it. */
+  /**
+   * Simulates the background drain task transferring leadership before the operator's request does.
+   */
   @Test
-  void aDrainThatFindsLeadershipGoneIsDone() {
-    var upset =
-        new FakeReplicator.Upset("b", RequestException.notLeader("", "this node does not lead"));
-    raft.upsets.putAll(Map.of("b", upset, "c", upset));
-    try (DrainState drain = new DrainState(raft, handover)) {
+  void drainSucceedsIfLeadershipHasAlreadyMoved() {
+    var failedTransfer =
+        new FakeReplicator.FailedTransfer(
+            "b", RequestException.notLeader("", "this node is not the leader"));
+    raft.failedTransfers.putAll(Map.of("b", failedTransfer, "c", failedTransfer));
+    try (DrainState drain = new DrainState(raft, leadershipTransfer)) {
       drain.begin("", soon());
-      assertFalse(raft.leadership().leads());
+      assertFalse(raft.leadership().isLeader());
     }
   }
 
   @Test
-  void aDrainThatNobodyCanRelieveSaysSoAndStaysUntilSomebodyCan() {
-    raft.silent("b", "c");
-    try (DrainState drain = new DrainState(raft, handover, Duration.ofMillis(10))) {
-      refused(() -> drain.begin("", soon()));
+  void drainReportsFailureAndRetriesUntilAVoterIsEligible() {
+    raft.unresponsive("b", "c");
+    try (DrainState drain = new DrainState(raft, leadershipTransfer, Duration.ofMillis(10))) {
+      rejectionMessage(() -> drain.begin("", soon()));
       assertTrue(drain.isDraining());
-      assertTrue(raft.leadership().leads());
-      raft.current("b", "c");
-      await().until(() -> !raft.leadership().leads());
+      assertTrue(raft.leadership().isLeader());
+      raft.caughtUp("b", "c");
+      await().until(() -> !raft.leadership().isLeader());
     }
   }
 }

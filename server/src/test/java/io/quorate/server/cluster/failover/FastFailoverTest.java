@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Three nodes' links on real sockets; consensus is played by the test. */
+/** Tests fast failover among three nodes with real peer connections and a fake Raft layer. */
 class FastFailoverTest {
   private static final long TERM = 7;
 
@@ -41,7 +41,7 @@ class FastFailoverTest {
     final List<String> reachable = new CopyOnWriteArrayList<>();
     final Map<String, String> routes;
     final Ticker ticker = new Ticker();
-    final PeerConnectionManager links;
+    final PeerConnectionManager connections;
     final FastFailover failover;
     final TestPeerServer server;
     volatile boolean willing = true;
@@ -52,13 +52,14 @@ class FastFailoverTest {
       this.lastIndex = lastIndex;
       this.group = new FakeGroup(name, name);
       if (name.equals("n1")) {
-        group.leads(TERM);
+        group.becomeLeader(TERM);
       } else {
-        group.follows("n1", TERM);
+        group.becomeFollower("n1", TERM);
       }
-      links = new PeerConnectionManager(group, Dialer.plaintext(), ticker, LOG);
-      failover = new FastFailover(group, this, links, enabled, 0, LOG);
-      server = new TestPeerServer(group, failover::heard, failover::resigned);
+      connections = new PeerConnectionManager(group, Dialer.plaintext(), ticker, LOG);
+      failover = new FastFailover(group, this, connections, enabled, 0, LOG);
+      server =
+          new TestPeerServer(group, failover::onLeaderLostReport, failover::onLeadershipIntent);
       nodes.add(this);
       nodes.forEach(Node::findPeers);
     }
@@ -78,14 +79,15 @@ class FastFailoverTest {
                   .toList());
     }
 
-    /** Another process at the same address. */
+    /** Simulates a new process at the same address. */
     void restart() {
       server.stop();
-      server.startAgain();
+      server.restart();
     }
 
-    void tell(String peer, LeadershipIntent intent) {
-      links.tell(peer, LinkFrame.newBuilder().setLeadershipIntent(intent).build());
+    void send(String peer, LeadershipIntent intent) {
+      connections.sendNotification(
+          peer, LinkFrame.newBuilder().setLeadershipIntent(intent).build());
     }
 
     @Override
@@ -94,7 +96,7 @@ class FastFailoverTest {
     }
 
     @Override
-    public boolean isFit() {
+    public boolean canBecomeLeader() {
       return fit;
     }
 
@@ -105,12 +107,12 @@ class FastFailoverTest {
         return false;
       }
       started.add(group.self() + " against " + leader + " in " + term);
-      group.leads(term + 1);
+      group.becomeLeader(term + 1);
       return true;
     }
 
     @Override
-    public void reachable(String peer) {
+    public void onPeerReachable(String peer) {
       reachable.add(peer);
     }
 
@@ -118,7 +120,7 @@ class FastFailoverTest {
     public void close() {
       server.close();
       failover.close();
-      links.close();
+      connections.close();
       ticker.close();
     }
   }
@@ -131,13 +133,13 @@ class FastFailoverTest {
     return new Node(name, lastIndex, true, Map.of("n1", toLeader.address()));
   }
 
-  private static void awaitLinks(Node... all) {
+  private static void awaitConnections(Node... all) {
     for (Node node : all) {
       await(node.group.self()).until(() -> node.reachable.size() >= all.length - 1);
     }
   }
 
-  /** As a leader does whose disk hangs. */
+  /** Announces a resignation, as a leader with a stalled disk does. */
   private static void resign(Node leader) {
     LeadershipIntent intent =
         LeadershipIntent.newBuilder()
@@ -146,8 +148,8 @@ class FastFailoverTest {
             .setTrigger("disk_stalled")
             .setReason("a write hangs")
             .build();
-    leader.tell("n2", intent);
-    leader.tell("n3", intent);
+    leader.send("n2", intent);
+    leader.send("n3", intent);
   }
 
   @AfterEach
@@ -158,36 +160,36 @@ class FastFailoverTest {
   }
 
   @Test
-  void theVoterWithTheLongestLogStartsWhenTheLeadersProcessIsGone() {
+  void voterWithTheLongestLogStartsAnElectionWhenTheLeaderExits() {
     Node leader = node("n1", 20);
     Node behind = node("n2", 18);
     Node best = node("n3", 19);
-    awaitLinks(leader, behind, best);
+    awaitConnections(leader, behind, best);
 
     leader.close();
 
     await().until(() -> !started.isEmpty());
     assertEquals(List.of("n3 against n1 in 7"), started);
-    for (Node witness : List.of(best, behind)) { // whoever wins can say who saw it
+    for (Node observer : List.of(best, behind)) { // either winner can list the observers
       await()
           .untilAsserted(
               () ->
                   assertEquals(
                       Set.of("n2", "n3"),
-                      witness.failover.sawGone("n1", TERM),
-                      witness.group.self()));
-      assertEquals(ProbeResult.GONE, witness.failover.sight("n1"));
+                      observer.failover.exitObservers("n1", TERM),
+                      observer.group.self()));
+      assertEquals(ProbeResult.GONE, observer.failover.processState("n1"));
     }
-    assertEquals(Set.of(), best.failover.sawGone("n1", TERM - 1));
+    assertEquals(Set.of(), best.failover.exitObservers("n1", TERM - 1));
   }
 
   @Test
-  void theNextOneStartsWhenTheBestDoesNot() {
+  void nextVoterStartsAnElectionIfTheBestCannot() {
     Node leader = node("n1", 20);
     Node behind = node("n2", 18);
     Node best = node("n3", 19);
     best.willing = false;
-    awaitLinks(leader, behind, best);
+    awaitConnections(leader, behind, best);
 
     leader.close();
 
@@ -196,11 +198,11 @@ class FastFailoverTest {
   }
 
   @Test
-  void theVotersElectAtOnceWhenTheLeaderSaysThatItLeadsNoMore() {
+  void startsAnElectionImmediatelyWhenTheLeaderResigns() {
     Node leader = node("n1", 20);
     Node behind = node("n2", 18);
     Node best = node("n3", 19);
-    awaitLinks(leader, behind, best);
+    awaitConnections(leader, behind, best);
 
     resign(leader);
 
@@ -209,11 +211,11 @@ class FastFailoverTest {
   }
 
   @Test
-  void aHandOverIsToldAndStartsNothing() {
+  void transferAnnouncementStartsNoElection() {
     Node leader = node("n1", 20);
     Node one = node("n2", 18);
     Node two = node("n3", 19);
-    awaitLinks(leader, one, two);
+    awaitConnections(leader, one, two);
 
     LeadershipIntent intent =
         LeadershipIntent.newBuilder()
@@ -223,38 +225,38 @@ class FastFailoverTest {
             .setBy("alice")
             .setTarget("n2")
             .build();
-    leader.tell("n2", intent);
-    leader.tell("n3", intent);
+    leader.send("n2", intent);
+    leader.send("n3", intent);
 
     await().until(() -> !one.server.intents.isEmpty() && !two.server.intents.isEmpty());
     assertEquals(List.of(), started);
-    assertEquals(ProbeResult.ALIVE, one.failover.sight("n1"));
+    assertEquals(ProbeResult.ALIVE, one.failover.processState("n1"));
   }
 
   @Test
-  void aProcessThatTakesConnectionsAndSaysNothingIsSilent() throws IOException {
+  void probeReportsSilentIfTheProcessAcceptsButDoesNotRespond() throws IOException {
     try (var toLeader = new TcpProxy();
-        var still = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+        var pausedServer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
       Node leader = node("n1", 20);
       toLeader.target(leader.server.address());
       Node one = node("n2", 19, toLeader);
-      awaitLinks(leader, one);
-      toLeader.target("localhost:" + still.getLocalPort());
-      assertEquals(ProbeResult.SILENT, one.failover.sight("n1"));
-      assertEquals(ProbeResult.UNKNOWN, one.failover.sight("n9"));
+      awaitConnections(leader, one);
+      toLeader.target("localhost:" + pausedServer.getLocalPort());
+      assertEquals(ProbeResult.SILENT, one.failover.processState("n1"));
+      assertEquals(ProbeResult.UNKNOWN, one.failover.processState("n9"));
     }
   }
 
   @Test
-  void aVoterWhoseDiskTakesNoWritesNeitherStartsNorCountsAsOneThatCould() {
+  void voterWithAStalledDiskNeitherStartsAnElectionNorCounts() {
     Node leader = node("n1", 20);
-    Node sound = node("n2", 18);
+    Node healthy = node("n2", 18);
     Node stalled = node("n3", 19);
     stalled.fit = false;
-    awaitLinks(leader, sound, stalled);
+    awaitConnections(leader, healthy, stalled);
 
     resign(leader);
-    await().until(() -> !sound.server.intents.isEmpty() && !stalled.server.intents.isEmpty());
+    await().until(() -> !healthy.server.intents.isEmpty() && !stalled.server.intents.isEmpty());
     assertEquals(List.of(), started);
     stalled.fit = true;
     leader.close();
@@ -264,11 +266,11 @@ class FastFailoverTest {
   }
 
   @Test
-  void aNewProcessAtTheLeadersAddressMeansThatTheOldOneIsGone() {
+  void treatsANewProcessAtTheLeadersAddressAsAnExit() {
     Node leader = node("n1", 20);
     Node behind = node("n2", 18);
     Node best = node("n3", 19);
-    awaitLinks(leader, behind, best);
+    awaitConnections(leader, behind, best);
 
     leader.restart();
 
@@ -277,28 +279,28 @@ class FastFailoverTest {
   }
 
   @Test
-  void nothingIsStartedWhenAFollowerIsGone() {
+  void startsNoElectionWhenAFollowerExits() {
     Node leader = node("n1", 20);
     Node gone = node("n2", 19);
     Node other = node("n3", 19);
-    awaitLinks(leader, gone, other);
+    awaitConnections(leader, gone, other);
     int before = other.reachable.size();
 
     gone.restart();
 
-    // It has seen the end and the new process, and had nothing to do about it.
+    // Both nodes have seen the exit and the new process without starting an election.
     await().until(() -> other.reachable.size() > before && leader.reachable.size() > 2);
     assertEquals(List.of(), started);
   }
 
   @Test
-  void nothingIsStartedWhenOnlyTheConnectionsBreak() throws IOException {
+  void startsNoElectionWhenOnlyConnectionsBreak() throws IOException {
     try (var toLeader = new TcpProxy()) {
       Node leader = node("n1", 20);
       toLeader.target(leader.server.address());
       Node one = node("n2", 19, toLeader);
       Node two = node("n3", 19, toLeader);
-      awaitLinks(leader, one, two);
+      awaitConnections(leader, one, two);
       int before = one.reachable.size() + two.reachable.size();
 
       toLeader.breakConnections();
@@ -309,31 +311,31 @@ class FastFailoverTest {
   }
 
   @Test
-  void nothingIsStartedByOneThatCannotReachALeaderWhomTheOtherReaches() throws IOException {
+  void startsNoElectionIfOnlyAMinorityLosesTheLeader() throws IOException {
     try (var fromCut = new TcpProxy();
-        var fromSound = new TcpProxy()) {
+        var fromHealthy = new TcpProxy()) {
       Node leader = node("n1", 20);
       fromCut.target(leader.server.address());
-      fromSound.target(leader.server.address());
+      fromHealthy.target(leader.server.address());
       Node cut = node("n2", 19, fromCut);
-      Node sound = node("n3", 19, fromSound);
-      awaitLinks(leader, cut, sound);
-      int before = fromSound.connections();
+      Node healthy = node("n3", 19, fromHealthy);
+      awaitConnections(leader, cut, healthy);
+      int before = fromHealthy.connections();
 
       fromCut.refuse();
 
-      // It was told, and has looked for itself more than once.
-      await().until(() -> fromSound.connections() > before + 2);
+      // n3 has received n2's report and probed the leader more than once.
+      await().until(() -> fromHealthy.connections() > before + 2);
       assertEquals(List.of(), started);
     }
   }
 
   @Test
-  void switchedOffItAnswersAndNeverStarts() {
+  void startsNoElectionWhenDisabled() {
     Node leader = node("n1", 20);
     Node off = new Node("n2", 19, false, Map.of());
     Node alsoOff = new Node("n3", 19, false, Map.of());
-    awaitLinks(leader, off, alsoOff);
+    awaitConnections(leader, off, alsoOff);
     int before = off.reachable.size() + alsoOff.reachable.size();
 
     leader.restart();

@@ -13,85 +13,85 @@ import org.junit.jupiter.api.Test;
 
 class SuspicionTrackerTest {
   private static final long TERM = 7;
-  private final SuspicionTracker losses = new SuspicionTracker();
+  private final SuspicionTracker tracker = new SuspicionTracker();
   private final Membership three = new FakeReplicator("a").voters("a", "b", "x").membership();
 
-  private void loses(String voter, long lastIndex, long atMs) {
-    losses.heard(
+  private void reportLoss(String voter, long lastIndex, long atMs) {
+    tracker.add(
         new Suspicion(voter, "x", TERM, new TermIndex(TERM, lastIndex), 100, false),
         atMs * 1_000_000);
   }
 
   private OptionalInt rank(String self, Membership membership, long atMs) {
-    return losses.rank(self, "x", TERM, membership, atMs * 1_000_000);
+    return tracker.rank(self, "x", TERM, membership, atMs * 1_000_000);
   }
 
   @Test
-  void oneOfThreeIsNoMajority() {
-    loses("a", 10, 0);
+  void oneOfThreeIsNotAMajority() {
+    reportLoss("a", 10, 0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
   }
 
   @Test
   void theLongerLogComesFirst() {
-    loses("a", 10, 0);
-    loses("b", 11, 0);
+    reportLoss("a", 10, 0);
+    reportLoss("b", 11, 0);
     assertEquals(OptionalInt.of(1), rank("a", three, 0));
     assertEquals(OptionalInt.of(0), rank("b", three, 0));
-    assertEquals(2, losses.count("x", TERM, three, 0));
+    assertEquals(2, tracker.count("x", TERM, three, 0));
   }
 
   @Test
-  void equalLogsAreOrderedTheSameWayByAll() {
-    loses("a", 10, 0);
-    loses("b", 10, 0);
+  void allVotersBreakTiesTheSameWay() {
+    reportLoss("a", 10, 0);
+    reportLoss("b", 10, 0);
     assertEquals(OptionalInt.of(0), rank("b", three, 0));
     assertEquals(OptionalInt.of(1), rank("a", three, 0));
   }
 
   @Test
-  void ofEqualLogsTheLowestPlaceComesFirst() {
-    loses("b", 10, 0);
-    losses.heard(new Suspicion("a", "x", TERM, new TermIndex(TERM, 10), 1, false), 0);
+  void electionPriorityBreaksTiesBetweenEqualLogs() {
+    reportLoss("b", 10, 0);
+    tracker.add(new Suspicion("a", "x", TERM, new TermIndex(TERM, 10), 1, false), 0);
     assertEquals(OptionalInt.of(0), rank("a", three, 0));
     assertEquals(OptionalInt.of(1), rank("b", three, 0));
-    loses("b", 11, 0);
-    assertEquals(OptionalInt.of(0), rank("b", three, 0), "it has more");
+    reportLoss("b", 11, 0);
+    assertEquals(OptionalInt.of(0), rank("b", three, 0), "b has the longer log");
   }
 
   @Test
-  void aMajorityWithoutUsIsNotOurs() {
+  void voterOutsideTheMajorityHasNoRank() {
     Membership five = new FakeReplicator("a").voters("a", "b", "c", "d", "x").membership();
-    loses("b", 10, 0);
-    loses("c", 10, 0);
-    loses("d", 10, 0);
+    reportLoss("b", 10, 0);
+    reportLoss("c", 10, 0);
+    reportLoss("d", 10, 0);
     assertEquals(OptionalInt.empty(), rank("a", five, 0));
     assertEquals(OptionalInt.of(0), rank("d", five, 0));
   }
 
   @Test
-  void learnersAndStrangersDoNotCount() {
-    loses("a", 10, 0);
-    loses("learner", 12, 0);
+  void ignoresReportsFromNonVoters() {
+    reportLoss("a", 10, 0);
+    reportLoss("learner", 12, 0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
   }
 
   @Test
-  void whatWasSaidLongAgoDoesNotCount() {
-    loses("a", 10, 0);
-    loses("b", 10, 400);
+  void ignoresExpiredReports() {
+    reportLoss("a", 10, 0);
+    reportLoss("b", 10, 400);
     assertEquals(OptionalInt.of(1), rank("a", three, 400));
     assertEquals(OptionalInt.empty(), rank("a", three, 501));
-    assertFalse(losses.contains("a", "x", TERM, 501_000_000));
-    assertTrue(losses.contains("b", "x", TERM, 501_000_000));
+    assertFalse(tracker.contains("a", "x", TERM, 501_000_000));
+    assertTrue(tracker.contains("b", "x", TERM, 501_000_000));
   }
 
   @Test
-  void anotherTermOrLeaderIsAnotherLoss() {
-    loses("a", 10, 0);
-    losses.heard(new Suspicion("b", "x", TERM + 1, new TermIndex(TERM, 10), 100, false), 0);
+  void ignoresReportsAboutAnotherTermOrLeader() {
+    reportLoss("a", 10, 0);
+    tracker.add(new Suspicion("b", "x", TERM + 1, new TermIndex(TERM, 10), 100, false), 0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
-    losses.heard(new Suspicion("b", "y", TERM, new TermIndex(TERM, 10), 100, false), 0);
+    tracker.add(new Suspicion("b", "y", TERM, new TermIndex(TERM, 10), 100, false), 0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
   }
 
@@ -99,10 +99,10 @@ class SuspicionTrackerTest {
   void duringAMembershipChangeBothMajoritiesAreNeeded() {
     Membership joint =
         new FakeReplicator("a").joint(Set.of("a", "b", "x"), Set.of("a", "c", "x")).membership();
-    loses("a", 10, 0);
-    loses("b", 10, 0);
+    reportLoss("a", 10, 0);
+    reportLoss("b", 10, 0);
     assertEquals(OptionalInt.empty(), rank("a", joint, 0));
-    loses("c", 10, 0);
+    reportLoss("c", 10, 0);
     assertEquals(OptionalInt.of(2), rank("a", joint, 0));
   }
 }

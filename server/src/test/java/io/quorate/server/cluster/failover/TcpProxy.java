@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A port that passes everything on to another one, and can break what goes through it. */
+/** A TCP proxy that lets tests break existing connections and refuse new ones. */
 final class TcpProxy implements AutoCloseable {
   private final ServerSocket server = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -20,9 +20,9 @@ final class TcpProxy implements AutoCloseable {
     Thread.ofVirtual().start(this::accept);
   }
 
-  /** {@code where}: localhost:port */
-  void target(String where) {
-    target = Integer.parseInt(where.substring(where.lastIndexOf(':') + 1));
+  /** Sets the destination of new connections, given as {@code localhost:port}. */
+  void target(String address) {
+    target = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
   }
 
   String address() {
@@ -37,15 +37,15 @@ final class TcpProxy implements AutoCloseable {
         count.incrementAndGet();
         sockets.add(in);
         sockets.add(out);
-        if (refusing) { // refuse() may have looked before they were added
+        if (refusing) { // refuse() may have missed these sockets
           breakConnections();
           return;
         }
         Thread.ofVirtual().start(() -> pump(in, out));
         Thread.ofVirtual().start(() -> pump(out, in));
       }
-    } catch (IOException closed) {
-      // The relay was closed.
+    } catch (IOException e) {
+      // The proxy was closed.
     }
   }
 
@@ -53,12 +53,12 @@ final class TcpProxy implements AutoCloseable {
     try (from;
         to) {
       from.getInputStream().transferTo(to.getOutputStream());
-    } catch (IOException broken) {
+    } catch (IOException e) {
       // Both ends are closed now.
     }
   }
 
-  /** How many there have been so far. */
+  /** Returns the total number of connections accepted so far. */
   int connections() {
     return count.get();
   }
@@ -70,7 +70,7 @@ final class TcpProxy implements AutoCloseable {
     sockets.clear();
   }
 
-  /** As when the process behind it is gone. */
+  /** Closes all connections and refuses new ones, as if the target process had exited. */
   void refuse() throws IOException {
     refusing = true;
     server.close();

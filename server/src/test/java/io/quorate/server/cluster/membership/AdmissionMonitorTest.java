@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** On the new learner d of {a, b}. */
+/** Tests the admission monitor on node d, a new learner in the cluster {a, b}. */
 class AdmissionMonitorTest {
   private static final PeerAddress A = peer("a");
   private static final PeerAddress B = peer("b");
@@ -27,7 +27,7 @@ class AdmissionMonitorTest {
 
   private final FakeReplicator raft = new FakeReplicator("d").members(List.of(A, B), List.of(D));
   private final FakeNetwork network =
-      new FakeNetwork().admits("b:0", request -> JoinReply.getDefaultInstance());
+      new FakeNetwork().onJoin("b:0", request -> JoinReply.getDefaultInstance());
   private final List<String> removed = new ArrayList<>();
   private final PeerHealth health =
       new PeerHealth(raft, network, network, () -> FakeNetwork.identity(D), Duration.ofSeconds(30));
@@ -40,12 +40,12 @@ class AdmissionMonitorTest {
           () -> FakeNetwork.identity(D),
           removed::add);
 
-  /** The group's members, as a, which follows b, tells. */
-  private void told(PeerAddress... peers) {
-    told("group", "b:0", peers);
+  /** Makes node a report the given members, with b as the leader. */
+  private void reportMembers(PeerAddress... peers) {
+    reportMembers("group", "b:0", peers);
   }
 
-  private void told(String groupId, String leader, PeerAddress... peers) {
+  private void reportMembers(String groupId, String leader, PeerAddress... peers) {
     GroupSpec group =
         new GroupSpec(
             groupId, 1, Stream.of(peers).map(peer -> GroupSpec.Member.of(peer, true)).toList());
@@ -54,13 +54,13 @@ class AdmissionMonitorTest {
             .setSelf(FakeNetwork.identity(A).toBuilder().setGroup(group.toProto()))
             .setLeaderGrpc(leader)
             .build();
-    network.answers("a:0", request -> reply);
+    network.onHello("a:0", request -> reply);
   }
 
   @Test
-  void aLearnerThatNobodyAddedAsksTheLeaderAgain() {
+  void unlistedLearnerRepeatsItsJoinRequest() {
     raft.commitIndex = -1;
-    told(A, B);
+    reportMembers(A, B);
     admission.check();
     assertEquals(List.of("b:0"), network.joined);
     assertEquals(List.of(), removed);
@@ -69,30 +69,30 @@ class AdmissionMonitorTest {
   @Test
   void aLearnerThatIsListedWaits() {
     raft.commitIndex = -1;
-    told(A, B, D);
+    reportMembers(A, B, D);
     admission.check();
     assertEquals(List.of(), network.joined);
   }
 
   @Test
-  void aLearnerThatDiedWhileItWasStagedAsksAgainAlthoughItHasSomeOfTheLog() {
+  void unlistedLearnerWithAPartialLogRepeatsItsJoinRequest() {
     raft.commitIndex = 50;
-    told(A, B);
+    reportMembers(A, B);
     admission.check();
     assertEquals(List.of("b:0"), network.joined);
     assertEquals(List.of(), removed);
     admission.check();
     assertEquals(2, network.joined.size(), "until it is listed");
-    told(A, B, D);
+    reportMembers(A, B, D);
     admission.check();
     assertEquals(2, network.joined.size());
   }
 
   @Test
-  void aNodeThatWasRemovedIsToldSo() {
+  void notifiesTheListenerIfTheNodeWasRemoved() {
     raft.commitIndex = 50;
-    told(A, B);
-    network.admits(
+    reportMembers(A, B);
+    network.onJoin(
         "b:0",
         request ->
             JoinReply.newBuilder()
@@ -104,14 +104,14 @@ class AdmissionMonitorTest {
   }
 
   @Test
-  void aRefusalForAnotherReasonExcludesNobody() {
+  void otherRejectionsDoNotCountAsRemoval() {
     raft.commitIndex = 50;
-    told(A, B);
-    network.admits(
+    reportMembers(A, B);
+    network.onJoin(
         "b:0",
         request ->
             JoinReply.newBuilder()
-                .setError(RequestException.refused("d is alive elsewhere").error())
+                .setError(RequestException.refused("d is already running").error())
                 .build());
     admission.check();
     assertEquals(List.of(), removed);
@@ -120,79 +120,79 @@ class AdmissionMonitorTest {
   }
 
   @Test
-  void nobodyAnsweringProvesNothing() {
+  void missingResponsesDoNotCountAsRemoval() {
     raft.commitIndex = 50;
     admission.check();
     assertEquals(List.of(), removed);
   }
 
   @Test
-  void aLearnerThatHearsOfALeaderAndHasEntriesAsksNobody() {
+  void learnerWithALeaderAndEntriesSendsNoJoinRequest() {
     raft.follow("b", 9);
-    told(A, B);
+    reportMembers(A, B);
     admission.check();
     assertEquals(List.of(), network.joined);
     assertEquals(List.of(), removed);
   }
 
   @Test
-  void aLearnerWhoseLeaderWasReplacedWhileItStagedItAsksAgain() {
+  void learnerRepeatsItsJoinRequestAfterLosingLeaderContact() {
     raft.follow("b", 9).commitIndex = 50;
-    raft.leaderSilence = Duration.ofSeconds(4);
-    told(A, B);
+    raft.leaderContactAge = Duration.ofSeconds(4);
+    reportMembers(A, B);
     admission.check();
     assertEquals(List.of("b:0"), network.joined);
   }
 
   @Test
-  void thePauseBetweenTwoHeartbeatsIsNoSilence() {
+  void longHeartbeatIntervalDoesNotCountAsLostContact() {
     raft.follow("b", 9).commitIndex = 50;
-    raft.leaderSilence = Duration.ofSeconds(4);
+    raft.leaderContactAge = Duration.ofSeconds(4);
     raft.minElectionTimeout = Duration.ofSeconds(10);
-    told(A, B);
+    reportMembers(A, B);
     admission.check();
     assertEquals(List.of(), network.joined);
-    raft.silences.put("a", Duration.ofSeconds(4));
-    assertTrue(health.isInTouch("a"));
+    raft.lastReplyAges.put("a", Duration.ofSeconds(4));
+    assertTrue(health.isResponsive("a"));
   }
 
   @Test
-  void aLearnerWithoutEntriesAsksEvenIfItHearsOfALeader() {
+  void learnerWithoutEntriesSendsAJoinRequestDespiteLeaderContact() {
     raft.follow("b", 9).commitIndex = -1;
-    told(A, B);
+    reportMembers(A, B);
     admission.check();
     assertEquals(List.of("b:0"), network.joined);
   }
 
   @Test
-  void aVoterThatHearsOfALeaderNeedsNoEntriesToBeCountedIn() {
+  void voterWithLeaderContactSendsNoJoinRequest() {
     raft.voters("a", "b", "d").follow("b", 9).commitIndex = -1;
-    told(A, B);
+    reportMembers(A, B);
     admission.check();
     assertEquals(List.of(), network.joined);
   }
 
   @Test
-  void whoIsOfAnotherGroupOrKnowsNoLeaderIsNotBelieved() {
+  void ignoresNodesInAnotherGroupOrWithoutALeader() {
     raft.commitIndex = -1;
-    told("another", "b:0", A, B);
+    reportMembers("another", "b:0", A, B);
     admission.check();
-    told("group", "", A, B);
+    reportMembers("group", "", A, B);
     admission.check();
     assertEquals(List.of(), network.joined);
     assertEquals(List.of(), removed);
   }
 
   @Test
-  void aRefusalOrASilentLeaderIsNoReasonToGiveUp() {
+  void keepsTryingAfterARejectionOrTimeout() {
     raft.commitIndex = -1;
-    told(A, B);
-    network.admits(
+    reportMembers(A, B);
+    network.onJoin(
         "b:0",
         request ->
             JoinReply.newBuilder().setError(RequestException.refused("not now").error()).build());
     admission.check();
-    told("group", "c:0", A, B);
+    reportMembers("group", "c:0", A, B);
     admission.check();
     assertEquals(List.of("b:0", "c:0"), network.joined);
   }

@@ -6,37 +6,39 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Test;
 
 class LogDeduplicatorTest {
-  private final LogDeduplicator said = new LogDeduplicator();
+  private final LogDeduplicator deduplicator = new LogDeduplicator();
 
   @Test
-  void whatWasJustSaidIsNoNewsWhateverItsNumbers() {
-    assertTrue(said.isNews("d", "d is 8900 entries behind"));
-    assertFalse(said.isNews("d", "d is 10 entries behind"));
-    assertTrue(said.isNews("e", "d is 10 entries behind"), "of somebody else");
-    assertTrue(said.isNews("d", "d has not answered for 1200 ms"));
-    assertTrue(said.isNews("d", "d is 10 entries behind"), "again");
+  void suppressesRepeatsThatDifferOnlyInNumbers() {
+    assertTrue(deduplicator.shouldLog("d", "d is 8900 entries behind"));
+    assertFalse(deduplicator.shouldLog("d", "d is 10 entries behind"));
+    assertTrue(deduplicator.shouldLog("e", "d is 10 entries behind"), "a different subject");
+    assertTrue(deduplicator.shouldLog("d", "d has not responded for 1200 ms"));
+    assertTrue(
+        deduplicator.shouldLog("d", "d is 10 entries behind"), "differs from the previous message");
   }
 
   @Test
-  void whatIsForgottenIsNewsAgain() {
-    assertTrue(said.isNews("d", "late"));
-    assertTrue(said.isNews("e", "late"));
-    said.forget("d");
-    assertTrue(said.isNews("d", "late"));
-    assertFalse(said.isNews("e", "late"));
-    said.clear();
-    assertTrue(said.isNews("e", "late"));
+  void logsAgainAfterASubjectIsForgotten() {
+    assertTrue(deduplicator.shouldLog("d", "late"));
+    assertTrue(deduplicator.shouldLog("e", "late"));
+    deduplicator.forget("d");
+    assertTrue(deduplicator.shouldLog("d", "late"));
+    assertFalse(deduplicator.shouldLog("e", "late"));
+    deduplicator.clear();
+    assertTrue(deduplicator.shouldLog("e", "late"));
   }
 
   @Test
-  void onlyTheLastSubjectsAreRemembered() {
-    assertTrue(said.isNews("first", "late"));
-    assertTrue(said.isNews("second", "late"));
-    assertFalse(said.isNews("first", "late"), "which makes it the newer one");
-    for (int i = 0; i < LogDeduplicator.MOST - 1; i++) {
-      assertTrue(said.isNews("n" + i, "late"));
+  void remembersOnlyTheMostRecentSubjects() {
+    assertTrue(deduplicator.shouldLog("first", "late"));
+    assertTrue(deduplicator.shouldLog("second", "late"));
+    assertFalse(
+        deduplicator.shouldLog("first", "late"), "a repeat makes the subject the most recent");
+    for (int i = 0; i < LogDeduplicator.MAX_SUBJECTS - 1; i++) {
+      assertTrue(deduplicator.shouldLog("n" + i, "late"));
     }
-    assertFalse(said.isNews("first", "late"));
-    assertTrue(said.isNews("second", "late"));
+    assertFalse(deduplicator.shouldLog("first", "late"));
+    assertTrue(deduplicator.shouldLog("second", "late"));
   }
 }

@@ -10,36 +10,36 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class MemberBackoffTest {
-  private long nanos = -1_000_000_000_000L; // as nanoTime may
-  private final MemberBackoff setbacks = new MemberBackoff(() -> nanos);
+  private long nanos = -1_000_000_000_000L; // nanoTime can be negative
+  private final MemberBackoff backoff = new MemberBackoff(() -> nanos);
 
-  private void pass(long ms) {
+  private void advanceMillis(long ms) {
     nanos += TimeUnit.MILLISECONDS.toNanos(ms);
   }
 
   @Test
-  void afterEachFailureItTakesTwiceAsLongUpToABound() {
-    assertTrue(setbacks.mayTry("d"));
-    for (long whole : new long[] {500, 1_000, 2_000, 4_000, 8_000, 8_000, 8_000}) {
-      setbacks.failed("d", "no");
-      pass(whole / 2 - 1);
-      assertFalse(setbacks.mayTry("d"), "before half of " + whole);
-      assertTrue(setbacks.mayTry("e"));
-      pass(whole / 2 + 1);
-      assertTrue(setbacks.mayTry("d"), "after " + whole);
+  void doublesTheDelayAfterEachFailureUpToTheMaximum() {
+    assertTrue(backoff.mayTry("d"));
+    for (long delay : new long[] {500, 1_000, 2_000, 4_000, 8_000, 8_000, 8_000}) {
+      backoff.recordFailure("d", "no");
+      advanceMillis(delay / 2 - 1);
+      assertFalse(backoff.mayTry("d"), "before half of " + delay);
+      assertTrue(backoff.mayTry("e"));
+      advanceMillis(delay / 2 + 1);
+      assertTrue(backoff.mayTry("d"), "after " + delay);
     }
   }
 
   @Test
-  void thePausesDiffer() {
+  void addsJitterToTheDelay() {
     long shortest = Long.MAX_VALUE;
     long longest = 0;
     for (int i = 0; i < 64; i++) {
-      MemberBackoff each = new MemberBackoff(() -> nanos);
-      each.failed("d", "no");
+      MemberBackoff fresh = new MemberBackoff(() -> nanos);
+      fresh.recordFailure("d", "no");
       long waited = 0;
-      for (; !each.mayTry("d"); waited++) {
-        pass(1);
+      for (; !fresh.mayTry("d"); waited++) {
+        advanceMillis(1);
       }
       shortest = Math.min(shortest, waited);
       longest = Math.max(longest, waited);
@@ -48,25 +48,25 @@ class MemberBackoffTest {
   }
 
   @Test
-  void whoOnlyWaitsMayBeTriedAtAnyTimeAndKeepsItsFailures() {
-    setbacks.failed("d", "no");
-    pass(500);
-    setbacks.waits("d", "d is behind");
-    assertTrue(setbacks.mayTry("d"));
-    setbacks.failed("d", "no");
-    pass(499);
-    assertFalse(setbacks.mayTry("d"), "the second failure");
+  void waitingAllowsAnImmediateRetryAndKeepsTheFailureCount() {
+    backoff.recordFailure("d", "no");
+    advanceMillis(500);
+    backoff.recordWaiting("d", "d is behind");
+    assertTrue(backoff.mayTry("d"));
+    backoff.recordFailure("d", "no");
+    advanceMillis(499);
+    assertFalse(backoff.mayTry("d"), "the second failure");
   }
 
   @Test
-  void theReasonIsTheLast() {
-    assertEquals(Optional.empty(), setbacks.reason("d"));
-    setbacks.failed("d", "no");
-    setbacks.waits("d", "d is behind");
-    setbacks.failed("e", "never");
-    assertEquals(Map.of("d", "d is behind", "e", "never"), setbacks.reasons());
-    setbacks.over("d");
-    assertEquals(Optional.empty(), setbacks.reason("d"));
-    assertEquals(Optional.of("never"), setbacks.reason("e"));
+  void reportsTheLatestReason() {
+    assertEquals(Optional.empty(), backoff.reason("d"));
+    backoff.recordFailure("d", "no");
+    backoff.recordWaiting("d", "d is behind");
+    backoff.recordFailure("e", "never");
+    assertEquals(Map.of("d", "d is behind", "e", "never"), backoff.reasons());
+    backoff.remove("d");
+    assertEquals(Optional.empty(), backoff.reason("d"));
+    assertEquals(Optional.of("never"), backoff.reason("e"));
   }
 }

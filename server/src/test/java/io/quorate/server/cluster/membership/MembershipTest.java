@@ -38,13 +38,13 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Joining, promotion, replacement and removal, as the leader a of {a, b, c} does them. */
+/** Tests joining, promotion, replacement and removal on node a, the leader of {a, b, c}. */
 class MembershipTest {
   private static final PeerAddress A = peer("a");
   private static final PeerAddress B = peer("b");
   private static final PeerAddress C = peer("c");
 
-  /** The node b after its directory was wiped: same name, same addresses, another identity. */
+  /** Node b after its data directory was wiped. It has the same name and addresses but a new ID. */
   private static final PeerAddress B2 = peer("b2", "b");
 
   private static final PeerAddress B_ELSEWHERE =
@@ -53,9 +53,9 @@ class MembershipTest {
   private static final PeerAddress D = peer("d");
 
   private final FakeReplicator raft =
-      new FakeReplicator("a").voters("a", "b", "c").lead(5).current("b", "c");
+      new FakeReplicator("a").voters("a", "b", "c").lead(5).caughtUp("b", "c");
   private final FakeNetwork network =
-      new FakeNetwork().runs(A, "group").runs(B, "group").runs(C, "group");
+      new FakeNetwork().startNode(A, "group").startNode(B, "group").startNode(C, "group");
   private final FakeRegistry registry =
       new FakeRegistry(raft).with(A, "voter").with(B, "voter").with(C, "voter");
   private final Identity self = FakeNetwork.identity(A);
@@ -67,7 +67,7 @@ class MembershipTest {
       new Registration(raft, registry, registry, health, () -> self, () -> hasPrimary);
   private long nanos;
   private int versionInLog = 1;
-  private final MembershipReconciler steward =
+  private final MembershipReconciler reconciler =
       new MembershipReconciler(
           raft,
           reconfiguration,
@@ -79,9 +79,9 @@ class MembershipTest {
   private final NodeProfile profile =
       new NodeProfile("c", "a", "a:0", "a:1", "a:2", new TreeMap<>(), "voter", "0.1.0");
   private final JoinService joins =
-      new JoinService(profile, raft, health, registration, steward, Runnable::run);
-  private final MembershipAdmin calls =
-      new MembershipAdmin(raft, reconfiguration, registration, steward, health, registry);
+      new JoinService(profile, raft, health, registration, reconciler, Runnable::run);
+  private final MembershipAdmin admin =
+      new MembershipAdmin(raft, reconfiguration, registration, reconciler, health, registry);
 
   private JoinReply join(PeerAddress peer) {
     return join(peer, UnaryOperator.identity());
@@ -96,18 +96,18 @@ class MembershipTest {
         .join();
   }
 
-  private static String refusal(JoinReply reply) {
+  private static String rejectionMessage(JoinReply reply) {
     assertEquals(ErrorCode.REFUSED, reply.getError().getCode(), reply::toString);
     return reply.getError().getMessage();
   }
 
-  /** b is wiped, comes back as b2 and has been added as a learner that has everything. */
+  /** Wipes b and admits its new identity, b2, as a learner that is running and fully caught up. */
   private void wipedAndRejoined() {
-    raft.silent("b");
-    network.runs(B2, "");
+    raft.unresponsive("b");
+    network.startNode(B2, "");
     assertFalse(join(B2).hasError());
-    network.runs(B2, "group");
-    raft.current("b2");
+    network.startNode(B2, "group");
+    raft.caughtUp("b2");
   }
 
   private RegisterNode entry(String id) {
@@ -119,33 +119,33 @@ class MembershipTest {
   }
 
   @Test
-  void aNewPeerIsToldTheGroupWithItselfAsLearnerAndAddedOnceItHasStarted() {
-    network.runs(D, "");
+  void admitsANewPeerAsALearnerAndAddsItOnceStarted() {
+    network.startNode(D, "");
     JoinReply reply = join(D);
     GroupSpec group = GroupSpec.of(reply.getGroup());
     assertFalse(group.peer("d").orElseThrow().voter());
     assertTrue(group.peer("a").orElseThrow().voter());
-    assertTrue(steward.tick(), "it waits for the start");
-    assertEquals(List.of(), raft.changes, "consensus must not wait for a peer that does not run");
-    network.runs(D, "group");
-    steward.tick();
+    assertTrue(reconciler.tick(), "the leader waits for d to start");
+    assertEquals(List.of(), raft.changes, "a peer must not be added before it is running");
+    network.startNode(D, "group");
+    reconciler.tick();
     assertEquals(List.of("a b c | d"), raft.changes);
   }
 
   @Test
-  void whoMovedTellsEverybodyWhileThereIsNoLeader() {
+  void movedNodeAnnouncesItsAddressWhileThereIsNoLeader() {
     Identity moved =
         self.toBuilder()
             .setGrpc("new:0")
             .addAllInitialMembers(List.of("a=new:0", "b=b:0", "c=c-new:0"))
             .build();
-    List<String> greeted = new ArrayList<>();
+    List<String> contacted = new ArrayList<>();
     for (String address : List.of("new:0", "b:0", "c:0", "c-new:0")) {
-      network.answers(
+      network.onHello(
           address,
           request -> {
             assertEquals(moved, request.getFrom());
-            greeted.add(address);
+            contacted.add(address);
             return HelloReply.getDefaultInstance();
           });
     }
@@ -158,182 +158,183 @@ class MembershipTest {
             () -> moved,
             () -> false);
     raft.become(new Leadership(Role.CANDIDATE, 6, "", false));
-    assertFalse(announced.settle());
-    assertEquals(List.of("b:0", "c-new:0", "c:0"), greeted);
+    assertFalse(announced.syncOwnEntry());
+    assertEquals(List.of("b:0", "c-new:0", "c:0"), contacted);
     raft.lead(7);
-    announced.settle();
+    announced.syncOwnEntry();
     assertEquals("new:0", entry("a").grpc());
-    greeted.clear();
+    contacted.clear();
     raft.become(new Leadership(Role.CANDIDATE, 8, "", false));
-    assertTrue(announced.settle());
-    assertEquals(List.of(), greeted, "everybody can read it");
+    assertTrue(announced.syncOwnEntry());
+    assertEquals(List.of(), contacted, "the registry already has the new address");
   }
 
   @Test
-  void whoCannotApplyWhatTheLogHasIsRefused() {
-    network.runs(D, "");
-    assertFalse(join(D).hasError(), "as long as the log has nothing newer");
+  void rejectsAPeerThatDoesNotSupportTheLogEntryVersion() {
+    network.startNode(D, "");
+    assertFalse(join(D).hasError(), "the log has only version 1 entries");
     versionInLog = 2;
     assertEquals(
-        "the log has entries of version 2, d applies none above version 1; upgrade it",
-        refusal(join(D)));
+        "the log has entries of version 2, but d supports only up to version 1; upgrade it",
+        rejectionMessage(join(D)));
     assertFalse(join(D, identity -> identity.setEntryVersion(2)).hasError());
   }
 
   @Test
-  void anAdditionThatFailsIsTriedLaterAndLaterAndSaysWhy() {
-    network.runs(D, "group");
+  void retriesAFailedAdditionWithBackoffAndReportsTheReason() {
+    network.startNode(D, "group");
     assertFalse(join(D).hasError());
     raft.changeFailure = RequestException.timeout(Outcome.UNKNOWN, "d did not catch up in time");
     int tries = 0;
     for (int ms = 0; ms < 20_000; ms += 250) {
-      assertTrue(steward.tick());
-      assertFalse(join(D).hasError(), "it asks again, which is no reason to hurry");
+      assertTrue(reconciler.tick());
+      assertFalse(join(D).hasError(), "a repeated join request must not reset the backoff");
       nanos += Duration.ofMillis(250).toNanos();
       tries = raft.changes.size();
     }
     assertTrue(tries >= 5 && tries <= 9, tries + " tries in 20 s");
-    assertEquals(Map.of("d", "d did not catch up in time"), steward.setbacks());
+    assertEquals(Map.of("d", "d did not catch up in time"), reconciler.pendingReasons());
     RequestException late =
-        assertThrows(RequestException.class, () -> calls.add("d:0", "voter", soon()));
+        assertThrows(RequestException.class, () -> admin.add("d:0", "voter", soon()));
     assertTrue(
-        late.error().getMessage().contains("last: d did not catch up in time"), late::getMessage);
+        late.error().getMessage().contains("last status: d did not catch up in time"),
+        late::getMessage);
     raft.changeFailure = null;
     nanos += Duration.ofSeconds(8).toNanos();
-    steward.tick();
+    reconciler.tick();
     assertEquals("a b c | d", raft.changes.getLast());
     assertEquals(tries + 1, raft.changes.size());
-    assertFalse(steward.setbacks().containsValue("d did not catch up in time"));
+    assertFalse(reconciler.pendingReasons().containsValue("d did not catch up in time"));
   }
 
   @Test
-  void aPeerThatCannotBeAddedKeepsNobodyElseFromVoting() {
-    raft.members(List.of(A, B, C), List.of(peer("e"))).current("e");
+  void failedAdditionDoesNotBlockOtherPromotions() {
+    raft.members(List.of(A, B, C), List.of(peer("e"))).caughtUp("e");
     registry.with(peer("e"), "voter");
-    network.runs(D, "group").runs(peer("e"), "group");
+    network.startNode(D, "group").startNode(peer("e"), "group");
     assertFalse(join(D).hasError());
     raft.changeFailure = RequestException.unavailable("not now");
-    steward.tick();
+    reconciler.tick();
     assertEquals(List.of("a b c | d e", "a b c e | "), raft.changes);
-    assertEquals(Map.of("d", "not now", "e", "not now"), steward.setbacks());
+    assertEquals(Map.of("d", "not now", "e", "not now"), reconciler.pendingReasons());
   }
 
   @Test
-  void aPromotionThatFailsIsNotTriedAgainAtOnce() {
-    raft.members(List.of(A, B, C), List.of(D)).current("d");
+  void backsOffAfterAFailedPromotion() {
+    raft.members(List.of(A, B, C), List.of(D)).caughtUp("d");
     registry.with(D, "voter");
-    network.runs(D, "group");
+    network.startNode(D, "group");
     raft.changeFailure = RequestException.unavailable("not now");
-    steward.tick();
-    steward.tick();
+    reconciler.tick();
+    reconciler.tick();
     assertEquals(1, raft.changes.size());
     nanos += Duration.ofMillis(500).toNanos();
-    steward.tick();
+    reconciler.tick();
     assertEquals(2, raft.changes.size());
   }
 
   @Test
-  void whoLeadsNoMoreKnowsOfNoSetbacks() {
-    raft.members(List.of(A, B, C), List.of(D)).silent("d");
+  void clearsPendingChangesAfterLosingLeadership() {
+    raft.members(List.of(A, B, C), List.of(D)).unresponsive("d");
     registry.with(D, "voter");
-    steward.tick();
-    assertEquals(Set.of("d"), steward.setbacks().keySet());
+    reconciler.tick();
+    assertEquals(Set.of("d"), reconciler.pendingReasons().keySet());
     raft.follow("b", 6);
-    steward.tick();
-    assertEquals(Map.of(), steward.setbacks());
+    reconciler.tick();
+    assertEquals(Map.of(), reconciler.pendingReasons());
   }
 
   @Test
-  void aPeerThatNeverCameIsForgottenAndMayAskAgain() {
-    network.runs(D, "");
+  void unregistersAPeerThatNeverStartedAndLetsItRetry() {
+    network.startNode(D, "");
     assertFalse(join(D).hasError());
     assertTrue(entry("d").joining());
     raft.follow("b", 6);
-    steward.tick(); // the new leader expects nobody
+    reconciler.tick(); // clears the expected peers
     raft.lead(7);
-    steward.tick();
+    reconciler.tick();
     assertEquals(new ForgetNode("d", false), registry.log.getLast());
     assertFalse(join(D).hasError());
-    network.runs(D, "group");
-    steward.tick();
+    network.startNode(D, "group");
+    reconciler.tick();
     assertEquals(List.of("a b c | d"), raft.changes);
   }
 
   @Test
   void aPeerThatWasAddedIsRecordedAsAMember() {
-    network.runs(D, "group");
+    network.startNode(D, "group");
     join(D, d -> d.setIntended("learner"));
-    steward.tick();
-    assertTrue(entry("d").joining(), "when it was logged it was not");
-    steward.tick();
+    reconciler.tick();
+    assertTrue(entry("d").joining(), "d was not a member when it was registered");
+    reconciler.tick();
     assertFalse(entry("d").joining());
-    assertEquals("learner", entry("d").intended());
+    assertEquals("learner", entry("d").intendedRole());
     int logged = registry.log.size();
-    steward.tick();
+    reconciler.tick();
     assertEquals(logged, registry.log.size());
   }
 
   @Test
   void aMemberThatLeftUnderAnEarlierLeaderIsRememberedAsRemoved() {
     registry.with(D, "voter"); // registered as a member, and not in the configuration
-    steward.tick();
+    reconciler.tick();
     assertEquals(List.of(new ForgetNode("d", true)), registry.log);
   }
 
   @Test
-  void whoWasRemovedIsNotAdmittedAgain() {
-    calls.remove(C, false, soon());
+  void doesNotReadmitARemovedMember() {
+    admin.remove(C, false, soon());
     assertTrue(registry.isRemoved("c"));
     JoinReply reply = join(C);
     assertTrue(reply.getRemoved());
-    assertTrue(refusal(reply).contains("move its data directory aside"), reply::toString);
+    assertTrue(rejectionMessage(reply).contains("move its data directory aside"), reply::toString);
     RequestException failure =
-        assertThrows(RequestException.class, () -> calls.add("c:0", "voter", soon()));
+        assertThrows(RequestException.class, () -> admin.add("c:0", "voter", soon()));
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
     assertTrue(failure.error().getMessage().contains("move its data directory aside"));
-    steward.tick();
+    reconciler.tick();
     assertEquals(List.of("a b | "), raft.changes);
-    network.runs(peer("c2", "c"), "");
+    network.startNode(peer("c2", "c"), "");
     assertFalse(join(peer("c2", "c")).hasError(), "after its directory was emptied");
   }
 
   @Test
   void aWipedVoterThatWasReplacedIsNotAdmittedAgain() {
     wipedAndRejoined();
-    steward.tick();
-    steward.tick();
+    reconciler.tick();
+    reconciler.tick();
     assertEquals(Set.of("a", "b2", "c"), raft.membership().voters());
     assertTrue(registry.isRemoved("b"));
-    network.runs(B, "group");
+    network.startNode(B, "group");
     assertTrue(join(B).getRemoved());
   }
 
   @Test
-  void whoIsRemovedRightAfterItWasAddedIsRecordedAsAMemberFirst() {
-    network.runs(D, "group");
+  void recordsANewPeerAsAMemberBeforeRemovingIt() {
+    network.startNode(D, "group");
     join(D, d -> d.setIntended("learner"));
-    steward.tick();
+    reconciler.tick();
     assertTrue(entry("d").joining());
-    calls.remove(D, false, soon());
+    admin.remove(D, false, soon());
     List<Object> last =
         List.copyOf(registry.log.subList(registry.log.size() - 2, registry.log.size()));
     assertEquals(List.of(FakeRegistry.entry(D, "learner"), new ForgetNode("d", true)), last);
   }
 
   @Test
-  void askingAgainAnswersTheSameAndChangesNothing() {
-    network.runs(D, "");
+  void joinRequestsAreIdempotent() {
+    network.startNode(D, "");
     JoinReply first = join(D);
     assertEquals(first, join(D));
-    network.runs(D, "group");
-    steward.tick();
+    network.startNode(D, "group");
+    reconciler.tick();
     assertEquals(GroupSpec.of(first.getGroup()), GroupSpec.of(join(D).getGroup()));
-    steward.tick();
+    reconciler.tick();
     assertEquals(1, raft.changes.size());
   }
 
   @Test
-  void aFollowerNamesTheLeader() {
+  void followerRedirectsAJoinRequestToTheLeader() {
     raft.follow("b", 6);
     JoinReply reply = join(D);
     assertEquals(ErrorCode.NOT_LEADER, reply.getError().getCode());
@@ -341,48 +342,51 @@ class MembershipTest {
   }
 
   @Test
-  void aStrangerIsRefused() {
-    network.runs(D, "");
-    assertTrue(refusal(join(D, d -> d.setCluster("other"))).contains("\"other\""));
-    assertTrue(refusal(join(D, d -> d.setProtocol(9))).contains("9"));
+  void rejectsAPeerWithTheWrongClusterProtocolOrAddress() {
+    network.startNode(D, "");
+    assertTrue(rejectionMessage(join(D, d -> d.setCluster("other"))).contains("\"other\""));
+    assertTrue(rejectionMessage(join(D, d -> d.setProtocol(9))).contains("9"));
     assertTrue(
-        refusal(join(D, d -> d.setNodeId("liar")))
-            .contains("is answered by d (d), not by d (liar)"));
-    network.stops(D);
-    assertTrue(refusal(join(D)).contains("nobody answers at d:0"));
+        rejectionMessage(join(D, d -> d.setNodeId("liar")))
+            .contains("belongs to d (d), not to d (liar)"));
+    network.stopNode(D);
+    assertTrue(rejectionMessage(join(D)).contains("no response from d:0"));
     assertEquals(List.of(), registry.log);
   }
 
   @Test
-  void aNameThatLivesElsewhereIsRefused() {
+  void rejectsThePeerIfALiveMemberHasItsName() {
     PeerAddress twin = new PeerAddress("twin", "b", "elsewhere:0", "elsewhere:1", "");
-    network.runs(twin, "");
-    assertTrue(refusal(join(twin)).contains("b is alive elsewhere: at b:0"));
-    network.stops(B);
-    assertTrue(refusal(join(twin)).contains("may come back"), "it answered appends just now");
-    raft.silent("b");
-    assertFalse(join(twin).hasError(), "silent for long on both ways");
+    network.startNode(twin, "");
+    assertTrue(rejectionMessage(join(twin)).contains("b is already running at b:0"));
+    network.stopNode(B);
+    assertTrue(
+        rejectionMessage(join(twin)).contains("may come back"), "b acknowledged appends recently");
+    raft.unresponsive("b");
+    assertFalse(join(twin).hasError(), "b responds to neither appends nor Hello");
   }
 
   @Test
-  void aMemberThatRestartsKeepsItsPlaceAgainstANodeOfItsName() {
+  void doesNotReplaceARestartingMember() {
     PeerAddress twin = new PeerAddress("twin", "b", "elsewhere:0", "elsewhere:1", "");
-    network.runs(twin, "").stops(B);
-    raft.silences.put("b", Duration.ofSeconds(7));
-    assertTrue(refusal(join(twin)).contains("quorate node remove "));
+    network.startNode(twin, "").stopNode(B);
+    raft.lastReplyAges.put("b", Duration.ofSeconds(7));
+    assertTrue(rejectionMessage(join(twin)).contains("quorate node remove "));
     RequestException added =
-        assertThrows(RequestException.class, () -> calls.add("elsewhere:0", "voter", soon()));
+        assertThrows(RequestException.class, () -> admin.add("elsewhere:0", "voter", soon()));
     assertTrue(added.error().getMessage().contains("may come back"), added::getMessage);
-    raft.silences.remove("b");
-    assertTrue(refusal(join(twin)).contains("may come back"), "a new leader has not heard it yet");
-    calls.remove(B, false, soon());
-    assertFalse(join(twin).hasError(), "the operator's word");
+    raft.lastReplyAges.remove("b");
+    assertTrue(
+        rejectionMessage(join(twin)).contains("may come back"),
+        "a new leader restarts the timeout");
+    admin.remove(B, false, soon());
+    assertFalse(join(twin).hasError(), "the operator removed b");
   }
 
   @Test
-  void anAddressThatAnswersUnderTheNewIdProvesTheOldOneGone() {
-    network.runs(B2, "");
-    assertFalse(join(B2).hasError(), "although b answered an append 50 ms ago");
+  void newIdAtTheSameAddressAllowsImmediateReplacement() {
+    network.startNode(B2, "");
+    assertFalse(join(B2).hasError(), "even though b acknowledged an append 50 ms ago");
   }
 
   @Test
@@ -391,13 +395,13 @@ class MembershipTest {
     raft.matchIndexes.put("b2", -1L);
     raft.commitIndex = 5000;
     raft.matchIndexes.put("c", 5000L);
-    steward.tick();
+    reconciler.tick();
     assertEquals(
         List.of("a b c | b/b2"),
         raft.changes,
-        "behind: it stays a learner, and the old one a voter");
+        "while b2 lags, it stays a learner and b stays a voter");
     raft.matchIndexes.put("b2", 4000L);
-    steward.tick();
+    reconciler.tick();
     assertEquals("a b/b2 c | ", raft.changes.getLast());
     assertEquals(2, raft.changes.size());
     assertFalse(registry.nodes().containsKey("b"), "the old identity is forgotten");
@@ -405,130 +409,133 @@ class MembershipTest {
   }
 
   @Test
-  void wipingOneWhileAnotherIsSilentReplacesNobody() {
+  void doesNotReplaceAWipedVoterWhileAnotherIsUnresponsive() {
     wipedAndRejoined();
-    raft.silent("c");
-    steward.tick();
-    steward.tick();
+    raft.unresponsive("c");
+    reconciler.tick();
+    reconciler.tick();
     assertEquals(Set.of("a", "b", "c"), raft.membership().voters());
-    raft.current("c");
-    steward.tick();
+    raft.caughtUp("c");
+    reconciler.tick();
     assertEquals(Set.of("a", "b2", "c"), raft.membership().voters());
   }
 
   @Test
-  void whatAnswersAtAWipedVotersAddressDoesNotCountForItsMajority() {
+  void responsesFromAWipedVotersAddressDoNotCountTowardAMajority() {
     wipedAndRejoined();
-    raft.silent("c");
-    raft.current("b"); // Ratis may take b2's append replies for b's: they have one address.
-    steward.tick();
-    steward.tick();
+    raft.unresponsive("c");
+    raft.caughtUp("b"); // Ratis may attribute b2's responses to b (same address)
+    reconciler.tick();
+    reconciler.tick();
     assertEquals(List.of("a b c | b/b2"), raft.changes);
   }
 
   @Test
-  void aLivingVoterIsNeverReplaced() {
+  void neverReplacesALiveVoter() {
     wipedAndRejoined();
-    network.runs(B, "group"); // the old process is there after all
-    steward.tick();
+    network.startNode(B, "group"); // the old process is still running
+    reconciler.tick();
     assertTrue(raft.membership().voters().contains("b"));
     assertFalse(raft.membership().voters().contains("b2"));
   }
 
   @Test
-  void aLearnerStaysOneWhenItIsMeantToBeOne() {
-    network.runs(D, "group");
+  void doesNotPromoteAnIntendedLearner() {
+    network.startNode(D, "group");
     join(D, d -> d.setIntended("learner"));
-    raft.current("d");
-    steward.tick();
-    steward.tick();
+    raft.caughtUp("d");
+    reconciler.tick();
+    reconciler.tick();
     assertEquals(List.of("a b c | d"), raft.changes);
   }
 
   @Test
-  void aWitnessVotesAndBecomesNothingElse() {
-    network.runs(D, "group");
+  void witnessVotesAndCannotChangeItsRole() {
+    network.startNode(D, "group");
     join(D, d -> d.setIntended("witness"));
-    raft.current("d");
-    steward.tick();
-    steward.tick();
+    raft.caughtUp("d");
+    reconciler.tick();
+    reconciler.tick();
     assertEquals(Set.of("a", "b", "c", "d"), raft.membership().voters());
-    assertThrows(RequestException.class, () -> calls.demote(D, false, soon()));
-    registration.recordVotes(List.of("c", "d"), soon());
-    assertEquals("witness", entry("d").intended());
+    assertThrows(RequestException.class, () -> admin.demote(D, false, soon()));
+    registration.recordIntendedVoters(List.of("c", "d"), soon());
+    assertEquals("witness", entry("d").intendedRole());
   }
 
   @Test
-  void thereIsOneWitnessAndItTakesNobodysPlace() {
-    raft.silent("b");
-    network.runs(B2, "").runs(D, "");
-    assertTrue(refusal(join(B2, b -> b.setIntended("witness"))).contains("another name"));
+  void allowsOneWitnessThatReplacesNoDataMember() {
+    raft.unresponsive("b");
+    network.startNode(B2, "").startNode(D, "");
+    assertTrue(rejectionMessage(join(B2, b -> b.setIntended("witness"))).contains("another name"));
     assertFalse(join(D, d -> d.setIntended("witness")).hasError());
     PeerAddress e = peer("e");
-    network.runs(e, "");
-    assertTrue(refusal(join(e, it -> it.setIntended("witness"))).contains("node remove d"));
+    network.startNode(e, "");
+    assertTrue(
+        rejectionMessage(join(e, it -> it.setIntended("witness"))).contains("node remove d"));
     PeerAddress d2 = peer("d2", "d");
-    network.runs(d2, "");
+    network.startNode(d2, "");
     assertFalse(join(d2, d -> d.setIntended("witness")).hasError(), "its disk was lost");
   }
 
   @Test
-  void whoWasConfiguredAnewBeforeItsFirstStartIsRegisteredAnew() {
-    network.runs(D, "");
+  void updatesTheRoleOfAPeerReconfiguredBeforeItsFirstStart() {
+    network.startNode(D, "");
     assertFalse(join(D, d -> d.setIntended("witness")).hasError());
     assertFalse(join(D, d -> d.setIntended("learner")).hasError());
-    assertEquals("learner", entry("d").intended());
+    assertEquals("learner", entry("d").intendedRole());
     raft.members(List.of(A, B, C), List.of(D));
-    registration.greeted(FakeNetwork.identity(D).toBuilder().setIntended("witness").build());
-    assertEquals("witness", entry("d").intended());
+    registration.onHello(FakeNetwork.identity(D).toBuilder().setIntended("witness").build());
+    assertEquals("witness", entry("d").intendedRole());
   }
 
   @Test
-  void aWitnessIsNotAdmittedWhereNobodyVotes() {
+  void rejectsAWitnessIfThePrimaryIsAppointed() {
     hasPrimary = true;
-    assertTrue(refusal(join(D, peer -> peer.setIntended("witness"))).contains("auto-failover on"));
+    assertTrue(
+        rejectionMessage(join(D, peer -> peer.setIntended("witness")))
+            .contains("auto-failover on"));
   }
 
   @Test
   void aReplicaOfAPrimaryNeverVotes() {
     hasPrimary = true;
-    network.runs(D, "group");
+    network.startNode(D, "group");
     join(D, d -> d.setIntended("voter"));
-    raft.current("d");
-    steward.tick();
-    steward.tick();
+    raft.caughtUp("d");
+    reconciler.tick();
+    reconciler.tick();
     assertEquals(List.of("a b c | d"), raft.changes);
   }
 
   @Test
-  void aDeadLearnerIsReplacedAtOnce() {
+  void replacesADeadLearnerImmediately() {
     PeerAddress d2 = peer("d2", "d");
-    raft.members(List.of(A, B, C), List.of(D)).silent("d");
+    raft.members(List.of(A, B, C), List.of(D)).unresponsive("d");
     registry.with(D, "learner");
-    network.runs(d2, "");
+    network.startNode(d2, "");
     join(d2, d -> d.setIntended("learner"));
-    network.runs(d2, "group");
-    steward.tick();
+    network.startNode(d2, "group");
+    reconciler.tick();
     assertEquals(List.of("a b c | d/d2"), raft.changes);
   }
 
-  /** They may be alive, and only the network is cut. */
+  /** The unresponsive replicas may still be running behind a network partition. */
   @Test
-  void noReplicaIsRemovedWhileSilentOnesCouldTakeOver() {
+  void doesNotRemoveAReplicaWhileUnresponsiveReplicasCouldPromote() {
     raft.members(List.of(A), List.of(B, C, D)).lead(2);
     raft.replicas = new ReplicaSet("a", Set.of("a", "b", "c"), 2, "semi-sync", 1, false, 1, false);
-    raft.silent("b");
-    raft.silent("c");
+    raft.unresponsive("b");
+    raft.unresponsive("c");
     RequestException failure =
-        assertThrows(RequestException.class, () -> calls.remove(B, false, soon()));
-    assertTrue(failure.error().getMessage().contains("could make one of them the primary"));
+        assertThrows(RequestException.class, () -> admin.remove(B, false, soon()));
+    assertTrue(failure.error().getMessage().contains("could promote a new primary"));
     assertEquals(List.of(), raft.changes);
-    raft.current("c");
-    calls.remove(B, false, soon());
+    raft.caughtUp("c");
+    admin.remove(B, false, soon());
     assertEquals(List.of("a | c d"), raft.changes);
   }
 
-  /** a is the primary in mode semi-sync. Its replicas answer. */
+  /** Makes node a the primary of the given replicas in semi-sync mode. */
   private void primaryOf(PeerAddress... replicas) {
     hasPrimary = true;
     raft.members(List.of(A), List.of(replicas)).lead(2);
@@ -539,111 +546,115 @@ class MembershipTest {
 
   private void cutOff(PeerAddress... peers) {
     for (PeerAddress peer : peers) {
-      raft.silent(peer.id());
-      network.stops(peer);
+      raft.unresponsive(peer.id());
+      network.stopNode(peer);
     }
   }
 
   private void assertNotAdmitted(PeerAddress peer) {
-    String why = refusal(join(peer));
-    assertTrue(why.contains("could make one of them the primary"), why);
-    assertTrue(why.contains("quorate node remove --force"), why);
-    steward.tick();
+    String reason = rejectionMessage(join(peer));
+    assertTrue(reason.contains("could promote a new primary"), reason);
+    assertTrue(reason.contains("quorate node remove --force"), reason);
+    reconciler.tick();
     assertEquals(List.of(), raft.changes);
   }
 
   private void assertAdmitted(PeerAddress peer, String change) {
     assertFalse(join(peer).hasError());
-    steward.tick();
+    reconciler.tick();
     assertEquals(change, raft.changes.getLast());
   }
 
-  /** It is told nothing once it is out of the configuration. */
+  /** A removed replica receives no further messages, so it never learns of its removal. */
   @Test
-  void aReplicaThatAnswersIsNotRemovedWhileItCouldTakeOverWithASilentOne() {
+  void doesNotRemoveALiveReplicaThatCouldPromoteWithAnUnresponsiveOne() {
     primaryOf(B, C);
     cutOff(C);
-    assertThrows(RequestException.class, () -> calls.remove(B, false, soon()));
+    assertThrows(RequestException.class, () -> admin.remove(B, false, soon()));
     assertEquals(List.of(), raft.changes);
   }
 
   @Test
-  void noReplicaIsReplacedWhileSilentOnesCouldTakeOver() {
+  void doesNotReplaceAReplicaWhileUnresponsiveReplicasCouldPromote() {
     primaryOf(B, C);
     cutOff(B, C);
-    network.runs(B_ELSEWHERE, "group");
+    network.startNode(B_ELSEWHERE, "group");
     assertNotAdmitted(B_ELSEWHERE);
     RequestException added =
-        assertThrows(RequestException.class, () -> calls.add("elsewhere:0", "learner", soon()));
+        assertThrows(RequestException.class, () -> admin.add("elsewhere:0", "learner", soon()));
     assertEquals(ErrorCode.REFUSED, added.error().getCode());
-    raft.current("c");
+    raft.caughtUp("c");
     assertAdmitted(B_ELSEWHERE, "a | b/twin c");
   }
 
   @Test
-  void aReplacementWaitsWhenAnotherReplicaFallsSilentAfterTheAdmission() {
+  void replacementWaitsIfAnotherReplicaStopsRespondingAfterAdmission() {
     primaryOf(B, C);
     cutOff(B);
-    network.runs(B_ELSEWHERE, "group");
+    network.startNode(B_ELSEWHERE, "group");
     assertFalse(join(B_ELSEWHERE).hasError());
     cutOff(C);
-    steward.tick();
+    reconciler.tick();
     assertEquals(List.of(), raft.changes);
-    assertTrue(steward.setback("twin").orElseThrow().contains("quorate node remove --force"));
+    assertTrue(
+        reconciler.pendingReason("twin").orElseThrow().contains("quorate node remove --force"));
   }
 
   @Test
   void theOnlyReplicaIsReplacedAtAnotherAddressAfterItWasRemovedByForce() {
     primaryOf(B);
     cutOff(B);
-    network.runs(B_ELSEWHERE, "group");
+    network.startNode(B_ELSEWHERE, "group");
     assertNotAdmitted(B_ELSEWHERE);
-    calls.remove(B, true, soon());
+    admin.remove(B, true, soon());
     assertAdmitted(B_ELSEWHERE, "a | b/twin");
   }
 
   @Test
-  void theOnlyReplicaIsReplacedAtOnceWhenItWasWiped() {
+  void replacesAWipedSoleReplicaImmediately() {
     primaryOf(B);
     cutOff(B);
-    network.runs(B2, "group");
+    network.startNode(B2, "group");
     assertAdmitted(B2, "a | b/b2");
   }
 
   @Test
   void aWipedReplicaIsReplacedThoughThePrimaryDoesNotKnowItsNameYet() {
     primaryOf(new PeerAddress("old", "old", "b:0", "b:1", ""));
-    network.runs(B2, "group");
+    network.startNode(B2, "group");
     assertAdmitted(B2, "a | b/b2");
   }
 
-  /** The replica may have moved, with its data. */
+  /** The replica may have moved to another address with its data. */
   @Test
-  void aNodeOfAnotherNameAtTheAddressOfAReplicaProvesNothing() {
+  void differentNameAtAReplicasAddressDoesNotProveAWipe() {
     primaryOf(B2);
     cutOff(B2);
     PeerAddress other = new PeerAddress("e", "e", "b:0", "b:1", "b:2");
-    network.runs(other, "group");
+    network.startNode(other, "group");
     assertNotAdmitted(other);
   }
 
-  /** The two may have taken over before the disk was lost: then c has the newest writes. */
+  /**
+   * Replicas b and c may have promoted c before b lost its disk, in which case c has the latest
+   * writes.
+   */
   @Test
-  void aWipedReplicaWaitsForASilentOneWithWhichItMayHaveTakenOver() {
+  void wipedReplicaWaitsForAnUnresponsiveReplicaItMayHavePromoted() {
     primaryOf(B, C);
     cutOff(B, C);
-    network.runs(B2, "group");
+    network.startNode(B2, "group");
     assertNotAdmitted(B2);
-    raft.current("c");
+    raft.caughtUp("c");
     assertAdmitted(B2, "a | b/b2 c");
   }
 
   @Test
-  void aWipedReplicaIsReplacedWhileTooFewAreSilentToTakeOver() {
+  void replacesAWipedReplicaIfTooFewAreUnresponsiveToPromote() {
     primaryOf(B, C, D);
-    raft.current("d");
+    raft.caughtUp("d");
     cutOff(B, C);
-    network.runs(B2, "group");
+    network.startNode(B2, "group");
     assertAdmitted(B2, "a | b/b2 c d");
   }
 
@@ -652,198 +663,209 @@ class MembershipTest {
     primaryOf(B, C);
     cutOff(B, C);
     PeerAddress c2 = peer("c2", "c");
-    network.runs(B2, "group").runs(c2, "group");
+    network.startNode(B2, "group").startNode(c2, "group");
     assertAdmitted(B2, "a | b/b2");
     assertAdmitted(c2, "a | b/b2 c/c2");
   }
 
   @Test
-  void nothingIsChangedWhileAJointConfigurationIsInForce() {
+  void rejectsChangesDuringAJointConfiguration() {
     raft.joint(Set.of("a", "b", "c"), Set.of("a", "b"));
     RequestException failure =
-        assertThrows(RequestException.class, () -> calls.remove(C, true, soon()));
+        assertThrows(RequestException.class, () -> admin.remove(C, true, soon()));
     assertEquals(ErrorCode.UNAVAILABLE, failure.error().getCode());
     assertEquals(List.of(), raft.changes);
   }
 
   @Test
   void addWaitsUntilTheNodeVotes() {
-    network.runs(D, "group");
-    raft.current("d");
+    network.startNode(D, "group");
+    raft.caughtUp("d");
     Thread ticking = Thread.startVirtualThread(() -> tickUntil("d"));
-    MembershipReply reply = calls.add("d:0", "voter", Deadline.after(Duration.ofSeconds(10)));
+    MembershipReply reply = admin.add("d:0", "voter", Deadline.after(Duration.ofSeconds(10)));
     assertEquals(List.of("a", "b", "c", "d"), reply.getVotersList());
     ticking.interrupt();
   }
 
   private void tickUntil(String voter) {
     while (!raft.membership().voters().contains(voter) && !Thread.currentThread().isInterrupted()) {
-      steward.tick();
+      reconciler.tick();
       Thread.onSpinWait();
     }
   }
 
   @Test
-  void addAsLearnerOverridesWhatTheNodeIsConfiguredFor() {
-    network.runs(D, "group");
-    raft.current("d");
+  void addAsLearnerOverridesTheConfiguredRole() {
+    network.startNode(D, "group");
+    raft.caughtUp("d");
     Thread ticking = Thread.startVirtualThread(() -> tickUntil("d"));
-    MembershipReply reply = calls.add("d:0", "learner", Deadline.after(Duration.ofSeconds(10)));
+    MembershipReply reply = admin.add("d:0", "learner", Deadline.after(Duration.ofSeconds(10)));
     ticking.interrupt();
     assertEquals(List.of("d"), reply.getLearnersList());
-    steward.tick();
+    reconciler.tick();
     assertEquals(Set.of("a", "b", "c"), raft.membership().voters());
   }
 
   @Test
-  void addRefusesWhatCannotJoin() {
-    RequestException nobody =
-        assertThrows(RequestException.class, () -> calls.add("x:0", "voter", soon()));
-    assertEquals(ErrorCode.REFUSED, nobody.error().getCode());
-    network.runs(D, "another group");
+  void addRejectsNodesThatCannotJoin() {
+    RequestException unreachable =
+        assertThrows(RequestException.class, () -> admin.add("x:0", "voter", soon()));
+    assertEquals(ErrorCode.REFUSED, unreachable.error().getCode());
+    network.startNode(D, "another group");
     RequestException member =
-        assertThrows(RequestException.class, () -> calls.add("d:0", "voter", soon()));
+        assertThrows(RequestException.class, () -> admin.add("d:0", "voter", soon()));
     assertTrue(member.error().getMessage().contains("another group"));
-    network.runs(D, "");
+    network.startNode(D, "");
     RequestException idle =
-        assertThrows(RequestException.class, () -> calls.add("d:0", "voter", soon()));
+        assertThrows(RequestException.class, () -> admin.add("d:0", "voter", soon()));
     assertEquals(ErrorCode.TIMEOUT, idle.error().getCode());
   }
 
   @Test
   void removalNeedsALiveMajorityOfTheRestUnlessForced() {
-    raft.silent("b");
+    raft.unresponsive("b");
     RequestException failure =
-        assertThrows(RequestException.class, () -> calls.remove(C, false, soon()));
+        assertThrows(RequestException.class, () -> admin.remove(C, false, soon()));
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
     assertEquals(
-        List.of("a", "c"), calls.remove(B, false, soon()).getVotersList(), "the dead one may go");
+        List.of("a", "c"),
+        admin.remove(B, false, soon()).getVotersList(),
+        "the dead voter can be removed");
     assertEquals(Set.of("a", "c"), raft.membership().voters());
     assertFalse(registry.nodes().containsKey("b"));
-    assertEquals(List.of("a"), calls.remove(C, true, soon()).getVotersList());
+    assertEquals(List.of("a"), admin.remove(C, true, soon()).getVotersList());
     RequestException last =
-        assertThrows(RequestException.class, () -> calls.remove(A, true, soon()));
+        assertThrows(RequestException.class, () -> admin.remove(A, true, soon()));
     assertTrue(last.error().getMessage().contains("last voter"));
   }
 
   @Test
-  void aDemotedVoterIsNotPromotedAgainByItselfAndCanBeByCommand() {
-    assertEquals(List.of("c"), calls.demote(C, false, soon()).getLearnersList());
-    steward.tick();
+  void demotedVoterIsPromotedAgainOnlyByCommand() {
+    assertEquals(List.of("c"), admin.demote(C, false, soon()).getLearnersList());
+    reconciler.tick();
     assertEquals(Set.of("a", "b"), raft.membership().voters());
-    assertEquals("learner", entry("c").intended());
-    registration.greeted(FakeNetwork.identity(C).toBuilder().setVersion("0.2.0").build());
+    assertEquals("learner", entry("c").intendedRole());
+    registration.onHello(FakeNetwork.identity(C).toBuilder().setVersion("0.2.0").build());
     assertEquals(
         "learner",
-        entry("c").intended(),
-        "its configuration says voter; the operator's word counts");
-    assertEquals(List.of("a", "b", "c"), calls.promote(C, soon()).getVotersList());
-    assertEquals("voter", entry("c").intended());
+        entry("c").intendedRole(),
+        "the operator's demotion overrides the configured role");
+    assertEquals(List.of("a", "b", "c"), admin.promote(C, soon()).getVotersList());
+    assertEquals("voter", entry("c").intendedRole());
   }
 
-  /** However little there is to have: entries that are few are still acknowledged ones. */
+  /**
+   * This applies even to a short log, because its few entries have still been acknowledged to
+   * clients.
+   */
   @Test
   void aLearnerVotesOnlyOnceItHasTheConfigurationThatNamesIt() {
-    raft.members(List.of(A, B, C), List.of(D)).current("d");
+    raft.members(List.of(A, B, C), List.of(D)).caughtUp("d");
     registry.with(D, "voter");
-    network.runs(D, "group");
+    network.startNode(D, "group");
     for (long known : new long[] {-1, 0, raft.configurationIndex - 1}) {
       raft.matchIndexes.put("d", known);
-      steward.tick();
-      assertEquals(List.of(), raft.changes, () -> "it is known to have " + known);
+      reconciler.tick();
+      assertEquals(List.of(), raft.changes, () -> "match index " + known);
       assertEquals(
           Map.of("d", "d is " + (raft.commitIndex - known) + " entries behind"),
-          steward.setbacks());
+          reconciler.pendingReasons());
     }
     raft.matchIndexes.put("d", raft.configurationIndex);
-    steward.tick();
+    reconciler.tick();
     assertEquals(List.of("a b c d | "), raft.changes);
   }
 
-  /** Wiped after it had acknowledged everything, or about to open a checkpoint. */
+  /**
+   * The learner may have been wiped after acknowledging all entries, or may still be installing a
+   * checkpoint.
+   */
   @Test
-  void aLearnerThatDoesNotSayThatItHasItsStateDoesNotVote() {
-    raft.members(List.of(A, B, C), List.of(D)).current("d");
+  void doesNotPromoteALearnerUntilItConfirmsItsAppliedIndex() {
+    raft.members(List.of(A, B, C), List.of(D)).caughtUp("d");
     registry.with(D, "voter");
     Map<String, String> unconfirmed =
         Map.of("d", "d has not confirmed yet that its state is up to date");
-    steward.tick();
-    assertEquals(unconfirmed, steward.setbacks());
-    network.runs(peer("d2", "d"), "group");
-    steward.tick();
-    assertEquals(unconfirmed, steward.setbacks());
-    network.runs(D, "group").applied.put("d", raft.configurationIndex - 1);
-    steward.tick();
-    assertEquals(unconfirmed, steward.setbacks());
+    reconciler.tick();
+    assertEquals(unconfirmed, reconciler.pendingReasons());
+    network.startNode(peer("d2", "d"), "group");
+    reconciler.tick();
+    assertEquals(unconfirmed, reconciler.pendingReasons());
+    network.startNode(D, "group").applied.put("d", raft.configurationIndex - 1);
+    reconciler.tick();
+    assertEquals(unconfirmed, reconciler.pendingReasons());
     assertEquals(List.of(), raft.changes);
     network.applied.put("d", raft.configurationIndex);
-    steward.tick();
+    reconciler.tick();
     assertEquals(List.of("a b c d | "), raft.changes);
   }
 
   @Test
-  void promotionOfALearnerThatIsBehindIsRefusedWithTheReason() {
-    raft.members(List.of(A, B, C), List.of(D)).current("d");
+  void rejectsPromotingALaggingLearnerWithTheReason() {
+    raft.members(List.of(A, B, C), List.of(D)).caughtUp("d");
     raft.matchIndexes.put("d", 100L);
     raft.commitIndex = 9000;
     registry.with(D, "learner");
-    RequestException failure = assertThrows(RequestException.class, () -> calls.promote(D, soon()));
+    RequestException failure = assertThrows(RequestException.class, () -> admin.promote(D, soon()));
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());
     assertTrue(
         failure.error().getMessage().contains("d is 8900 entries behind"), failure::getMessage);
   }
 
   @Test
-  void theLeaderDoesNotLeaveTheVotersWhileItLeads() {
-    assertThrows(RequestException.class, () -> calls.demote(A, true, soon()));
+  void leaderCannotDemoteItself() {
+    assertThrows(RequestException.class, () -> admin.demote(A, true, soon()));
     assertEquals(Set.of("a", "b", "c"), raft.membership().voters());
   }
 
   @Test
   void aMembersEntryFollowsItsConfiguration() {
     Identity moved = FakeNetwork.identity(C).toBuilder().setHttp("c:99").build();
-    registration.greeted(moved);
+    registration.onHello(moved);
     assertEquals("c:99", entry("c").http());
     int logged = registry.log.size();
-    registration.greeted(moved);
+    registration.onHello(moved);
     assertEquals(logged, registry.log.size(), "nothing is logged when nothing changed");
-    registration.greeted(FakeNetwork.identity(D));
-    assertFalse(registry.nodes().containsKey("d"), "a stranger is not registered");
+    registration.onHello(FakeNetwork.identity(D));
+    assertFalse(registry.nodes().containsKey("d"), "a non-member is not registered");
   }
 
   @Test
-  void aFollowerTellsTheLeaderWhenItsOwnEntryIsWrong() {
+  void followerNotifiesTheLeaderIfItsEntryIsOutdated() {
     raft.follow("b", 6);
-    assertTrue(registration.settle());
+    assertTrue(registration.syncOwnEntry());
     FakeRegistry empty = new FakeRegistry(raft);
     Registration unregistered =
         new Registration(raft, empty, empty, health, () -> self, () -> false);
-    List<String> greetings = new java.util.concurrent.CopyOnWriteArrayList<>();
-    network.answers(
+    List<String> senders = new java.util.concurrent.CopyOnWriteArrayList<>();
+    network.onHello(
         "b:0",
         request -> {
-          greetings.add(request.getFrom().getName());
+          senders.add(request.getFrom().getName());
           return HelloReply.getDefaultInstance();
         });
-    assertFalse(unregistered.settle());
-    assertEquals(List.of("a"), greetings);
+    assertFalse(unregistered.syncOwnEntry());
+    assertEquals(List.of("a"), senders);
   }
 
-  /** What it had not flushed before a crash it knows again once there is a leader. */
+  /**
+   * After a crash, registry entries that were not flushed are reapplied only once there is a
+   * leader.
+   */
   @Test
-  void withoutALeaderANodeTellsWhereItIsThoughItsRegistryIsEmpty() {
+  void announcesItsAddressWithoutALeaderEvenIfTheRegistryIsEmpty() {
     raft.follow("", 6);
     FakeRegistry empty = new FakeRegistry(raft);
-    Registration forgetful = new Registration(raft, empty, empty, health, () -> self, () -> false);
-    List<String> greetings = new java.util.concurrent.CopyOnWriteArrayList<>();
-    network.answers(
+    Registration restarted = new Registration(raft, empty, empty, health, () -> self, () -> false);
+    List<String> senders = new java.util.concurrent.CopyOnWriteArrayList<>();
+    network.onHello(
         "b:0",
         request -> {
-          greetings.add(request.getFrom().getName());
+          senders.add(request.getFrom().getName());
           return HelloReply.getDefaultInstance();
         });
-    assertFalse(forgetful.settle());
-    org.awaitility.Awaitility.await().until(() -> greetings.contains("a"));
+    assertFalse(restarted.syncOwnEntry());
+    org.awaitility.Awaitility.await().until(() -> senders.contains("a"));
   }
 
   @Test
@@ -851,7 +873,7 @@ class MembershipTest {
     FakeRegistry empty = new FakeRegistry(raft);
     Registration unregistered =
         new Registration(raft, empty, empty, health, () -> self, () -> false);
-    unregistered.settle();
+    unregistered.syncOwnEntry();
     assertEquals(FakeRegistry.entry(A, "voter"), empty.nodes().get("a"));
     assertTrue(empty.log.getFirst() instanceof RegisterNode);
   }

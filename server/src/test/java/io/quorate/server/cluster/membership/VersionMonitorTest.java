@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** As the leader a of voters {a, b} and learner c. */
+/**
+ * Tests entry version negotiation on node a, the leader of a cluster with voters {a, b} and learner
+ * c.
+ */
 class VersionMonitorTest {
   private static final PeerAddress B = FakeReplicator.peer("b");
   private static final PeerAddress C = FakeReplicator.peer("c");
@@ -25,71 +28,71 @@ class VersionMonitorTest {
       new FakeReplicator("a")
           .members(List.of(FakeReplicator.peer("a"), B), List.of(C))
           .lead(5)
-          .current("b", "c");
+          .caughtUp("b", "c");
   private final FakeNetwork network = new FakeNetwork();
   private final AtomicInteger applied = new AtomicInteger(1);
   private final EntryVersions versions = new EntryVersions(applied::get);
-  private final VersionMonitor census =
+  private final VersionMonitor monitor =
       new VersionMonitor(
           raft,
           new PeerHealth(
               raft, network, network, Identity::getDefaultInstance, Duration.ofSeconds(30)),
           versions);
 
-  private void runs(PeerAddress address, PeerAddress peer, int version) {
+  private void startNode(PeerAddress address, PeerAddress peer, int version) {
     var self = FakeNetwork.identity(peer).toBuilder().setEntryVersion(version);
     var reply = HelloReply.newBuilder().setSelf(self).build();
-    network.answers(address.grpc(), request -> reply);
+    network.onHello(address.grpc(), request -> reply);
   }
 
   @Test
-  void entriesAreOfTodayOnceEveryMemberKnowsThem() {
+  void usesTheCurrentVersionOnceAllMembersSupportIt() {
     assertEquals(1, versions.usable());
-    runs(B, B, Entry.VERSION);
-    runs(C, C, 0);
-    census.look();
-    assertEquals(1, versions.usable(), "the learner is of the first version");
-    runs(C, C, Entry.VERSION + 1);
-    census.look();
+    startNode(B, B, Entry.VERSION);
+    startNode(C, C, 0);
+    monitor.poll();
+    assertEquals(1, versions.usable(), "the learner supports only version 1");
+    startNode(C, C, Entry.VERSION + 1);
+    monitor.poll();
     assertEquals(Entry.VERSION, versions.usable());
-    census.forget();
-    assertEquals(1, versions.usable(), "until it leads again");
+    monitor.reset();
+    assertEquals(1, versions.usable(), "the version is reset after losing leadership");
   }
 
   @Test
-  void whoIsSilentMayBeOlder() {
-    runs(B, B, Entry.VERSION);
-    census.look();
-    assertEquals(1, versions.usable(), "c does not answer");
-    runs(C, C, Entry.VERSION);
-    raft.silent("c");
-    census.look();
-    assertEquals(1, versions.usable(), "another process answers in its place, maybe");
-    raft.current("c");
-    runs(C, FakeReplicator.peer("c2", "c"), Entry.VERSION);
-    census.look();
-    assertEquals(1, versions.usable(), "another node answers in its place");
+  void assumesThatAnUnresponsiveMemberIsOlder() {
+    startNode(B, B, Entry.VERSION);
+    monitor.poll();
+    assertEquals(1, versions.usable(), "c does not respond");
+    startNode(C, C, Entry.VERSION);
+    raft.unresponsive("c");
+    monitor.poll();
+    assertEquals(1, versions.usable(), "c does not respond to appends");
+    raft.caughtUp("c");
+    startNode(C, FakeReplicator.peer("c2", "c"), Entry.VERSION);
+    monitor.poll();
+    assertEquals(1, versions.usable(), "a different node responds at the address of c");
   }
 
   @Test
-  void whatTheLogHasEverybodyKnows() {
+  void usesAVersionThatIsAlreadyInTheLog() {
     applied.set(Entry.VERSION);
-    census.look();
+    monitor.poll();
     assertEquals(Entry.VERSION, versions.usable());
   }
 
   @Test
-  void whoeverNeedsToKnowWaitsUntilAllHaveAnswered() {
-    var asked = versions.asked();
-    runs(B, B, Entry.VERSION);
-    census.look();
-    assertFalse(asked.isDone(), "c does not answer");
-    runs(C, C, 0);
-    census.look();
-    assertTrue(asked.isDone(), "an older member is an answer too");
-    census.forget();
-    assertFalse(versions.asked().isDone(), "it leads again and asks anew");
+  void negotiationCompletesWhenAllMembersHaveResponded() {
+    var negotiation = versions.negotiated();
+    startNode(B, B, Entry.VERSION);
+    monitor.poll();
+    assertFalse(negotiation.isDone(), "c does not respond");
+    startNode(C, C, 0);
+    monitor.poll();
+    assertTrue(negotiation.isDone(), "a response from an older member counts");
+    monitor.reset();
+    assertFalse(versions.negotiated().isDone(), "a new term requires a new negotiation");
     applied.set(Entry.VERSION);
-    assertTrue(versions.asked().isDone());
+    assertTrue(versions.negotiated().isDone());
   }
 }

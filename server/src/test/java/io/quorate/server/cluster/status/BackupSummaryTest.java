@@ -30,7 +30,7 @@ class BackupSummaryTest {
   }
 
   @Test
-  void saysNothingWithoutASchedule() {
+  void reportsNothingWithoutASchedule() {
     assertFalse(summary(NodeStatus.getDefaultInstance()).hasBackup());
   }
 

@@ -10,22 +10,22 @@ import io.quorate.server.storage.disk.DiskSpace;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** On a, which leads {a, b, c}. */
+/** Tests the disk-full policy on node a, the leader of {a, b, c}. */
 class DiskFullPolicyTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").lead(3);
   private ClusterStatus status = ClusterStatus.getDefaultInstance();
   private DiskSpace space = DiskSpace.OK;
-  private int asked;
-  private final DiskFullPolicy disks =
+  private int statusQueries;
+  private final DiskFullPolicy policy =
       new DiskFullPolicy(
           raft,
           () -> space,
           () -> {
-            asked++;
+            statusQueries++;
             return status;
           });
 
-  private Optional<String> look(String a, String b, String c) {
+  private Optional<String> poll(String a, String b, String c) {
     space = a.equals("disk_full") ? DiskSpace.FULL : DiskSpace.OK;
     status =
         ClusterStatus.newBuilder()
@@ -33,8 +33,8 @@ class DiskFullPolicyTest {
             .addNodes(node("b", b))
             .addNodes(node("c", c))
             .build();
-    disks.look();
-    return disks.refusal();
+    policy.poll();
+    return policy.rejectionReason();
   }
 
   private static NodeStatus node(String name, String state) {
@@ -47,48 +47,51 @@ class DiskFullPolicyTest {
   }
 
   @Test
-  void oneFullDiskIsThatNodesAffair() {
-    assertEquals(Optional.empty(), look("disk_full", "running", "running"));
+  void allowsWritesWithOneFullDisk() {
+    assertEquals(Optional.empty(), poll("disk_full", "running", "running"));
   }
 
   @Test
-  void withoutAMajorityThatHasRoomNothingMayGrow() {
-    String why = look("disk_full", "disk_full", "running").orElseThrow();
-    assertTrue(why.startsWith("the disks of a, b are full"), why);
-    assertTrue(look("running", "disk_full", "unreachable").isPresent());
-    assertEquals(Optional.empty(), look("running", "disk_full", "running"), "it clears by itself");
+  void rejectsGrowthUnlessAMajorityHasFreeSpace() {
+    String reason = poll("disk_full", "disk_full", "running").orElseThrow();
+    assertTrue(reason.startsWith("the disks of a, b are full"), reason);
+    assertTrue(poll("running", "disk_full", "unreachable").isPresent());
+    assertEquals(
+        Optional.empty(),
+        poll("running", "disk_full", "running"),
+        "the rejection clears automatically");
   }
 
   @Test
-  void aSilentNodeIsNoFullDisk() {
-    assertEquals(Optional.empty(), look("running", "unreachable", "unreachable"));
+  void unreachableNodeDoesNotCountAsFull() {
+    assertEquals(Optional.empty(), poll("running", "unreachable", "unreachable"));
   }
 
   @Test
-  void whoDoesNotLeadRefusesNothing() {
-    assertTrue(look("disk_full", "disk_full", "disk_full").isPresent());
+  void followerRejectsNothing() {
+    assertTrue(poll("disk_full", "disk_full", "disk_full").isPresent());
     raft.follow("b", 4);
-    assertEquals(Optional.empty(), look("disk_full", "disk_full", "disk_full"));
+    assertEquals(Optional.empty(), poll("disk_full", "disk_full", "disk_full"));
   }
 
   @Test
-  void withoutASignOfAFullDiskItSeldomAsks() {
+  void queriesRarelyWhileTheLocalDiskHasSpace() {
     for (int i = 0; i < 100; i++) {
-      look("running", "running", "running");
+      poll("running", "running", "running");
     }
-    assertEquals(4, asked);
+    assertEquals(4, statusQueries);
   }
 
   @Test
-  void theLessIsLeftHereTheOftenerItAsks() {
+  void queriesMoreOftenAsTheLocalDiskFills() {
     space = DiskSpace.LOW;
     for (int i = 0; i < 100; i++) {
-      disks.look();
+      policy.poll();
     }
-    assertEquals(20, asked);
+    assertEquals(20, statusQueries);
     space = DiskSpace.FULL;
-    disks.look();
-    disks.look();
-    assertEquals(22, asked);
+    policy.poll();
+    policy.poll();
+    assertEquals(22, statusQueries);
   }
 }

@@ -30,7 +30,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** As seen by a in {a, b, c}, mostly. */
+/**
+ * Tests cluster status and ok-to-stop as computed by node a, in the cluster {a, b, c} unless a test
+ * changes the membership.
+ */
 class StatusTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").lead(5);
   private final Map<String, NodeStatus> nodes = new HashMap<>();
@@ -59,7 +62,7 @@ class StatusTest {
             .build());
   }
 
-  private RequestException silence = RequestException.unavailable("silent");
+  private RequestException probeFailure = RequestException.unavailable("no response");
 
   private NodeStatus get(String id) {
     return Objects.requireNonNull(nodes.get(id));
@@ -77,7 +80,7 @@ class StatusTest {
         (id, timeout) ->
             nodes.containsKey(id)
                 ? CompletableFuture.completedFuture(nodes.get(id))
-                : CompletableFuture.failedFuture(silence));
+                : CompletableFuture.failedFuture(probeFailure));
   }
 
   private ClusterStatus status() {
@@ -122,7 +125,7 @@ class StatusTest {
   }
 
   @Test
-  void aSilentMemberIsListedWithWhatIsKnown() {
+  void listsAnUnresponsiveMemberAsUnreachable() {
     nodes.remove("c");
     ClusterStatus status = status();
     assertTrue(status.getWritable());
@@ -132,13 +135,13 @@ class StatusTest {
     assertEquals("unreachable", c.getState());
     assertEquals("c:0", c.getAddress());
     assertTrue(c.getVoter());
-    assertEquals(-1, c.getLagMs(), "not known is not zero");
+    assertEquals(-1, c.getLagMs(), "unknown lag is -1, not 0");
   }
 
   @Test
-  void whoAnswersInThePlaceOfAMemberIsNamed() {
+  void reportsAForeignNodeAtAMembersAddress() {
     nodes.remove("c");
-    silence =
+    probeFailure =
         RequestException.of(
             ErrorCode.WRONG_CLUSTER,
             Outcome.NOT_APPLIED,
@@ -146,8 +149,11 @@ class StatusTest {
     assertEquals("a node of another cluster answers at c:0", of("c").getReason());
   }
 
-  /** What the leader a has heard, whoever answers here. */
-  private void heard(long silentMsOfB, long silentMsOfC) {
+  /**
+   * Sets the time since leader a last received a response from b and from c, independently of their
+   * status responses.
+   */
+  private void setLastResponseAges(long silentMsOfB, long silentMsOfC) {
     nodes.put(
         "a",
         get("a").toBuilder()
@@ -159,11 +165,11 @@ class StatusTest {
   }
 
   @Test
-  void whoAnswersAndAcknowledgesNothingDoesNotCount() {
-    heard(40, 34_000);
+  void memberCutOffFromTheLeaderDoesNotCount() {
+    setLastResponseAges(40, 34_000);
     assertEquals(0, status().getFailureTolerance());
     assertEquals("cut_off", of("c").getState());
-    assertEquals("leader a has heard nothing from it for 34000 ms", of("c").getReason());
+    assertEquals("leader a has received no response from it for 34000 ms", of("c").getReason());
     assertEquals("running", of("b").getState());
     assertFalse(okToStop("a").getOk());
     assertFalse(okToStop("b").getOk());
@@ -171,7 +177,7 @@ class StatusTest {
   }
 
   @Test
-  void whatOnlyTheLeaderHasIsToldBeforeItIsStopped() {
+  void okToStopWarnsAboutUnreplicatedWrites() {
     assertFalse(status().hasAtRisk());
     nodes.put(
         "a",
@@ -184,26 +190,26 @@ class StatusTest {
   }
 
   @Test
-  void thePauseBetweenTwoHeartbeatsIsNoSilence() {
+  void longHeartbeatIntervalDoesNotCountAsLostContact() {
     raft.minElectionTimeout = Duration.ofSeconds(20);
-    heard(40, 9_000);
+    setLastResponseAges(40, 9_000);
     assertEquals("running", of("c").getState());
     assertEquals(1, status().getFailureTolerance());
   }
 
   @Test
-  void whoSharesItsNameIsAskedForByItsId() {
+  void ambiguousNameRequiresAnId() {
     raft.members(List.of(peer("a"), peer("b"), peer("c1", "c"), peer("c2", "c")), List.of());
     var failure = assertThrows(CompletionException.class, () -> okToStop("c"));
     assertEquals(
-        "2 members are called c; give the id of the one you mean: c1 (at c:0) or c2 (at c:0)",
+        "2 members match c; specify one by its ID: c1 (at c:0) or c2 (at c:0)",
         assertInstanceOf(RequestException.class, failure.getCause()).error().getMessage());
-    assertEquals(1, okToStop("c2").getConsequencesCount(), "that one does not answer");
+    assertEquals(1, okToStop("c2").getConsequencesCount(), "c2 is unreachable");
   }
 
   @Test
-  void whoAcknowledgesCountsAlthoughItDoesNotAnswerHere() {
-    heard(40, 50);
+  void memberReachableOnlyFromTheLeaderStillCounts() {
+    setLastResponseAges(40, 50);
     nodes.remove("c");
     assertEquals(1, status().getFailureTolerance());
     assertEquals("unreachable", of("c").getState());
@@ -211,25 +217,26 @@ class StatusTest {
   }
 
   @Test
-  void aLeaderThatHearsNobodyIsNoMajority() {
-    heard(-1, 5000);
-    assertEquals("no majority: 1 of 3 voters can be reached, not b, c", status().getReason());
+  void isolatedLeaderHasNoMajority() {
+    setLastResponseAges(-1, 5000);
+    assertEquals("no majority: 1 of 3 voters reachable; unavailable: b, c", status().getReason());
   }
 
   @Test
-  void withoutAMajorityItSaysWhoIsMissing() {
+  void listsTheUnavailableVotersWithoutAMajority() {
     nodes.remove("b");
     nodes.remove("c");
     ClusterStatus status = status();
     assertFalse(status.getWritable());
-    assertEquals("no majority: 1 of 3 voters can be reached, not b, c", status.getReason());
+    assertEquals("no majority: 1 of 3 voters reachable; unavailable: b, c", status.getReason());
     assertEquals(0, status.getFailureTolerance());
   }
 
   @Test
-  void aFullOrHaltedVoterDoesNotCountAlthoughItAnswers() {
+  void fullOrHaltedVoterDoesNotCountEvenIfReachable() {
     state("b", "disk_full");
-    assertEquals(1, status().getFailureTolerance(), "it goes on with what is left");
+    assertEquals(
+        1, status().getFailureTolerance(), "b keeps acknowledging while it has space left");
     nodes.put("b", get("b").toBuilder().setRole("none").build());
     assertEquals(0, status().getFailureTolerance());
     state("c", "halted");
@@ -238,7 +245,7 @@ class StatusTest {
   }
 
   @Test
-  void withMostDisksFullItIsNotWritable() {
+  void isNotWritableIfMostDisksAreFull() {
     state("a", "disk_full");
     assertTrue(status().getWritable());
     state("c", "disk_full");
@@ -247,9 +254,9 @@ class StatusTest {
   }
 
   @Test
-  void withoutALeaderItIsNotWritableButStillAnswers() {
+  void reportsNotWritableWithoutALeader() {
     node("a", "candidate", 90);
-    assertEquals("no leader: an election is under way", status().getReason());
+    assertEquals("no leader: an election is in progress", status().getReason());
     assertEquals("", status().getLeader());
     assertEquals(10, of("a").getLagEntries(), "behind the highest commit index known");
     nodes.put("a", get("a").toBuilder().setRole("leader").build());
@@ -257,7 +264,7 @@ class StatusTest {
   }
 
   @Test
-  void aSilentPrimaryIsStillNamedAndItsReplicasSayHowOldTheirStateIs() {
+  void reportsAnUnresponsivePrimaryAndReplicaStaleness() {
     raft.members(List.of(FakeReplicator.peer("b")), List.of(FakeReplicator.peer("a")));
     nodes.remove("b");
     node("a", "learner", 100);
@@ -270,63 +277,64 @@ class StatusTest {
   }
 
   @Test
-  void ofTwoThatClaimToLeadTheHigherTermIsBelieved() {
+  void prefersTheLeaderWithTheHigherTerm() {
     node("b", "leader", 100);
     nodes.put("b", get("b").toBuilder().setTerm(6).build());
     assertEquals("b", status().getLeader());
     assertEquals(6, status().getTerm());
   }
 
-  private void leaderSays(ReplicaStatus.Builder replica) {
+  private void setReplicaStatus(ReplicaStatus.Builder replica) {
     nodes.put("a", get("a").toBuilder().clearReplicas().addReplicas(replica).build());
   }
 
   @Test
-  void lagIsWhatTheLeaderMeasured() {
+  void reportsTheLagMeasuredByTheLeader() {
     node("b", "follower", 60);
     NodeStatus b = of("b");
     assertEquals(40, b.getLagEntries());
     assertEquals(80, b.getLagOperations());
-    assertEquals(-1, b.getLagMs(), "nobody measured it");
+    assertEquals(-1, b.getLagMs(), "the lag was not measured");
     assertFalse(b.hasLagBytes());
-    var word = ReplicaStatus.newBuilder().setNodeId("b").setReplicaState("connected");
-    leaderSays(word.setLagMs(300).setLagBytes(4096));
+    var replicaStatus = ReplicaStatus.newBuilder().setNodeId("b").setReplicaState("connected");
+    setReplicaStatus(replicaStatus.setLagMs(300).setLagBytes(4096));
     assertEquals(300, of("b").getLagMs());
     assertEquals(4096, of("b").getLagBytes());
     assertEquals("running", of("b").getState());
-    leaderSays(word.setLagMs(8_000).clearLagBytes().setReplicaState("lagging"));
+    setReplicaStatus(replicaStatus.setLagMs(8_000).clearLagBytes().setReplicaState("lagging"));
     assertFalse(of("b").hasLagBytes());
     assertEquals("lagging", of("b").getState());
     nodes.remove("b");
-    assertEquals(8_000, of("b").getLagMs(), "the leader knows it of a silent one, too");
+    assertEquals(
+        8_000, of("b").getLagMs(), "the leader also reports the lag of an unresponsive member");
   }
 
   @Test
-  void theLowestPlaceLeadsNext() {
+  void ordersSuccessorsByElectionPriority() {
     assertEquals(List.of("c", "b"), status().getSuccessorsList(), "as an election would decide");
     nodes.put("c", get("c").toBuilder().setSuccession(2).build());
     nodes.put("b", get("b").toBuilder().setSuccession(1).build());
     assertEquals(List.of("b", "c"), status().getSuccessorsList());
     nodes.remove("c");
-    assertEquals(List.of(), status().getSuccessorsList(), "b alone is no majority");
+    assertEquals(List.of(), status().getSuccessorsList(), "b alone is not a majority");
   }
 
-  private void apart(String from, String to, long microseconds) {
+  private void setRoundTrip(String from, String to, long microseconds) {
     var link = LinkStatus.newBuilder().setPeerId(to).setRoundTripUs(microseconds);
     nodes.put(from, get(from).toBuilder().addLinks(link).build());
   }
 
   @Test
-  void nodesOfOneRegionThatAreFarApartAreNamed() {
-    apart("a", "b", 900);
-    apart("a", "c", 1_850);
-    apart("c", "a", 1_850);
-    assertEquals(List.of(), status().getWarningsList(), "they may be anywhere");
+  void warnsAboutHighLatencyWithinARegion() {
+    setRoundTrip("a", "b", 900);
+    setRoundTrip("a", "c", 1_850);
+    setRoundTrip("c", "a", 1_850);
+    assertEquals(List.of(), status().getWarningsList(), "no regions are configured");
     nodes.replaceAll((id, node) -> node.toBuilder().setRegion("eu-west-1").build());
     assertEquals(
         List.of(
-            "a and c in region eu-west-1 are 1.8 ms apart (there and back): a write waits for"
-                + " that"),
+            "a and c in region eu-west-1 have a round-trip time of 1.8 ms, which adds to write"
+                + " latency"),
         status().getWarningsList());
   }
 
@@ -338,7 +346,7 @@ class StatusTest {
     }
     assertEquals(0, of("a").getClockOffsetMs());
     assertTrue(Math.abs(of("b").getClockOffsetMs() - 3_600_000) < 60_000, of("b")::toString);
-    assertFalse(of("c").hasClockOffsetMs(), "an older node does not say its time");
+    assertFalse(of("c").hasClockOffsetMs(), "an older node does not report its time");
   }
 
   @Test
@@ -346,44 +354,47 @@ class StatusTest {
     raft.joint(Set.of("a", "b", "c"), Set.of("a", "d", "e"));
     ClusterStatus status = status();
     assertFalse(status.getWritable());
-    assertTrue(status.getReason().endsWith("not d, e"), status.getReason());
+    assertTrue(status.getReason().endsWith("unavailable: d, e"), status.getReason());
   }
 
   @Test
-  void stoppingOneOfThreeIsFineAndToleratesNoMore() {
+  void stoppingOneOfThreeIsOkButLeavesNoTolerance() {
     OkToStopReply reply = okToStop("b");
     assertTrue(reply.getOk(), reply::toString);
     assertEquals(0, reply.getFailureToleranceAfter());
     assertTrue(
-        reply.getConsequencesList().contains("no further voter may fail while it is stopped"));
+        reply
+            .getConsequencesList()
+            .contains("the cluster cannot tolerate another voter failure while it is stopped"));
     assertTrue(reply.getConsequencesList().stream().anyMatch(text -> text.contains("ALL")));
   }
 
   @Test
-  void stoppingTheLeaderIsFineAndHandsOver() {
+  void stoppingTheLeaderIsOkAndMentionsTheTransfer() {
     OkToStopReply reply = okToStop("a");
     assertTrue(reply.getOk());
-    assertTrue(reply.getConsequencesList().getFirst().contains("a leads"));
+    assertTrue(reply.getConsequencesList().getFirst().contains("a is the leader"));
   }
 
   @Test
-  void stoppingTheSecondOfThreeIsNot() {
+  void stoppingASecondOfThreeIsNotOk() {
     nodes.remove("c");
     OkToStopReply reply = okToStop("b");
     assertFalse(reply.getOk());
     assertEquals(
-        "without b no majority would be left: only a of 3 voters; reads and writes would stop",
+        "stopping b would leave no majority: only 1 of 3 voters (a) would remain, so reads and"
+            + " writes would stop",
         reply.getReason());
     OkToStopReply down = okToStop("c");
     assertTrue(down.getOk(), "it is down already");
-    assertTrue(down.getConsequencesList().getFirst().contains("changes nothing"));
+    assertTrue(down.getConsequencesList().getFirst().contains("does not affect"));
   }
 
   @Test
-  void stoppingTheOnlyNodeIsNot() {
+  void stoppingTheOnlyNodeIsNotOk() {
     raft.voters("a");
     assertFalse(okToStop("a").getOk());
-    assertTrue(okToStop("a").getReason().contains("only voter"));
+    assertTrue(okToStop("a").getReason().contains("only reachable voter"));
   }
 
   @Test
@@ -397,16 +408,16 @@ class StatusTest {
   }
 
   @Test
-  void aClusterWithoutMajorityIsNotMadeWorseSilently() {
+  void stoppingIsNotOkIfTheMajorityIsAlreadyLost() {
     nodes.remove("b");
     nodes.remove("c");
     OkToStopReply reply = okToStop("b");
     assertFalse(reply.getOk());
-    assertTrue(reply.getReason().contains("no majority as it is"));
+    assertTrue(reply.getReason().contains("already lost its majority"));
   }
 
   @Test
-  void aRemainingMajorityThatNeedsALaggardIsSaid() {
+  void warnsIfTheRemainingMajorityNeedsALaggingVoter() {
     node("c", "follower", 1);
     nodes.replaceAll(
         (id, node) ->
@@ -418,7 +429,7 @@ class StatusTest {
     assertTrue(reply.getOk());
     assertTrue(
         reply.getConsequencesList().stream()
-            .anyMatch(text -> text.contains("needs a voter that is behind")),
+            .anyMatch(text -> text.contains("depends on a lagging voter")),
         reply::toString);
   }
 
@@ -430,7 +441,7 @@ class StatusTest {
   }
 
   @Test
-  void theLeaderSaysWhatKeepsAMemberFromItsPlaceUnlessThatOneKnowsBetter() {
+  void showsTheLeadersPendingReasonUnlessTheMemberReportsItsOwn() {
     nodes.put(
         "a",
         get("a").toBuilder()

@@ -10,46 +10,46 @@ import org.junit.jupiter.api.Test;
 
 class CpuLoadTest {
   private final AtomicLong now = new AtomicLong();
-  private final AtomicInteger looks = new AtomicInteger();
+  private final AtomicInteger samples = new AtomicInteger();
   private double load;
-  private final CpuLoad processors =
+  private final CpuLoad cpuLoad =
       new CpuLoad(
           () -> {
-            looks.incrementAndGet();
+            samples.incrementAndGet();
             return load;
           },
           now::get);
 
   @Test
-  void itIsLookedAtNowAndThen() {
+  void samplesAtMostOncePerInterval() {
     load = CpuLoad.HIGH;
-    assertTrue(processors.isHigh());
+    assertTrue(cpuLoad.isHigh());
     load = CpuLoad.NO_LONGER_HIGH - 0.1;
     now.addAndGet(CpuLoad.INTERVAL_NANOS - 1);
-    assertTrue(processors.isHigh());
-    assertEquals(1, looks.get());
+    assertTrue(cpuLoad.isHigh());
+    assertEquals(1, samples.get());
     now.addAndGet(1);
-    assertFalse(processors.isHigh());
-    assertEquals(2, looks.get());
+    assertFalse(cpuLoad.isHigh());
+    assertEquals(2, samples.get());
   }
 
   @Test
-  void itStaysHighUntilItIsWellBelow() {
-    for (double each : new double[] {CpuLoad.HIGH, CpuLoad.NO_LONGER_HIGH}) {
-      load = each;
-      assertTrue(processors.isHigh());
+  void staysHighUntilTheLoadFallsBelowTheLowerThreshold() {
+    for (double value : new double[] {CpuLoad.HIGH, CpuLoad.NO_LONGER_HIGH}) {
+      load = value;
+      assertTrue(cpuLoad.isHigh());
       now.addAndGet(CpuLoad.INTERVAL_NANOS);
     }
     load = CpuLoad.NO_LONGER_HIGH - 0.01;
-    assertFalse(processors.isHigh());
+    assertFalse(cpuLoad.isHigh());
     now.addAndGet(CpuLoad.INTERVAL_NANOS);
     load = CpuLoad.HIGH - 0.01;
-    assertFalse(processors.isHigh());
+    assertFalse(cpuLoad.isHigh());
   }
 
   @Test
   void unknownIsNotHigh() {
     load = -1;
-    assertFalse(processors.isHigh());
+    assertFalse(cpuLoad.isHigh());
   }
 }

@@ -19,23 +19,24 @@ class FailoverWarmupTest {
   @TempDir Path directory;
 
   @Test
-  void playsToItsEndAndLeavesNothing() {
+  void completesWithoutLeavingFilesOrThreads() {
     var before = threads();
-    var folder = directory.resolve("warm-up");
-    try (var rehearsal = FailoverWarmup.begin(folder, Duration.ZERO, () -> false, () -> true)) {
-      Awaitility.await().atMost(Duration.ofMinutes(3)).until(() -> rehearsal.took().isPresent());
-      assertFalse(Files.exists(folder));
+    var warmupDirectory = directory.resolve("warm-up");
+    try (var warmup =
+        FailoverWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> true)) {
+      Awaitility.await().atMost(Duration.ofMinutes(3)).until(() -> warmup.duration().isPresent());
+      assertFalse(Files.exists(warmupDirectory));
     }
     Awaitility.await()
         .untilAsserted(
             () -> {
               var left = threads();
               left.removeAll(before);
-              assertEquals(Set.of(), left, "threads that did not end");
+              assertEquals(Set.of(), left, "leaked threads");
             });
   }
 
-  /** What would show that a part of it was not closed. */
+  /** Returns the names of the live threads that would reveal an unclosed warm-up component. */
   private static Set<String> threads() {
     return Thread.getAllStackTraces().keySet().stream()
         .map(Thread::getName)
@@ -44,21 +45,21 @@ class FailoverWarmupTest {
   }
 
   @Test
-  void endsWithItsNodeAndLeavesNothing() {
-    var folder = directory.resolve("warm-up");
-    var rehearsal = FailoverWarmup.begin(folder, Duration.ZERO, () -> false, () -> true);
-    Awaitility.await().until(() -> Files.exists(folder));
-    rehearsal.close();
-    Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(folder));
-    assertTrue(rehearsal.took().isEmpty());
+  void stopsOnCloseAndDeletesItsDirectory() {
+    var warmupDirectory = directory.resolve("warm-up");
+    var warmup = FailoverWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> true);
+    Awaitility.await().until(() -> Files.exists(warmupDirectory));
+    warmup.close();
+    Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(warmupDirectory));
+    assertTrue(warmup.duration().isEmpty());
   }
 
   @Test
-  void doesNothingWhereItIsOfNoUse() {
-    var folder = directory.resolve("warm-up");
-    var rehearsal = FailoverWarmup.begin(folder, Duration.ZERO, () -> false, () -> false);
-    rehearsal.close();
-    assertFalse(Files.exists(folder));
-    assertTrue(rehearsal.took().isEmpty());
+  void doesNothingIfNotUseful() {
+    var warmupDirectory = directory.resolve("warm-up");
+    var warmup = FailoverWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> false);
+    warmup.close();
+    assertFalse(Files.exists(warmupDirectory));
+    assertTrue(warmup.duration().isEmpty());
   }
 }

@@ -15,27 +15,27 @@ class WarmupThrottleTest {
   private final CountDownLatch stopping = new CountDownLatch(1);
 
   @Test
-  void waitsWhileTheProcessorsAreBusy() throws Exception {
-    var looks = new AtomicInteger();
-    assertTrue(new WarmupThrottle(() -> looks.incrementAndGet() < 4, stopping).await(LONG));
-    assertEquals(4, looks.get());
+  void waitsWhileTheCpusAreBusy() throws Exception {
+    var samples = new AtomicInteger();
+    assertTrue(new WarmupThrottle(() -> samples.incrementAndGet() < 4, stopping).await(LONG));
+    assertEquals(4, samples.get());
   }
 
-  /** What they did before it waited says nothing. */
+  /** The first sample covers the time before the wait began, so the throttle must ignore it. */
   @Test
-  void doesNotTrustTheFirstLook() throws Exception {
-    var looks = new AtomicInteger();
-    assertTrue(new WarmupThrottle(() -> looks.incrementAndGet() == 2, stopping).await(LONG));
-    assertEquals(3, looks.get());
+  void ignoresTheFirstSample() throws Exception {
+    var samples = new AtomicInteger();
+    assertTrue(new WarmupThrottle(() -> samples.incrementAndGet() == 2, stopping).await(LONG));
+    assertEquals(3, samples.get());
   }
 
   @Test
-  void doesNotWaitForEver() throws Exception {
+  void doesNotWaitIndefinitely() throws Exception {
     assertTrue(new WarmupThrottle(() -> true, stopping).await(Duration.ofMillis(1)));
   }
 
   @Test
-  void endsWithTheNode() throws Exception {
+  void returnsFalseIfTheNodeIsStopping() throws Exception {
     stopping.countDown();
     assertFalse(new WarmupThrottle(() -> true, stopping).await(LONG));
   }

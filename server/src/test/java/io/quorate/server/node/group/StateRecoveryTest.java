@@ -25,7 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Recovery of a log without segments, before the node answers promotion requests. */
+/**
+ * Tests the recovery of a log that has no segments, which runs before the node responds to
+ * promotion requests.
+ */
 class StateRecoveryTest {
   @TempDir private Path root;
   private DataDirectory directory;
@@ -36,9 +39,9 @@ class StateRecoveryTest {
   void joinGroup() {
     directory = DataDirectory.open(root.resolve("data"), "c", "n1");
     var self = new PeerAddress(directory.nodeId(), "n1", "n1:1", "n1:2", "n1:3");
-    group = GroupSpec.founded(UUID.randomUUID().toString(), List.of(self));
+    group = GroupSpec.bootstrap(UUID.randomUUID().toString(), List.of(self));
     directory.enter(group);
-    files = directory.folder(group.groupId());
+    files = directory.groupDirectory(group.groupId());
   }
 
   @AfterEach

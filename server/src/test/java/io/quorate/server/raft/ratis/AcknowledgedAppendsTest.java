@@ -37,10 +37,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * A follower on Ratis as we set it up, and a leader that sends what it has sent before once more,
- * over another connection: as after an error, when it does not know what has arrived.
+ * Tests a real Ratis follower against a leader that resends entries over a second connection, as a
+ * leader does after an error when it does not know which entries arrived.
  */
-@SuppressWarnings("NullAway.Init") // each test starts
+@SuppressWarnings("NullAway.Init") // every test calls start()
 @Tag("integration")
 class AcknowledgedAppendsTest {
   private static final int ROUNDS = 10;
@@ -54,14 +54,17 @@ class AcknowledgedAppendsTest {
   private SimulatedLeader second;
   private int port;
 
-  /** While it is open, replies get lost before our filter has seen them: as on a broken stream. */
-  private volatile CountDownLatch lost = new CountDownLatch(0);
+  /**
+   * While this latch's count is above zero, replies are dropped before {@link DurableAppends} sees
+   * them, as on a broken stream.
+   */
+  private volatile CountDownLatch repliesToDrop = new CountDownLatch(0);
 
   private void start(boolean voter) throws IOException {
     port = TestRatis.freePort();
     PeerAddress self = TestRatis.peer("follower", port);
     GroupSpec others =
-        GroupSpec.founded(
+        GroupSpec.bootstrap(
             SimulatedLeader.GROUP.toString(),
             List.of(TestRatis.peer("leader", 1), TestRatis.peer("third", 2)));
     List<PeerAddress> voters = Stream.concat(others.voters().stream(), Stream.of(self)).toList();
@@ -70,15 +73,15 @@ class AcknowledgedAppendsTest {
         TestRatis.start(
             "follower",
             voter
-                ? GroupSpec.founded(SimulatedLeader.GROUP.toString(), voters)
+                ? GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), voters)
                 : others.withLearner(self),
-            new RatisHost.Hosted(
+            new RatisHost.HostedGroup(
                 TestRatis.settings(directory.resolve("raft"), port, NEVER),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
                 new DiskFence(),
                 () -> true,
-                List.of(new LostReplies(), appends)));
+                List.of(new ReplyDropper(), appends)));
     first = new SimulatedLeader("follower", port);
     second = new SimulatedLeader("follower", port);
   }
@@ -90,52 +93,55 @@ class AcknowledgedAppendsTest {
     follower.close();
   }
 
-  /** A replica of a primary has no vote, and its word counts all the same. */
+  /**
+   * Also runs with a non-voter, because a replica's acknowledgments count toward the primary's
+   * write quorum.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void everyAcknowledgedEntryIsInTheLog(boolean voter) throws Exception {
+  void acknowledgesOnlyEntriesThatAreInTheLog(boolean voter) throws Exception {
     start(voter);
     for (long round = 0; round < ROUNDS; round++) {
       long start = log().getNextIndex();
-      CountDownLatch release = holdCommonPool();
+      CountDownLatch release = blockCommonPool();
       append(first, start, start + 2);
       append(second, start, start + 5);
       release.countDown();
-      check(first.reply());
-      check(second.reply());
-      // Whatever came of it, the rest arrives.
+      assertDurable(first.reply());
+      assertDurable(second.reply());
+      // Regardless of those replies, the remaining entries must eventually be appended.
       Awaitility.await()
           .until(
               () -> {
                 append(first, start, start + 5);
                 AppendEntriesReplyProto reply = first.reply();
-                check(reply);
+                assertDurable(reply);
                 return log().getNextIndex() == start + 6;
               });
     }
   }
 
   @Test
-  void entriesThatReplacedOthersAreAcknowledgedAlthoughTheFirstReplyWasLost() throws Exception {
+  void acknowledgesOverwritingEntriesAfterTheFirstReplyWasLost() throws Exception {
     start(true);
     append(first, 0, 3);
     assertEquals(AppendResult.SUCCESS, first.reply().getResult());
 
     try (var later = new SimulatedLeader("third", 2, "follower", port)) {
-      lost = new CountDownLatch(1);
+      repliesToDrop = new CountDownLatch(1);
       append(later, 0, 1);
-      assertTrue(lost.await(20, TimeUnit.SECONDS));
+      assertTrue(repliesToDrop.await(20, TimeUnit.SECONDS));
 
       Awaitility.await()
           .until(
               () -> {
-                later.append(0, 1); // a leader that is not ready has nothing more to send
+                later.append(0, 1); // an unready leader has no new entries to send
                 return later.reply().getResult() == AppendResult.SUCCESS;
               });
     }
   }
 
-  private final class LostReplies implements ServerInterceptor {
+  private final class ReplyDropper implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -143,10 +149,10 @@ class AcknowledgedAppendsTest {
           new SimpleForwardingServerCall<>(call) {
             @Override
             public void sendMessage(R message) {
-              if (lost.getCount() == 0) {
+              if (repliesToDrop.getCount() == 0) {
                 super.sendMessage(message);
               } else {
-                lost.countDown();
+                repliesToDrop.countDown();
               }
             }
           },
@@ -154,23 +160,29 @@ class AcknowledgedAppendsTest {
     }
   }
 
-  /** Only what is on the disk, in this term, may be acknowledged. */
-  private void check(AppendEntriesReplyProto reply) {
+  /**
+   * Asserts that a successful reply acknowledges only entries of the leader's term that are on
+   * disk.
+   */
+  private void assertDurable(AppendEntriesReplyProto reply) {
     if (reply.getResult() != AppendResult.SUCCESS) {
       return;
     }
-    var held = log().getTermIndex(reply.getMatchIndex());
+    var stored = log().getTermIndex(reply.getMatchIndex());
     assertNotNull(
-        held,
+        stored,
         () ->
-            "acknowledged up to %d, and the log ends before %d"
+            "acknowledged up to index %d, but the log ends before index %d"
                 .formatted(reply.getMatchIndex(), log().getNextIndex()));
     assertTrue(
-        held.getTerm() == SimulatedLeader.TERM && log().getFlushIndex() >= reply.getMatchIndex());
+        stored.getTerm() == SimulatedLeader.TERM && log().getFlushIndex() >= reply.getMatchIndex());
   }
 
-  /** Ratis may do something there with what it is sent, and then cannot for a while. */
-  private static CountDownLatch holdCommonPool() {
+  /**
+   * Occupies all threads of the common pool until the returned latch is released, which delays any
+   * append processing that Ratis does there.
+   */
+  private static CountDownLatch blockCommonPool() {
     var release = new CountDownLatch(1);
     for (int i = 0; i < ForkJoinPool.getCommonPoolParallelism(); i++) {
       ForkJoinPool.commonPool()
@@ -198,7 +210,7 @@ class AcknowledgedAppendsTest {
     return division().getRaftLog();
   }
 
-  /** Returns when the request has reached the node. */
+  /** Sends entries and waits until the request has reached the follower. */
   private void append(SimulatedLeader leader, long from, long to) {
     long before = appends.receivedBytes();
     leader.append(from, to);

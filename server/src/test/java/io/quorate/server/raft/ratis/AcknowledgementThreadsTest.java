@@ -2,7 +2,7 @@ package io.quorate.server.raft.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.server.raft.ratis.AcknowledgementThreads.Replies;
+import io.quorate.server.raft.ratis.AcknowledgementThreads.ReplyDispatcher;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,67 +14,67 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
 class AcknowledgementThreadsTest {
-  private final ArrayDeque<Runnable> aside = new ArrayDeque<>();
-  private final List<Object> taken = new ArrayList<>();
+  private final ArrayDeque<Runnable> offloaded = new ArrayDeque<>();
+  private final List<Object> received = new ArrayList<>();
   private final List<Throwable> failures = new ArrayList<>();
 
   private final ClientCall.Listener<AppendEntriesReplyProto> replies =
-      new Replies<>(
+      new ReplyDispatcher<>(
           new ClientCall.Listener<>() {
             @Override
             public void onMessage(AppendEntriesReplyProto reply) {
               if (reply.getMatchIndex() < 0) {
-                throw new AssertionError("of the test");
+                throw new AssertionError("injected failure");
               }
-              taken.add(reply.getMatchIndex());
+              received.add(reply.getMatchIndex());
             }
 
             @Override
             public void onClose(Status status, Metadata trailers) {
-              taken.add(status.getCode());
+              received.add(status.getCode());
             }
           },
-          aside::add,
+          offloaded::add,
           failures::add);
 
   @Test
-  void aSuccessIsTakenAtOnce() {
+  void handlesASuccessfulReplyInline() {
     replies.onMessage(reply(AppendResult.SUCCESS, 1));
-    assertEquals(List.of(1L), taken);
+    assertEquals(List.of(1L), received);
   }
 
   @Test
-  void theEndIsNot() {
+  void offloadsTheCloseCallback() {
     replies.onClose(Status.UNAVAILABLE, new Metadata());
-    assertEquals(List.of(), taken);
-    runAside();
-    assertEquals(List.of(Status.Code.UNAVAILABLE), taken);
+    assertEquals(List.of(), received);
+    runOffloaded();
+    assertEquals(List.of(Status.Code.UNAVAILABLE), received);
   }
 
   @Test
-  void whatFollowsARefusalDoesNotOvertakeIt() {
+  void preservesOrderAfterARejection() {
     replies.onMessage(reply(AppendResult.INCONSISTENCY, 1));
     replies.onMessage(reply(AppendResult.SUCCESS, 2));
-    assertEquals(List.of(), taken);
-    runAside();
-    assertEquals(List.of(1L, 2L), taken);
+    assertEquals(List.of(), received);
+    runOffloaded();
+    assertEquals(List.of(1L, 2L), received);
 
     replies.onMessage(reply(AppendResult.SUCCESS, 3));
-    assertEquals(List.of(1L, 2L, 3L), taken);
+    assertEquals(List.of(1L, 2L, 3L), received);
   }
 
   @Test
-  void aFailureAsideIsToldAndEndsNothingElse() {
+  void reportsAnOffloadedFailureAndRunsLaterCallbacks() {
     replies.onMessage(reply(AppendResult.INCONSISTENCY, -1));
     replies.onClose(Status.CANCELLED, new Metadata());
-    runAside();
+    runOffloaded();
     assertEquals(1, failures.size());
-    assertEquals(List.of(Status.Code.CANCELLED), taken);
+    assertEquals(List.of(Status.Code.CANCELLED), received);
   }
 
-  private void runAside() {
-    while (!aside.isEmpty()) {
-      aside.remove().run();
+  private void runOffloaded() {
+    while (!offloaded.isEmpty()) {
+      offloaded.remove().run();
     }
   }
 

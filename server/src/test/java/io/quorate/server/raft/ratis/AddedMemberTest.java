@@ -24,7 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A learner counts as a member at once, on Ratis as we set it up. */
+/**
+ * Tests with real Ratis servers that a new learner counts as a member immediately and does not
+ * block later membership changes.
+ */
 @Tag("integration")
 class AddedMemberTest {
   @TempDir Path directory;
@@ -42,7 +45,7 @@ class AddedMemberTest {
   }
 
   @Test
-  void oneThatIsDownDoesNotHoldUpTheNext() throws Exception {
+  void aStoppedLearnerDoesNotBlockTheNextChange() throws Exception {
     var a = TestRatis.peer("a", TestRatis.freePort());
     var b = TestRatis.peer("b", TestRatis.freePort());
     var c = TestRatis.peer("c", TestRatis.freePort());
@@ -51,27 +54,27 @@ class AddedMemberTest {
     var requests = new RaftRequests("a", RaftGroupId.valueOf(TestGroup.ID));
 
     var second = group.start(b, List.of(a), List.of(b));
-    change(leader, requests.setConfiguration(List.of(a), List.of(b)));
-    awaitSame(leader, second);
+    changeMembership(leader, requests.setConfiguration(List.of(a), List.of(b)));
+    awaitCaughtUp(leader, second);
     group.stop(second);
 
     group.start(c, List.of(a), List.of(c));
-    change(leader, requests.setConfiguration(List.of(a), List.of(b, c)));
+    changeMembership(leader, requests.setConfiguration(List.of(a), List.of(b, c)));
 
-    // And the leader still sends to the one that was down.
-    var again = group.start(b, List.of(a), List.of(b));
-    awaitSame(leader, again);
+    // The leader must still replicate to the learner that was down.
+    var restarted = group.start(b, List.of(a), List.of(b));
+    awaitCaughtUp(leader, restarted);
   }
 
   /**
-   * Whatever the leader is busy with: Ratis looks after a change when a new member acknowledges
-   * entries, or when there has been nothing else to do.
+   * Runs with and without write load, because Ratis rechecks a pending membership change only when
+   * a new member acknowledges entries or when the leader is idle.
    */
-  @ParameterizedTest(name = "a write each {0} ms")
+  @ParameterizedTest(name = "one write every {0} ms")
   @ValueSource(longs = {5, 3_600_000})
-  void oneThatNeverAnswersDoesNotHoldUpTheNext(long pause) throws Exception {
+  void anUnresponsiveLearnerDoesNotBlockTheNextChange(long writeIntervalMs) throws Exception {
     var a = TestRatis.peer("a", TestRatis.freePort());
-    var silent = TestRatis.peer("b", TestRatis.freePort());
+    var unresponsive = TestRatis.peer("b", TestRatis.freePort());
     var c = TestRatis.peer("c", TestRatis.freePort());
     var leader = group.start(a, List.of(a), List.of());
     Awaitility.await().until(() -> division(leader).getInfo().isLeaderReady());
@@ -81,16 +84,16 @@ class AddedMemberTest {
     try (var _ =
         new PeriodicTask(
             "writes",
-            Duration.ofMillis(pause),
+            Duration.ofMillis(writeIntervalMs),
             () -> {
               var committed = entries.add();
               entries.submit(division(leader), entry, committed);
               committed.get(10, TimeUnit.SECONDS);
             })) {
-      change(leader, requests.setConfiguration(List.of(a), List.of(silent)));
+      changeMembership(leader, requests.setConfiguration(List.of(a), List.of(unresponsive)));
 
       var added = group.start(c, List.of(a), List.of(c));
-      change(leader, requests.setConfiguration(List.of(a), List.of(c)));
+      changeMembership(leader, requests.setConfiguration(List.of(a), List.of(c)));
       var index = division(leader).getInfo().getLastAppliedIndex();
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
@@ -98,12 +101,13 @@ class AddedMemberTest {
     }
   }
 
-  private static void change(RaftServer leader, SetConfigurationRequest request) throws Exception {
+  private static void changeMembership(RaftServer leader, SetConfigurationRequest request)
+      throws Exception {
     var reply = leader.setConfigurationAsync(request).get(30, TimeUnit.SECONDS);
     assertTrue(reply.isSuccess(), reply::toString);
   }
 
-  private static void awaitSame(RaftServer leader, RaftServer other) {
+  private static void awaitCaughtUp(RaftServer leader, RaftServer other) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .until(

@@ -13,76 +13,85 @@ class CheckQuorumTest {
   private static final long MS = 1_000_000;
   private final FakeReplicator replicator = new FakeReplicator("a").voters("a", "b", "c");
   private final AtomicInteger changes = new AtomicInteger();
-  private final CheckQuorum isolation =
+  private final CheckQuorum checkQuorum =
       new CheckQuorum(replicator, () -> Duration.ofMillis(300), changes::incrementAndGet);
 
   @Test
-  void aLeaderThatNobodyAnswersIsIsolatedAfterTheLimitAndNotBefore() {
-    replicator.lead(5).silent("b", "c");
-    isolation.look(0);
-    isolation.look(299 * MS);
-    assertFalse(isolation.in(5));
-    isolation.look(300 * MS);
-    assertTrue(isolation.in(5));
-    assertFalse(isolation.in(6));
+  void isolatesALeaderWithoutResponsesOnlyAfterTheTimeout() {
+    replicator.lead(5).unresponsive("b", "c");
+    checkQuorum.poll(0);
+    checkQuorum.poll(299 * MS);
+    assertFalse(checkQuorum.isIsolatedIn(5));
+    checkQuorum.poll(300 * MS);
+    assertTrue(checkQuorum.isIsolatedIn(5));
+    assertFalse(checkQuorum.isIsolatedIn(6));
     assertEquals(1, changes.get());
   }
 
   @Test
-  void oneOtherOfThreeIsEnough() {
-    replicator.lead(5).silent("b").current("c");
-    isolation.look(0);
-    isolation.look(999 * MS);
-    assertFalse(isolation.in(5));
+  void oneResponsiveFollowerOfTwoIsAMajority() {
+    replicator.lead(5).unresponsive("b").caughtUp("c");
+    checkQuorum.poll(0);
+    checkQuorum.poll(999 * MS);
+    assertFalse(checkQuorum.isIsolatedIn(5));
   }
 
   @Test
-  void itEndsWhenTheyAnswerAgainAndWhenItLeadsNoMore() {
-    replicator.lead(5).silent("b", "c");
-    isolation.look(0);
-    isolation.look(300 * MS);
-    replicator.current("b");
-    isolation.look(310 * MS);
-    assertFalse(isolation.in(5));
-    replicator.silent("b");
-    isolation.look(320 * MS);
-    assertTrue(isolation.in(5));
+  void isolationEndsWhenFollowersRespondOrLeadershipIsLost() {
+    replicator.lead(5).unresponsive("b", "c");
+    checkQuorum.poll(0);
+    checkQuorum.poll(300 * MS);
+    replicator.caughtUp("b");
+    checkQuorum.poll(310 * MS);
+    assertFalse(checkQuorum.isIsolatedIn(5));
+    replicator.unresponsive("b");
+    checkQuorum.poll(320 * MS);
+    assertTrue(checkQuorum.isIsolatedIn(5));
     replicator.follow("b", 6);
-    isolation.look(330 * MS);
-    assertFalse(isolation.in(5));
+    checkQuorum.poll(330 * MS);
+    assertFalse(checkQuorum.isIsolatedIn(5));
     assertEquals(4, changes.get());
   }
 
   @Test
-  void itRemembersSinceWhenItHeardOfNoMajorityInTheTermThatItLed() {
-    replicator.lead(5).silent("b", "c");
-    isolation.look(0);
-    isolation.look(310 * MS);
-    assertEquals(10 * MS, isolation.silentSinceNanos(5));
-    replicator.current("b");
-    isolation.look(312 * MS);
-    assertEquals(10 * MS, isolation.silentSinceNanos(5), "the reply may tell of a new leader");
-    isolation.look(610 * MS);
-    assertEquals(0, isolation.silentSinceNanos(5), "it has been in touch again");
-    replicator.silent("b");
-    isolation.look(615 * MS);
+  void recordsWhenTheQuorumWasLostInATerm() {
+    replicator.lead(5).unresponsive("b", "c");
+    checkQuorum.poll(0);
+    checkQuorum.poll(310 * MS);
+    assertEquals(10 * MS, checkQuorum.quorumLostSinceNanos(5));
+    replicator.caughtUp("b");
+    checkQuorum.poll(312 * MS);
+    assertEquals(
+        10 * MS,
+        checkQuorum.quorumLostSinceNanos(5),
+        "a single reply may only be reporting a new leader");
+    checkQuorum.poll(610 * MS);
+    assertEquals(
+        0,
+        checkQuorum.quorumLostSinceNanos(5),
+        "the leader has regained contact with the majority");
+    replicator.unresponsive("b");
+    checkQuorum.poll(615 * MS);
     replicator.follow("b", 6);
-    isolation.look(620 * MS);
-    assertEquals(315 * MS, isolation.silentSinceNanos(5));
-    assertEquals(0, isolation.silentSinceNanos(6));
-    replicator.lead(7).current("b");
-    isolation.look(630 * MS);
-    assertEquals(315 * MS, isolation.silentSinceNanos(5), "until it happens again");
-    assertEquals(0, isolation.silentSinceNanos(7));
+    checkQuorum.poll(620 * MS);
+    assertEquals(315 * MS, checkQuorum.quorumLostSinceNanos(5));
+    assertEquals(0, checkQuorum.quorumLostSinceNanos(6));
+    replicator.lead(7).caughtUp("b");
+    checkQuorum.poll(630 * MS);
+    assertEquals(
+        315 * MS,
+        checkQuorum.quorumLostSinceNanos(5),
+        "the time is kept until the next quorum loss");
+    assertEquals(0, checkQuorum.quorumLostSinceNanos(7));
   }
 
   @Test
-  void aLeaderWithoutOthersIsNever() {
-    FakeReplicator alone = new FakeReplicator("a").voters("a").lead(5);
-    CheckQuorum never =
-        new CheckQuorum(alone, () -> Duration.ofMillis(300), changes::incrementAndGet);
-    never.look(0);
-    never.look(999 * MS);
-    assertFalse(never.in(5));
+  void neverIsolatesASoleVoter() {
+    FakeReplicator soleVoter = new FakeReplicator("a").voters("a").lead(5);
+    CheckQuorum soleVoterCheck =
+        new CheckQuorum(soleVoter, () -> Duration.ofMillis(300), changes::incrementAndGet);
+    soleVoterCheck.poll(0);
+    soleVoterCheck.poll(999 * MS);
+    assertFalse(soleVoterCheck.isIsolatedIn(5));
   }
 }

@@ -10,130 +10,136 @@ class CommitNotifierTest {
   private static final long MS = 1_000_000;
   private static final long HEARTBEAT_MS = 50;
 
-  private final CommitNotifier news = new CommitNotifier();
+  private final CommitNotifier notifier = new CommitNotifier();
 
   @Test
-  void aCommitIsTellableOnceAnAppendHasHadTheTimeToBringIt() {
-    assertFalse(news.isDue(7, 0));
-    assertFalse(news.isDue(7, 2 * MS - 1));
-    assertTrue(news.isDue(7, 2 * MS));
+  void notificationIsDueAfterTheDelay() {
+    assertFalse(notifier.isDue(7, 0));
+    assertFalse(notifier.isDue(7, 2 * MS - 1));
+    assertTrue(notifier.isDue(7, 2 * MS));
 
-    news.sent(7, false, 0);
-    assertFalse(news.isDue(7, 100 * MS));
+    notifier.onAppendSent(7, false, 0);
+    assertFalse(notifier.isDue(7, 100 * MS));
   }
 
   @Test
-  void anAppendThatBringsItSparesTheNews() {
-    assertFalse(news.isDue(7, 0));
-    news.sent(7, false, 0);
-    assertFalse(news.isDue(7, 10 * MS));
+  void regularAppendCancelsTheNotification() {
+    assertFalse(notifier.isDue(7, 0));
+    notifier.onAppendSent(7, false, 0);
+    assertFalse(notifier.isDue(7, 10 * MS));
   }
 
   @Test
-  void itIsWaitedForSinceAnotherThreadNoticedIt() {
-    news.notice(1 * MS);
-    news.notice(2 * MS);
-    assertEquals(1, news.waitMs(7, 2 * MS, HEARTBEAT_MS));
-    assertTrue(news.isDue(7, 3 * MS));
-    news.sentAlone(7);
-    assertFalse(news.isDue(8, 10 * MS));
+  void delayStartsWhenAnotherThreadObservesTheCommit() {
+    notifier.onCommit(1 * MS);
+    notifier.onCommit(2 * MS);
+    assertEquals(1, notifier.waitMs(7, 2 * MS, HEARTBEAT_MS));
+    assertTrue(notifier.isDue(7, 3 * MS));
+    notifier.onEmptyAppendSent(7);
+    assertFalse(notifier.isDue(8, 10 * MS));
   }
 
   @Test
-  void theOldestUntoldCommitCounts() {
-    assertFalse(news.isDue(7, 0));
-    assertFalse(news.isDue(8, MS));
-    assertTrue(news.isDue(8, 2 * MS));
+  void delayStartsAtTheOldestUnsentCommit() {
+    assertFalse(notifier.isDue(7, 0));
+    assertFalse(notifier.isDue(8, MS));
+    assertTrue(notifier.isDue(8, 2 * MS));
   }
 
   @Test
-  void patienceBeginsAnewAfterEachNews() {
-    assertFalse(news.isDue(7, 0));
-    news.sent(7, false, 0);
-    assertFalse(news.isDue(8, 10 * MS));
-    assertTrue(news.isDue(8, 12 * MS));
+  void delayRestartsAfterEachNotification() {
+    assertFalse(notifier.isDue(7, 0));
+    notifier.onAppendSent(7, false, 0);
+    assertFalse(notifier.isDue(8, 10 * MS));
+    assertTrue(notifier.isDue(8, 12 * MS));
   }
 
   @Test
-  void theAppenderWaitsUntilItIsDueAndNoLongerThanItWould() {
-    assertEquals(2, news.waitMs(7, 0, HEARTBEAT_MS));
-    assertEquals(1, news.waitMs(7, 1 * MS + 1, HEARTBEAT_MS));
-    assertEquals(0, news.waitMs(7, 5 * MS, HEARTBEAT_MS));
-    assertEquals(1, news.waitMs(7, 0, 1));
+  void waitsUntilDueButNoLongerThanTheMaximum() {
+    assertEquals(2, notifier.waitMs(7, 0, HEARTBEAT_MS));
+    assertEquals(1, notifier.waitMs(7, 1 * MS + 1, HEARTBEAT_MS));
+    assertEquals(0, notifier.waitMs(7, 5 * MS, HEARTBEAT_MS));
+    assertEquals(1, notifier.waitMs(7, 0, 1));
 
-    news.sent(7, false, 0);
-    assertEquals(HEARTBEAT_MS, news.waitMs(7, 5 * MS, HEARTBEAT_MS));
+    notifier.onAppendSent(7, false, 0);
+    assertEquals(HEARTBEAT_MS, notifier.waitMs(7, 5 * MS, HEARTBEAT_MS));
   }
 
   @Test
-  void whatIsOverdueStaysOverdue() {
-    assertEquals(-5, news.waitMs(7, 0, -5));
-    assertEquals(-5, news.waitMs(7, 5 * MS, -5));
-    assertEquals(0, news.waitMs(7, 5 * MS, 0));
+  void returnsANonPositiveMaximumUnchanged() {
+    assertEquals(-5, notifier.waitMs(7, 0, -5));
+    assertEquals(-5, notifier.waitMs(7, 5 * MS, -5));
+    assertEquals(0, notifier.waitMs(7, 5 * MS, 0));
   }
 
   @Test
-  void anAppendWithAnOlderIndexIsNoNews() {
-    news.sent(7, false, 0);
-    news.sent(3, false, 0);
-    assertFalse(news.isDue(7, 10 * MS));
+  void ignoresAnAppendWithAnOlderCommitIndex() {
+    notifier.onAppendSent(7, false, 0);
+    notifier.onAppendSent(3, false, 0);
+    assertFalse(notifier.isDue(7, 10 * MS));
   }
 
   @Test
-  void onceAnEntryHasBroughtItTheNextMayTakeLonger() {
-    entryBrings(7, 0);
-    assertFalse(news.isDue(8, 10 * MS));
-    assertFalse(news.isDue(8, 20 * MS - 1));
-    assertTrue(news.isDue(8, 20 * MS));
+  void usesTheLongDelayAfterALateEntryCarriedTheCommit() {
+    sendWithLateEntry(7, 0);
+    assertFalse(notifier.isDue(8, 10 * MS));
+    assertFalse(notifier.isDue(8, 20 * MS - 1));
+    assertTrue(notifier.isDue(8, 20 * MS));
   }
 
-  /** Two writes close together, a read on a follower, and again. */
+  /**
+   * Models a client that repeatedly sends two writes in quick succession and then reads on a
+   * follower.
+   */
   @Test
-  void anEntryThatComesSoonIsNoReasonToWaitLonger() {
-    assertFalse(news.isDue(7, 0));
-    news.sent(7, true, MS);
-    assertEquals(CommitNotifier.LEAST_MS, news.waitMs(8, 2 * MS, HEARTBEAT_MS));
-  }
-
-  @Test
-  void anEntryThatKnewNothingOfItDoesNotCount() {
-    assertFalse(news.isDue(7, 0));
-    news.sent(6, true, 2 * MS);
-    assertTrue(news.isDue(7, 2 * MS));
+  void keepsTheShortDelayWhenAnEntryArrivesEarly() {
+    assertFalse(notifier.isDue(7, 0));
+    notifier.onAppendSent(7, true, MS);
+    assertEquals(CommitNotifier.MIN_DELAY_MS, notifier.waitMs(8, 2 * MS, HEARTBEAT_MS));
   }
 
   @Test
-  void afterALongWaitInVainTheNextOnesAreShort() {
-    entryBrings(1, 0);
-    assertEquals(CommitNotifier.MOST_MS, aloneAfterMs(2));
-    for (var commit = 3; commit < 3 + CommitNotifier.FEWEST_BETWEEN; commit++) {
-      assertEquals(CommitNotifier.LEAST_MS, aloneAfterMs(commit));
+  void ignoresAnEntryThatDoesNotCarryTheCommit() {
+    assertFalse(notifier.isDue(7, 0));
+    notifier.onAppendSent(6, true, 2 * MS);
+    assertTrue(notifier.isDue(7, 2 * MS));
+  }
+
+  @Test
+  void usesShortDelaysAfterAWastedLongDelay() {
+    sendWithLateEntry(1, 0);
+    assertEquals(CommitNotifier.MAX_DELAY_MS, delayBeforeEmptyAppendMs(2));
+    for (var commit = 3; commit < 3 + CommitNotifier.MIN_SHORT_DELAYS; commit++) {
+      assertEquals(CommitNotifier.MIN_DELAY_MS, delayBeforeEmptyAppendMs(commit));
     }
-    assertEquals(CommitNotifier.MOST_MS, aloneAfterMs(100));
+    assertEquals(CommitNotifier.MAX_DELAY_MS, delayBeforeEmptyAppendMs(100));
   }
 
   @Test
-  void longWaitsBecomeRareWhileNothingFollows() {
-    entryBrings(1, 0);
-    var longOnes = 0;
+  void longDelaysBecomeRareWhileNoEntriesFollow() {
+    sendWithLateEntry(1, 0);
+    var longDelays = 0;
     for (var commit = 2; commit < 20_000; commit++) {
-      longOnes += aloneAfterMs(commit) == CommitNotifier.MOST_MS ? 1 : 0;
+      longDelays += delayBeforeEmptyAppendMs(commit) == CommitNotifier.MAX_DELAY_MS ? 1 : 0;
     }
-    assertTrue(longOnes > 1 && longOnes < 30, longOnes + " long ones");
+    assertTrue(longDelays > 1 && longDelays < 30, longDelays + " long delays");
   }
 
-  private void entryBrings(long commit, long nowNanos) {
-    assertFalse(news.isDue(commit, nowNanos));
-    news.sent(commit, true, nowNanos + 3 * MS);
+  private void sendWithLateEntry(long commit, long nowNanos) {
+    assertFalse(notifier.isDue(commit, nowNanos));
+    notifier.onAppendSent(commit, true, nowNanos + 3 * MS);
   }
 
-  /** How long nothing came before it was sent alone. */
-  private long aloneAfterMs(long commit) {
+  /**
+   * Lets the commit become due with no following entry, sends it in an empty append, and returns
+   * the delay in milliseconds.
+   */
+  private long delayBeforeEmptyAppendMs(long commit) {
     var since = commit * 1000 * MS;
-    var wait = news.waitMs(commit, since, HEARTBEAT_MS);
-    assertFalse(news.isDue(commit, since + wait * MS - 1));
-    assertTrue(news.isDue(commit, since + wait * MS));
-    news.sentAlone(commit);
+    var wait = notifier.waitMs(commit, since, HEARTBEAT_MS);
+    assertFalse(notifier.isDue(commit, since + wait * MS - 1));
+    assertTrue(notifier.isDue(commit, since + wait * MS));
+    notifier.onEmptyAppendSent(commit);
     return wait;
   }
 }

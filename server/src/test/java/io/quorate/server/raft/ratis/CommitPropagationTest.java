@@ -16,9 +16,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A follower applies a write though nothing follows it, on Ratis as we set it up. */
+/**
+ * Tests with real Ratis servers that a follower applies a write even if no further entry follows
+ * it.
+ */
 class CommitPropagationTest {
-  /** So that none brings the news. A learner does not mind. */
+  /**
+   * An interval so long that no heartbeat carries the commit index. The follower is a learner, so
+   * it never starts an election.
+   */
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofHours(1);
 
   @TempDir Path directory;
@@ -36,7 +42,7 @@ class CommitPropagationTest {
   }
 
   @Test
-  void withoutAHeartbeat() throws Exception {
+  void followerAppliesACommitWithoutAHeartbeat() throws Exception {
     var a = TestRatis.peer("a", TestRatis.freePort());
     var b = TestRatis.peer("b", TestRatis.freePort());
     var follower = group.start(b, List.of(a), List.of(b));

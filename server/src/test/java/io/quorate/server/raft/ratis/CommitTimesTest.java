@@ -13,33 +13,33 @@ class CommitTimesTest {
   private long nanos = 5_000 * MS;
   private final CommitTimes times = new CommitTimes(() -> commit, () -> nanos);
 
-  private void look(long ms, long index) {
+  private void pollAfter(long ms, long index) {
     nanos += ms * MS;
     commit = index;
-    times.look();
+    times.poll();
   }
 
   @Test
-  void itKnowsSinceWhenAnEntryIsMissing() {
+  void reportsTheTimeSinceTheNextEntryWasCommitted() {
     assertEquals(Optional.of(Duration.ZERO), times.sinceNextAfter(-1));
-    look(0, 10);
-    look(1_000, 20);
-    look(500, 20);
+    pollAfter(0, 10);
+    pollAfter(1_000, 20);
+    pollAfter(500, 20);
     assertEquals(Optional.of(Duration.ZERO), times.sinceNextAfter(20));
     assertEquals(Optional.of(Duration.ofMillis(500)), times.sinceNextAfter(15));
     assertEquals(Optional.of(Duration.ofMillis(500)), times.sinceNextAfter(10));
-    assertEquals(Optional.empty(), times.sinceNextAfter(5), "committed before it looked");
+    assertEquals(Optional.empty(), times.sinceNextAfter(5), "committed before the first sample");
     commit = 21;
     assertEquals(Optional.of(Duration.ZERO), times.sinceNextAfter(20), "committed just now");
   }
 
   @Test
-  void whatIsLongAgoIsKnownRoughlyAndWhatIsRecentWell() {
+  void recentTimesAreExactAndOldTimesApproximate() {
     for (int i = 0; i < 100_000; i++) {
-      look(100, i);
+      pollAfter(100, i);
     }
     assertEquals(1_000, times.sinceNextAfter(99_988).orElseThrow().toMillis());
-    long roughly = times.sinceNextAfter(49_999).orElseThrow().toMillis();
-    assertTrue(Math.abs(roughly - 5_000_000) <= 250_000, "found " + roughly);
+    long approximateMs = times.sinceNextAfter(49_999).orElseThrow().toMillis();
+    assertTrue(Math.abs(approximateMs - 5_000_000) <= 250_000, "found " + approximateMs);
   }
 }

@@ -23,16 +23,19 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On a, a follower in {a, b, c}. Time stands still unless a test moves it. */
+/**
+ * Tests the supervisor of node "a", a follower in the group {a, b, c}. The clock advances only when
+ * a test advances it.
+ */
 class DivisionSupervisorTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").follow("b", 3);
-  private final PlayedDivision division = new PlayedDivision();
+  private final FakeDivision division = new FakeDivision();
   private final LocalState state = new LocalState(Runnable::run);
   private boolean hasSpace = true;
-  private boolean takesWrites = true;
+  private boolean diskAcceptsWrites = true;
   private int declaredFull;
-  private long nanos = -1_000_000_000_000L; // as nanoTime may
-  private final DivisionSupervisor keeper =
+  private long nanos = -1_000_000_000_000L; // nanoTime may be negative
+  private final DivisionSupervisor supervisor =
       new DivisionSupervisor(
           raft,
           division,
@@ -42,23 +45,23 @@ class DivisionSupervisorTest {
             declaredFull++;
             hasSpace = false;
           },
-          () -> takesWrites,
+          () -> diskAcceptsWrites,
           () -> nanos);
 
-  /** Fails and stops as the test says; what it is told is recorded. */
-  private static final class PlayedDivision implements DivisionLifecycle {
-    final List<String> told = new ArrayList<>();
-    Optional<String> trouble = Optional.empty();
+  /** A division whose failures are set by the test and that records the calls it receives. */
+  private static final class FakeDivision implements DivisionLifecycle {
+    final List<String> calls = new ArrayList<>();
+    Optional<String> failureReason = Optional.empty();
     @Nullable Throwable applyFailure;
     boolean logIsFull;
     boolean starting;
-    Optional<IOException> startFails = Optional.empty();
+    Optional<IOException> startFailure = Optional.empty();
     boolean voteFails;
     private boolean stopped;
 
     @Override
-    public Optional<String> trouble() {
-      return stopped ? Optional.empty() : trouble;
+    public Optional<String> failureReason() {
+      return stopped ? Optional.empty() : failureReason;
     }
 
     @Override
@@ -83,296 +86,307 @@ class DivisionSupervisorTest {
 
     @Override
     public void stop() {
-      told.add("stop");
+      calls.add("stop");
       stopped = true;
     }
 
     @Override
-    public void dropLog(long upTo) {
-      told.add("drop log up to " + upTo);
+    public void deleteLogSegments(long upTo) {
+      calls.add("drop log up to " + upTo);
     }
 
     @Override
     public void start() throws IOException {
-      told.add("start");
-      if (startFails.isPresent()) {
-        throw startFails.get();
+      calls.add("start");
+      if (startFailure.isPresent()) {
+        throw startFailure.get();
       }
       stopped = false;
     }
 
     @Override
-    public void mendVote() throws IOException {
+    public void repairVoteFile() throws IOException {
       if (voteFails) {
-        told.add("vote");
+        calls.add("vote");
         throw new IOException("read-only file system");
       }
     }
 
-    /** What was told since the last question. */
-    List<String> news() {
-      List<String> news = List.copyOf(told);
-      told.clear();
-      return news;
+    /** Returns and clears the calls recorded so far. */
+    List<String> drainCalls() {
+      List<String> drained = List.copyOf(calls);
+      calls.clear();
+      return drained;
     }
   }
 
-  private void pass(long ms) {
+  private void advanceClock(long ms) {
     nanos += TimeUnit.MILLISECONDS.toNanos(ms);
   }
 
-  /** Looks once, this long after the last look. */
-  private List<String> lookAfter(long ms) throws IOException {
-    pass(ms);
-    keeper.look();
-    return division.news();
+  /**
+   * Advances the clock, runs one poll, and returns the calls that the supervisor made on the
+   * division.
+   */
+  private List<String> pollAfter(long ms) throws IOException {
+    advanceClock(ms);
+    supervisor.poll();
+    return division.drainCalls();
   }
 
   @Test
-  void aHealthyDivisionIsLeftAlone() throws IOException {
-    assertEquals(List.of(), lookAfter(0));
-    assertEquals(List.of(), lookAfter(60_000));
-    assertEquals(Optional.empty(), keeper.waitingFor());
+  void leavesAHealthyDivisionAlone() throws IOException {
+    assertEquals(List.of(), pollAfter(0));
+    assertEquals(List.of(), pollAfter(60_000));
+    assertEquals(Optional.empty(), supervisor.stopReason());
   }
 
   @Test
-  void aRoleThatDoesNotFitForOverASecondIsRepairedByARestart() throws IOException {
+  void restartsADivisionWhoseRoleIsStaleForOverASecond() throws IOException {
     raft.members(List.of(peer("b"), peer("c")), List.of(peer("a")));
-    assertEquals(List.of(), lookAfter(0), "a follower that is listed as a learner");
-    assertEquals(List.of(), lookAfter(1_000));
-    assertEquals(List.of("stop", "start"), lookAfter(1));
-    assertEquals(Optional.empty(), keeper.waitingFor());
+    assertEquals(List.of(), pollAfter(0), "a follower that is listed as a learner");
+    assertEquals(List.of(), pollAfter(1_000));
+    assertEquals(List.of("stop", "start"), pollAfter(1));
+    assertEquals(Optional.empty(), supervisor.stopReason());
   }
 
   @Test
-  void aRoleThatFitsAgainInTimeIsNoReason() throws IOException {
+  void toleratesABrieflyStaleRole() throws IOException {
     raft.members(List.of(peer("b"), peer("c")), List.of(peer("a")));
-    assertEquals(List.of(), lookAfter(0));
+    assertEquals(List.of(), pollAfter(0));
     raft.voters("a", "b", "c");
-    assertEquals(List.of(), lookAfter(900));
+    assertEquals(List.of(), pollAfter(900));
     raft.members(List.of(peer("b"), peer("c")), List.of(peer("a")));
-    assertEquals(List.of(), lookAfter(900));
-    assertEquals(List.of(), lookAfter(900), "it began anew");
-    assertEquals(List.of("stop", "start"), lookAfter(200));
+    assertEquals(List.of(), pollAfter(900));
+    assertEquals(List.of(), pollAfter(900), "the grace period has restarted");
+    assertEquals(List.of("stop", "start"), pollAfter(200));
   }
 
   @Test
-  void aStateThatFoundNoRoomIsTakenOutBeforeAnEntryFails() throws IOException {
-    state.full("no space");
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(Optional.of("disk_full"), keeper.waitingFor());
+  void stopsTheDivisionWhenTheStateReportsAFullDisk() throws IOException {
+    state.markDiskFull("no space");
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(Optional.of("disk_full"), supervisor.stopReason());
     assertEquals(1, declaredFull);
-    state.closed();
+    state.onClosed();
     hasSpace = true;
-    assertEquals(List.of("start"), lookAfter(200));
-    assertEquals(List.of(), lookAfter(100));
+    assertEquals(List.of("start"), pollAfter(200));
+    assertEquals(List.of(), pollAfter(100));
   }
 
   @Test
-  void aLearnerThatWasPromotedIsRestarted() throws IOException {
+  void restartsAPromotedLearner() throws IOException {
     raft.become(new Leadership(Role.LEARNER, 3, "b", false));
-    assertEquals(List.of(), lookAfter(0));
-    assertEquals(List.of("stop", "start"), lookAfter(1_001));
+    assertEquals(List.of(), pollAfter(0));
+    assertEquals(List.of("stop", "start"), pollAfter(1_001));
   }
 
   @Test
-  void noRoleIsStaleDuringAJointConfiguration() throws IOException {
+  void ignoresTheRoleDuringAJointConfiguration() throws IOException {
     raft.become(new Leadership(Role.LEARNER, 3, "b", false));
     raft.joint(Set.of("a", "b"), Set.of("b", "c"));
-    assertEquals(List.of(), lookAfter(0));
-    assertEquals(List.of(), lookAfter(5_000));
+    assertEquals(List.of(), pollAfter(0));
+    assertEquals(List.of(), pollAfter(5_000));
   }
 
   @Test
-  void aNodeThatWaitsAlthoughItIsCountedInIsRestarted() throws IOException {
+  void restartsAMemberThatIsStuckStarting() throws IOException {
     raft.become(new Leadership(Role.NONE, 3, "", false));
-    assertEquals(List.of(), lookAfter(0));
-    assertEquals(List.of(), lookAfter(2_000), "it is not starting, so it may be closing");
+    assertEquals(List.of(), pollAfter(0));
+    assertEquals(List.of(), pollAfter(2_000), "a division that is not starting may be closing");
     division.starting = true;
-    assertEquals(List.of(), lookAfter(0));
-    assertEquals(List.of("stop", "start"), lookAfter(1_001));
+    assertEquals(List.of(), pollAfter(0));
+    assertEquals(List.of("stop", "start"), pollAfter(1_001));
   }
 
   @Test
-  void aDivisionOnAFullDiskComesBackWhenThereIsRoom() throws IOException {
-    division.trouble = Optional.of("the log cannot be written");
+  void restartsAfterAFullDiskWhenSpaceIsAvailable() throws IOException {
+    division.failureReason = Optional.of("the log cannot be written");
     division.logIsFull = true;
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(Optional.of("disk_full"), keeper.waitingFor());
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(Optional.of("disk_full"), supervisor.stopReason());
     assertEquals(1, declaredFull);
-    assertEquals(List.of(), lookAfter(60_000), "full for as long as it takes");
-    division.trouble = Optional.empty();
+    assertEquals(List.of(), pollAfter(60_000), "no restart while the disk is full");
+    division.failureReason = Optional.empty();
     hasSpace = true;
-    assertEquals(List.of("start"), lookAfter(0), "at once");
-    assertEquals(Optional.empty(), keeper.waitingFor());
+    assertEquals(List.of("start"), pollAfter(0), "restarts immediately");
+    assertEquals(Optional.empty(), supervisor.stopReason());
   }
 
-  /** But for its end, which tells a log from a lost one. */
+  /** The last durable entry is kept, because an empty log would look like a lost log. */
   @Test
-  void whatTheBallastWasNotEnoughForIsTakenFromTheLog(@TempDir Path folder) throws IOException {
-    try (var engine = Engine.open(folder, StoreOptions.SMALL)) {
+  void deletesLogSegmentsWhenTheBallastIsNotEnough(@TempDir Path directory) throws IOException {
+    try (var engine = Engine.open(directory, StoreOptions.SMALL)) {
       engine.advance(1, 7);
       engine.flush();
-      state.opened(engine);
-      state.full("no space");
-      assertEquals(List.of("stop"), lookAfter(0));
-      assertEquals(List.of("drop log up to 6"), lookAfter(0));
-      assertEquals(List.of(), lookAfter(60_000));
+      state.onOpened(engine);
+      state.markDiskFull("no space");
+      assertEquals(List.of("stop"), pollAfter(0));
+      assertEquals(List.of("drop log up to 6"), pollAfter(0));
+      assertEquals(List.of(), pollAfter(60_000));
       hasSpace = true;
-      assertEquals(List.of("start"), lookAfter(0));
+      assertEquals(List.of("start"), pollAfter(0));
     }
   }
 
   @Test
-  void aStateThatCouldNotBeWrittenForWantOfSpaceIsADiskFull() throws IOException {
-    division.trouble = Optional.of("the division is CLOSED");
+  void treatsAStorageFullApplyFailureAsDiskFull() throws IOException {
+    division.failureReason = Optional.of("the division is CLOSED");
     division.applyFailure =
         new IllegalStateException(new StorageFullException("no space", new IOException()));
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(Optional.of("disk_full"), keeper.waitingFor());
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(Optional.of("disk_full"), supervisor.stopReason());
   }
 
   @Test
-  void anyTroubleWhileTheDiskIsFullIsTakenForThat() throws IOException {
+  void treatsAnyFailureOnAFullDiskAsDiskFull() throws IOException {
     hasSpace = false;
-    division.trouble = Optional.of("the log is closed");
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(Optional.of("disk_full"), keeper.waitingFor());
+    division.failureReason = Optional.of("the log is closed");
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(Optional.of("disk_full"), supervisor.stopReason());
   }
 
   @Test
-  void aDivisionThatKeepsFailingIsRestartedLaterAndLater() throws IOException {
-    division.trouble = Optional.of("the division is EXCEPTION");
+  void backsOffWhenTheDivisionKeepsFailing() throws IOException {
+    division.failureReason = Optional.of("the division is EXCEPTION");
     for (long wait : List.of(200L, 400L, 800L, 1_600L, 3_000L, 3_000L)) {
-      assertEquals(List.of("stop"), lookAfter(0));
-      assertEquals(Optional.of("the division is EXCEPTION"), keeper.waitingFor());
-      assertEquals(List.of(), lookAfter(wait - 1), "before " + wait + " ms");
-      assertEquals(List.of("start"), lookAfter(1), "after " + wait + " ms");
+      assertEquals(List.of("stop"), pollAfter(0));
+      assertEquals(Optional.of("the division is EXCEPTION"), supervisor.stopReason());
+      assertEquals(List.of(), pollAfter(wait - 1), "before " + wait + " ms");
+      assertEquals(List.of("start"), pollAfter(1), "after " + wait + " ms");
     }
   }
 
   @Test
-  void aDivisionThatWasWellInBetweenIsRestartedQuicklyAgain() throws IOException {
-    division.trouble = Optional.of("the log is closed");
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(List.of("start"), lookAfter(200));
-    division.trouble = Optional.empty();
-    assertEquals(List.of(), lookAfter(100));
-    division.trouble = Optional.of("the log is closed");
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(List.of("start"), lookAfter(200));
+  void resetsTheBackoffAfterAHealthyPeriod() throws IOException {
+    division.failureReason = Optional.of("the log is closed");
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(List.of("start"), pollAfter(200));
+    division.failureReason = Optional.empty();
+    assertEquals(List.of(), pollAfter(100));
+    division.failureReason = Optional.of("the log is closed");
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(List.of("start"), pollAfter(200));
   }
 
   @Test
-  void aRestartThatFailsIsTriedAgainLaterAndLater() throws IOException {
-    division.trouble = Optional.of("the log is closed");
-    assertEquals(List.of("stop"), lookAfter(0));
-    division.startFails = Optional.of(new IOException(new IOException("read-only")));
+  void retriesAFailedStartWithBackoff() throws IOException {
+    division.failureReason = Optional.of("the log is closed");
+    assertEquals(List.of("stop"), pollAfter(0));
+    division.startFailure = Optional.of(new IOException(new IOException("read-only")));
     for (long wait : List.of(200L, 400L, 800L, 1_600L, 3_000L, 3_000L)) {
-      assertEquals(List.of(), lookAfter(wait - 1));
-      assertEquals(List.of("start"), lookAfter(1));
-      assertEquals(Optional.of("the division cannot be started: read-only"), keeper.waitingFor());
+      assertEquals(List.of(), pollAfter(wait - 1));
+      assertEquals(List.of("start"), pollAfter(1));
+      assertEquals(
+          Optional.of("the division cannot be started: read-only"), supervisor.stopReason());
     }
-    division.startFails = Optional.empty();
-    assertEquals(List.of("start"), lookAfter(3_000));
-    assertEquals(Optional.empty(), keeper.waitingFor());
+    division.startFailure = Optional.empty();
+    assertEquals(List.of("start"), pollAfter(3_000));
+    assertEquals(Optional.empty(), supervisor.stopReason());
   }
 
   @Test
-  void aDamagedStateIsNotOpenedAgainAndAgain() throws IOException {
-    division.trouble = Optional.of("the log is closed");
-    assertEquals(List.of("stop"), lookAfter(0));
-    division.startFails = Optional.of(new IOException(new CorruptStateException("damaged")));
-    assertEquals(List.of("start"), lookAfter(200));
-    assertEquals(List.of(), lookAfter(60_000));
-    assertTrue(String.valueOf(state.haltedBecause()).startsWith("damaged. "));
-    assertEquals(List.of(), lookAfter(60_000));
-    assertEquals(Optional.empty(), keeper.hopelessBecause());
+  void doesNotRetryOpeningACorruptState() throws IOException {
+    division.failureReason = Optional.of("the log is closed");
+    assertEquals(List.of("stop"), pollAfter(0));
+    division.startFailure = Optional.of(new IOException(new CorruptStateException("damaged")));
+    assertEquals(List.of("start"), pollAfter(200));
+    assertEquals(List.of(), pollAfter(60_000));
+    assertTrue(String.valueOf(state.haltReason()).startsWith("damaged. "));
+    assertEquals(List.of(), pollAfter(60_000));
+    assertEquals(Optional.empty(), supervisor.unrecoverableReason());
   }
 
   @Test
-  void aVoteThatCannotBeWrittenIsTriedAgainLaterAndLater() throws IOException {
+  void retriesAFailedVoteWriteWithBackoff() throws IOException {
     division.voteFails = true;
     for (long wait : List.of(0L, 200L, 400L, 800L, 1_600L, 3_000L, 3_000L)) {
-      assertEquals(List.of(), wait == 0 ? List.of() : lookAfter(wait - 1));
-      assertEquals(List.of("vote"), lookAfter(1));
+      assertEquals(List.of(), wait == 0 ? List.of() : pollAfter(wait - 1));
+      assertEquals(List.of("vote"), pollAfter(1));
     }
     division.voteFails = false;
-    assertEquals(List.of(), lookAfter(3_000));
+    assertEquals(List.of(), pollAfter(3_000));
     division.voteFails = true;
-    assertEquals(List.of("vote"), lookAfter(1));
+    assertEquals(List.of("vote"), pollAfter(1));
   }
 
   @Test
-  void onlyANewProcessHelpsWhenTheDivisionDoesNotComeBackOnAGoodDisk() throws IOException {
-    division.trouble = Optional.of("the log is closed");
-    division.startFails = Optional.of(new IOException("already locked"));
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(List.of("start"), lookAfter(60_000));
-    assertEquals(Optional.empty(), keeper.hopelessBecause());
-    pass(1);
-    assertTrue(keeper.hopelessBecause().orElseThrow().endsWith("already locked"));
+  void reportsUnrecoverableWhenStartsKeepFailingOnAHealthyDisk() throws IOException {
+    division.failureReason = Optional.of("the log is closed");
+    division.startFailure = Optional.of(new IOException("already locked"));
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(List.of("start"), pollAfter(60_000));
+    assertEquals(Optional.empty(), supervisor.unrecoverableReason());
+    advanceClock(1);
+    assertTrue(supervisor.unrecoverableReason().orElseThrow().endsWith("already locked"));
 
-    takesWrites = false;
-    assertEquals(Optional.empty(), keeper.hopelessBecause(), "a new process would not start");
-    lookAfter(60_000);
-    takesWrites = true;
-    assertEquals(Optional.empty(), keeper.hopelessBecause(), "it has had no chance yet");
-    assertEquals(List.of("start"), lookAfter(60_001));
-    assertTrue(keeper.hopelessBecause().isPresent());
-    division.startFails = Optional.empty();
-    assertEquals(List.of("start"), lookAfter(3_000));
-    assertEquals(Optional.empty(), keeper.hopelessBecause());
+    diskAcceptsWrites = false;
+    assertEquals(
+        Optional.empty(),
+        supervisor.unrecoverableReason(),
+        "a process restart cannot fix a stalled disk");
+    pollAfter(60_000);
+    diskAcceptsWrites = true;
+    assertEquals(
+        Optional.empty(),
+        supervisor.unrecoverableReason(),
+        "the recovery timeout restarts when the disk recovers");
+    assertEquals(List.of("start"), pollAfter(60_001));
+    assertTrue(supervisor.unrecoverableReason().isPresent());
+    division.startFailure = Optional.empty();
+    assertEquals(List.of("start"), pollAfter(3_000));
+    assertEquals(Optional.empty(), supervisor.unrecoverableReason());
   }
 
   @Test
-  void whileTheDiskTakesNoWritesNothingIsDoneThatWouldWaitForIt() throws IOException {
-    division.trouble = Optional.of("the log cannot be written");
-    takesWrites = false;
-    assertEquals(List.of(), lookAfter(60_000));
-    takesWrites = true;
-    assertEquals(List.of("stop"), lookAfter(0));
-    takesWrites = false;
-    assertEquals(List.of(), lookAfter(60_000));
-    takesWrites = true;
-    assertEquals(List.of("start"), lookAfter(0));
+  void takesNoActionWhileTheDiskIsStalled() throws IOException {
+    division.failureReason = Optional.of("the log cannot be written");
+    diskAcceptsWrites = false;
+    assertEquals(List.of(), pollAfter(60_000));
+    diskAcceptsWrites = true;
+    assertEquals(List.of("stop"), pollAfter(0));
+    diskAcceptsWrites = false;
+    assertEquals(List.of(), pollAfter(60_000));
+    diskAcceptsWrites = true;
+    assertEquals(List.of("start"), pollAfter(0));
   }
 
   @Test
-  void aDamagedStateHaltsTheNodeForGood() throws IOException {
-    division.trouble = Optional.of("the division is CLOSED");
+  void haltsTheNodeOnCorruptState() throws IOException {
+    division.failureReason = Optional.of("the division is CLOSED");
     division.applyFailure =
         new IllegalStateException(new CorruptStateException("000012.sst is damaged"));
-    assertEquals(List.of("stop"), lookAfter(0));
-    String reason = String.valueOf(state.haltedBecause());
+    assertEquals(List.of("stop"), pollAfter(0));
+    String reason = String.valueOf(state.haltReason());
     assertTrue(
-        reason.startsWith("000012.sst is damaged. ") && reason.endsWith(DivisionSupervisor.RESYNC),
+        reason.startsWith("000012.sst is damaged. ")
+            && reason.endsWith(DivisionSupervisor.RESYNC_ADVICE),
         reason);
-    assertEquals(List.of(), lookAfter(60_000));
+    assertEquals(List.of(), pollAfter(60_000));
   }
 
   @Test
-  void aHaltedNodeTakesNoPart() throws IOException {
+  void stopsTheDivisionOfAHaltedNode() throws IOException {
     state.halt("a read found damage");
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(Optional.of("the node has halted"), keeper.waitingFor());
-    assertEquals(List.of(), lookAfter(60_000));
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(Optional.of("the node has halted"), supervisor.stopReason());
+    assertEquals(List.of(), pollAfter(60_000));
   }
 
   @Test
-  void aNodeThatWasRemovedStopsAndStaysStopped() throws IOException {
+  void doesNotRestartARemovedNode() throws IOException {
     raft.voters("b", "c");
-    division.trouble = Optional.of("the division is CLOSED");
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(Optional.of("removed"), keeper.waitingFor());
-    assertEquals(List.of(), lookAfter(60_000));
+    division.failureReason = Optional.of("the division is CLOSED");
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(Optional.of("removed"), supervisor.stopReason());
+    assertEquals(List.of(), pollAfter(60_000));
   }
 
   @Test
-  void aNodeThatLeavesByAJointConfigurationIsNotRemovedYet() throws IOException {
+  void restartsALeavingNodeDuringAJointConfiguration() throws IOException {
     raft.joint(Set.of("b", "c"), Set.of("a", "b", "c"));
-    division.trouble = Optional.of("the division is CLOSED");
-    assertEquals(List.of("stop"), lookAfter(0));
-    assertEquals(List.of("start"), lookAfter(200));
+    division.failureReason = Optional.of("the division is CLOSED");
+    assertEquals(List.of("stop"), pollAfter(0));
+    assertEquals(List.of("start"), pollAfter(200));
   }
 }

@@ -10,26 +10,26 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Of a node whose disk is full, as Ratis names the files. */
+/** Tests which log segments a node with a full disk deletes, using Ratis' file names. */
 class DroppedLogTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void onlyFilesGoThatTheStateHasWhole() throws IOException {
+  void deletesOnlyClosedSegmentsFullyCoveredByTheState() throws IOException {
     for (var name :
         List.of("raft-meta", "log_0-9", "log_10-19", "log_20-29", "log_inprogress_30")) {
-      Files.createFile(folder.resolve(name));
+      Files.createFile(directory.resolve(name));
     }
-    LogSegmentFile.delete(folder, -1);
+    LogSegmentFile.delete(directory, -1);
     assertEquals(5, names().size());
-    LogSegmentFile.delete(folder, 25);
+    LogSegmentFile.delete(directory, 25);
     assertEquals(List.of("log_20-29", "log_inprogress_30", "raft-meta"), names());
-    LogSegmentFile.delete(folder, 40);
+    LogSegmentFile.delete(directory, 40);
     assertEquals(List.of("log_inprogress_30", "raft-meta"), names());
   }
 
   private List<String> names() throws IOException {
-    try (var files = Files.list(folder)) {
+    try (var files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     }
   }

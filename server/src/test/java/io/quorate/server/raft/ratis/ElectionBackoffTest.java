@@ -5,73 +5,73 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.api.Test;
 
 class ElectionBackoffTest {
-  private final ElectionBackoff patience = new ElectionBackoff();
+  private final ElectionBackoff backoff = new ElectionBackoff();
   private long term = 5;
   private long commit = 100;
   private long nanos;
-  private boolean led = true;
+  private boolean hasLeader = true;
 
-  private int look() {
-    return patience.look(term, commit, led, false, nanos);
+  private int poll() {
+    return backoff.poll(term, commit, hasLeader, false, nanos);
   }
 
   private int nextTerm(long committed) {
     commit += committed;
     term++;
-    return look();
+    return poll();
   }
 
   @Test
-  void timeOutsGrowWhileTermsPassWithoutAWriteAndComeBackInCalm() {
-    assertEquals(1, look());
+  void timeoutsGrowWithoutProgressAndShrinkUnderAStableLeader() {
+    assertEquals(1, poll());
     int[] factors = new int[12];
     for (int i = 0; i < factors.length; i++) {
-      factors[i] = nextTerm(i % 2); // a leader's own entry is no write
+      factors[i] = nextTerm(i % 2); // a leader's own entry is not progress
     }
-    assertEquals("1 1 2 2 4 4 8 8 16 16 16 16", words(factors));
+    assertEquals("1 1 2 2 4 4 8 8 16 16 16 16", format(factors));
     for (int i = 0; i < factors.length; i++) {
-      nanos += ElectionBackoff.CALM.toNanos() / 2;
-      factors[i] = look();
+      nanos += ElectionBackoff.STABLE_PERIOD.toNanos() / 2;
+      factors[i] = poll();
     }
-    assertEquals("16 8 8 4 4 2 2 1 1 1 1 1", words(factors));
+    assertEquals("16 8 8 4 4 2 2 1 1 1 1 1", format(factors));
   }
 
   @Test
-  void aTermWithoutALeaderIsNoCalm() {
-    look();
+  void aLeaderlessTermDoesNotCountAsStable() {
+    poll();
     while (nextTerm(0) < 4) {
       nanos++;
     }
-    led = false;
-    nanos += 10 * ElectionBackoff.CALM.toNanos();
-    assertEquals(4, look());
-    led = true;
-    nanos += ElectionBackoff.CALM.toNanos();
-    assertEquals(2, look());
+    hasLeader = false;
+    nanos += 10 * ElectionBackoff.STABLE_PERIOD.toNanos();
+    assertEquals(4, poll());
+    hasLeader = true;
+    nanos += ElectionBackoff.STABLE_PERIOD.toNanos();
+    assertEquals(2, poll());
   }
 
-  private static String words(int[] factors) {
+  private static String format(int[] factors) {
     return String.join(" ", java.util.Arrays.stream(factors).mapToObj(Integer::toString).toList());
   }
 
   @Test
-  void leadersThatDidSomethingMayChangeOften() {
-    look();
+  void doesNotBackOffWhileLeadersCommitWrites() {
+    poll();
     for (int i = 0; i < 20; i++) {
       assertEquals(1, nextTerm(i % 3 == 0 ? 10 : 0));
     }
   }
 
   @Test
-  void aNodeThatComesLateToAHigherTermIsNotAlarmed() {
-    look();
+  void doesNotBackOffAfterAJumpToAHigherTerm() {
+    poll();
     term = 80;
-    assertEquals(1, look());
+    assertEquals(1, poll());
   }
 
   @Test
-  void whoReplaysWaitsForOthers() {
-    assertEquals(2, patience.look(term, commit, led, true, nanos));
-    assertEquals(1, look());
+  void doublesTheTimeoutWhileReplaying() {
+    assertEquals(2, backoff.poll(term, commit, hasLeader, true, nanos));
+    assertEquals(1, poll());
   }
 }

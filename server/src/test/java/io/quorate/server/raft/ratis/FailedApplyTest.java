@@ -43,7 +43,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The state of a lone node takes no entry any more, as when its disk is full. */
+/**
+ * Tests a single node whose state machine can no longer apply entries, for example because its disk
+ * is full.
+ */
 class FailedApplyTest {
   private static final Entry ENTRY =
       new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop())));
@@ -69,7 +72,7 @@ class FailedApplyTest {
         new RatisGroup(
             host,
             settings,
-            GroupSpec.founded(new UUID(7, 8).toString(), List.of(self)),
+            GroupSpec.bootstrap(new UUID(7, 8).toString(), List.of(self)),
             new LocalStateHost(
                 state,
                 () -> {
@@ -83,7 +86,7 @@ class FailedApplyTest {
   }
 
   @BeforeEach
-  void lead() throws Exception {
+  void awaitLeadership() throws Exception {
     var ready = new CountDownLatch(1);
     replicator.onLeadershipChange(
         () -> {
@@ -103,50 +106,54 @@ class FailedApplyTest {
   }
 
   @Test
-  void theNodeIsNoLeaderToProposeToUntilItStartsAgain() throws Exception {
+  void rejectsProposalsUntilTheDivisionRestarts() throws Exception {
     DivisionLifecycle division = replicator.division();
     opened.getLast().close();
-    replicator.propose(ENTRY).get(10, TimeUnit.SECONDS); // answered before it is stored
-    awaitTrouble(division);
-    assertEquals(Optional.of("an entry could not be applied"), division.trouble());
-    var refused =
+    replicator.propose(ENTRY).get(10, TimeUnit.SECONDS); // completes before the state is written
+    awaitFailure(division);
+    assertEquals(Optional.of("an entry could not be applied"), division.failureReason());
+    var rejection =
         assertThrows(
             ExecutionException.class, () -> replicator.propose(ENTRY).get(10, TimeUnit.SECONDS));
-    var told = assertInstanceOf(RequestException.class, refused.getCause());
-    assertEquals(Outcome.NOT_APPLIED, told.error().getOutcome(), told::toString);
+    var reported = assertInstanceOf(RequestException.class, rejection.getCause());
+    assertEquals(Outcome.NOT_APPLIED, reported.error().getOutcome(), reported::toString);
 
     division.stop();
     division.start();
-    assertEquals(Optional.empty(), division.trouble());
+    assertEquals(Optional.empty(), division.failureReason());
   }
 
-  /** The log has it, so every node comes to the same result: this one, too, when it is back. */
+  /**
+   * The entry is in the log, so every node computes the same result, including this one after it
+   * restarts.
+   */
   @Test
-  void aWriteThatCannotBeStoredIsReportedAsApplied() throws Exception {
+  void reportsAWriteThatCannotBeStoredAsApplied() throws Exception {
     store(ProposedCommand.of(PUT));
-    opened.getLast().close(); // what the next one replaces is known without reading it
-    var told = assertInstanceOf(Result.PutDone.class, propose(ProposedCommand.of(PUT)).result());
-    restartAfterTrouble();
+    opened.getLast().close(); // the next put needs no read from the store
+    var reported =
+        assertInstanceOf(Result.PutDone.class, propose(ProposedCommand.of(PUT)).result());
+    restartAfterFailure();
     try (var view = state.view()) {
-      assertEquals(told.version(), view.get(PUT.key()).orElseThrow().version());
+      assertEquals(reported.version(), view.get(PUT.key()).orElseThrow().version());
     }
   }
 
   @Test
-  void aWriteThatCannotBeEvaluatedIsReportedAsAppliedWhenItIsSentAgain() throws Exception {
+  void reportsAWriteThatCannotBeEvaluatedAsAppliedOnRetry() throws Exception {
     store(ProposedCommand.of(new SessionOperation.Open("client", 1)));
     opened.getLast().close();
     var put = new ProposedCommand(1, 1, 0, PUT);
     var failure = assertThrows(ExecutionException.class, () -> propose(put));
-    var told = assertInstanceOf(RequestException.class, failure.getCause());
-    assertEquals(Outcome.UNKNOWN, told.error().getOutcome(), told::toString);
-    restartAfterTrouble();
+    var reported = assertInstanceOf(RequestException.class, failure.getCause());
+    assertEquals(Outcome.UNKNOWN, reported.error().getOutcome(), reported::toString);
+    restartAfterFailure();
     assertTrue(propose(put).duplicate());
   }
 
-  private void restartAfterTrouble() throws IOException {
+  private void restartAfterFailure() throws IOException {
     DivisionLifecycle division = replicator.division();
-    awaitTrouble(division);
+    awaitFailure(division);
     division.stop();
     division.start();
     Awaitility.await().until(() -> replicator.leadership().ready());
@@ -161,27 +168,27 @@ class FailedApplyTest {
     return replicator.propose(entry).get(10, TimeUnit.SECONDS).results().getFirst();
   }
 
-  private static void awaitTrouble(DivisionLifecycle division) {
-    while (division.trouble().isEmpty()) {
+  private static void awaitFailure(DivisionLifecycle division) {
+    while (division.failureReason().isEmpty()) {
       Thread.onSpinWait();
     }
   }
 
   @Test
-  void aDivisionThatIsBeingStoppedMeanwhileStops() throws Exception {
+  void stopsEvenIfApplyFailsDuringTheStop() throws Exception {
     DivisionLifecycle division = replicator.division();
     var applying = new CountDownLatch(1);
-    var goOn = new CountDownLatch(1);
+    var resume = new CountDownLatch(1);
     long last = replicator.propose(ENTRY).get(10, TimeUnit.SECONDS).position().index();
     state.awaitApplied(last).get(10, TimeUnit.SECONDS);
     long next = last + 1;
-    var held = // on the thread that applies
+    var blocked = // runs on the apply thread
         state
             .awaitApplied(next)
             .thenRun(
                 () -> {
                   applying.countDown();
-                  awaitUninterruptibly(goOn);
+                  awaitUninterruptibly(resume);
                 });
     var _ = replicator.propose(ENTRY);
     assertTrue(applying.await(10, TimeUnit.SECONDS));
@@ -196,9 +203,9 @@ class FailedApplyTest {
       Thread.onSpinWait();
     }
     opened.getLast().close();
-    goOn.countDown();
+    resume.countDown();
 
-    held.get(10, TimeUnit.SECONDS);
+    blocked.get(10, TimeUnit.SECONDS);
     stopped.get(20, TimeUnit.SECONDS);
     assertTrue(division.isStopped());
     division.start();

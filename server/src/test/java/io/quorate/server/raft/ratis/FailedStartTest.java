@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A lone node's division is stopped, and its disk fails while it starts again. */
+/** Tests a single node whose disk fails while its stopped division is restarting. */
 class FailedStartTest {
   private static final UUID GROUP = new UUID(7, 8);
 
@@ -51,7 +51,7 @@ class FailedStartTest {
         new RatisGroup(
             host,
             settings,
-            GroupSpec.founded(GROUP.toString(), List.of(self)),
+            GroupSpec.bootstrap(GROUP.toString(), List.of(self)),
             new LocalStateHost(
                 new LocalState(Runnable::run),
                 () -> {
@@ -81,7 +81,7 @@ class FailedStartTest {
   }
 
   @Test
-  void aStateThatCouldNotBeOpenedIsOpenedLater() throws IOException {
+  void startsAfterTheStateFailedToOpen() throws IOException {
     beforeOpening =
         () -> {
           throw new UncheckedIOException(new IOException("read-only file system"));
@@ -95,29 +95,32 @@ class FailedStartTest {
   }
 
   @Test
-  void aLogThatCouldNotBeOpenedIsOpenedLaterWithTheState() throws IOException {
-    Path votes = log.resolve("raft-meta");
-    Path away = log.resolveSibling("away");
-    afterOpening = () -> move(log, away);
+  void startsAfterTheLogFailedToOpen() throws IOException {
+    Path voteFile = log.resolve("raft-meta");
+    Path movedAway = log.resolveSibling("away");
+    afterOpening = () -> move(log, movedAway);
     assertThrows(IOException.class, division::start);
 
-    move(away, log);
+    move(movedAway, log);
     afterOpening = () -> {};
     division.start();
     assertNotEquals(Role.NONE, replicator.leadership().role());
-    assertTrue(Files.exists(votes));
+    assertTrue(Files.exists(voteFile));
   }
 
-  /** Ratis takes a folder that it can't list, for want of descriptors say, for a new one. */
+  /**
+   * Ratis treats a directory that it cannot list, for example for lack of file descriptors, as a
+   * new one.
+   */
   @Test
-  void aLogThatCannotBeFoundIsNotBegunAnew() throws IOException {
-    Path folder = log.resolve("..").normalize();
-    Path away = folder.resolveSibling("away");
-    move(folder, away);
+  void doesNotRecreateAMissingLog() throws IOException {
+    Path groupDirectory = log.resolve("..").normalize();
+    Path movedAway = groupDirectory.resolveSibling("away");
+    move(groupDirectory, movedAway);
     assertThrows(IOException.class, division::start);
-    assertTrue(Files.notExists(folder));
+    assertTrue(Files.notExists(groupDirectory));
 
-    move(away, folder);
+    move(movedAway, groupDirectory);
     division.start();
     assertNotEquals(Role.NONE, replicator.leadership().role());
   }

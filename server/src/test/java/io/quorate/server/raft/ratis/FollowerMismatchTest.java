@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A follower whose log does not match that of its leader. */
+/** Tests a follower whose log does not match the leader's. */
 @Timeout(60)
 class FollowerMismatchTest {
   private final int port = TestRatis.freePort();
@@ -46,7 +46,7 @@ class FollowerMismatchTest {
         new RatisGroup(
             host,
             settings,
-            GroupSpec.founded(SimulatedLeader.GROUP.toString(), voters),
+            GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), voters),
             new LocalStateHost(
                 new LocalState(Runnable::run),
                 () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
@@ -65,7 +65,7 @@ class FollowerMismatchTest {
   }
 
   @Test
-  void asksForTheEntryAfterItsCommitIndexWhenItsTailConflicts() throws Exception {
+  void requestsTheEntryAfterItsCommitIndexWhenItsTailConflicts() throws Exception {
     try (var old = new SimulatedLeader("old", 1, "a", port);
         var next = new SimulatedLeader("new", 2, "a", port)) {
       old.commit(9);
@@ -87,11 +87,13 @@ class FollowerMismatchTest {
       assertEquals(AppendResult.INCONSISTENCY, leader.reply().getResult());
       leader.append(List.of());
       assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
-      assertTrue(follower.appendObstacle().isPresent(), "a heartbeat shows nothing");
+      assertTrue(
+          follower.appendBlockedReason().isPresent(),
+          "a heartbeat does not prove that the logs match");
 
       leader.append(0, 51);
       assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
-      assertEquals(Optional.empty(), follower.appendObstacle());
+      assertEquals(Optional.empty(), follower.appendBlockedReason());
     }
   }
 
@@ -105,7 +107,7 @@ class FollowerMismatchTest {
     Files.createDirectory(log.resolve("truncate-after_-1"));
     try (var next = new SimulatedLeader("new", 2, "a", port)) {
       next.append(0, 1);
-      await().until(() -> follower.appendObstacle().orElse("").contains("cannot append"));
+      await().until(() -> follower.appendBlockedReason().orElse("").contains("cannot append"));
     }
   }
 

@@ -22,20 +22,20 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class HighWatermarkGateTest {
-  private final Map<String, Long> have = new ConcurrentHashMap<>();
+  private final Map<String, Long> matchIndexes = new ConcurrentHashMap<>();
   private final List<Long> applied = new CopyOnWriteArrayList<>();
-  private final HighWatermarkGate entries =
-      new HighWatermarkGate("p", null, this::holders, () -> {}, () -> {});
+  private final HighWatermarkGate gate =
+      new HighWatermarkGate("p", null, this::storedOn, () -> {}, () -> {});
 
-  private Set<String> holders(long index) {
-    return have.entrySet().stream()
+  private Set<String> storedOn(long index) {
+    return matchIndexes.entrySet().stream()
         .filter(member -> member.getValue() >= index)
         .map(Map.Entry::getKey)
         .collect(Collectors.toSet());
   }
 
-  private static ReplicaSet rule(int rule, String... members) {
-    return new ReplicaSet("p", Set.of(members), rule, "sync", 1, false);
+  private static ReplicaSet inSyncSet(int writeQuorum, String... members) {
+    return new ReplicaSet("p", Set.of(members), writeQuorum, "sync", 1, false);
   }
 
   private void offer(long index) {
@@ -43,28 +43,28 @@ class HighWatermarkGateTest {
   }
 
   private void offer(long index, @Nullable ReplicaSet next) {
-    entries.offer(index, next, () -> applied.add(index));
+    gate.offer(index, next, () -> applied.add(index));
   }
 
-  private void has(String member, long index) {
-    have.put(member, index);
-    entries.advanced();
+  private void replicateTo(String member, long index) {
+    matchIndexes.put(member, index);
+    gate.onReplicationProgress();
   }
 
   private void awaitApplied(long last) {
     Awaitility.await().until(() -> applied.size() == last);
     assertEquals(LongStream.rangeClosed(1, last).boxed().toList(), applied);
-    assertEquals(last, entries.last());
+    assertEquals(last, gate.lastAppliedIndex());
   }
 
   @AfterEach
   void close() {
-    entries.close();
+    gate.close();
   }
 
   @Test
-  void anElectedLeaderAppliesItsWritesWithTheSyncQuorumOrInALaterTerm() {
-    entries.require(
+  void electedLeaderAppliesItsWritesAtTheSyncQuorumOrInALaterTerm() {
+    gate.require(
         new SyncQuorum() {
           @Override
           public int members() {
@@ -72,213 +72,222 @@ class HighWatermarkGateTest {
           }
 
           @Override
-          public boolean isMetBy(Set<String> holders) {
-            return holders.size() >= members();
+          public boolean isMetBy(Set<String> storedOn) {
+            return storedOn.size() >= members();
           }
         });
-    entries.opened(0, Optional.empty());
-    has("a", 4);
-    entries.offer(new TermIndex(1, 1), false, null, () -> applied.add(1L));
-    entries.offer(new TermIndex(2, 2), true, null, () -> applied.add(2L));
-    entries.offer(new TermIndex(2, 3), true, null, () -> applied.add(3L));
-    Awaitility.await().until(entries::isSettled);
+    gate.opened(0, Optional.empty());
+    replicateTo("a", 4);
+    gate.offer(new TermIndex(1, 1), false, null, () -> applied.add(1L));
+    gate.offer(new TermIndex(2, 2), true, null, () -> applied.add(2L));
+    gate.offer(new TermIndex(2, 3), true, null, () -> applied.add(3L));
+    Awaitility.await().until(gate::isSettled);
     awaitApplied(1);
 
-    has("b", 2);
-    Awaitility.await().until(entries::isSettled);
+    replicateTo("b", 2);
+    Awaitility.await().until(gate::isSettled);
     awaitApplied(2);
 
-    entries.offer(new TermIndex(3, 4), false, null, () -> applied.add(4L));
+    gate.offer(new TermIndex(3, 4), false, null, () -> applied.add(4L));
     awaitApplied(4);
   }
 
   @Test
-  void withoutAPrimaryAllIsAppliedAtOnce() {
-    entries.opened(0, Optional.empty());
+  void appliesImmediatelyWithoutAPrimary() {
+    gate.opened(0, Optional.empty());
     offer(1);
     offer(2);
     assertEquals(List.of(1L, 2L), applied);
   }
 
   @Test
-  void whatFewerMembersHoldThanTheRuleSaysWaits() {
-    entries.opened(0, Optional.of(rule(2, "p", "a", "b")));
+  void delaysEntriesBelowTheWriteQuorum() {
+    gate.opened(0, Optional.of(inSyncSet(2, "p", "a", "b")));
     offer(1);
     offer(2);
     offer(3);
     assertEquals(List.of(), applied);
-    assertEquals(0, entries.last());
-    has("b", 2);
+    assertEquals(0, gate.lastAppliedIndex());
+    replicateTo("b", 2);
     awaitApplied(2);
-    has("a", 3);
+    replicateTo("a", 3);
     awaitApplied(3);
   }
 
   @Test
-  void aHigherRuleCountsForWhatFollowsIt() {
-    entries.opened(0, Optional.of(rule(1, "p")));
+  void largerWriteQuorumAppliesToLaterEntries() {
+    gate.opened(0, Optional.of(inSyncSet(1, "p")));
     offer(1);
     assertEquals(List.of(1L), applied);
-    offer(2, rule(2, "p", "a"));
+    offer(2, inSyncSet(2, "p", "a"));
     offer(3);
     assertEquals(List.of(1L), applied);
-    has("a", 3);
+    replicateTo("a", 3);
     awaitApplied(3);
   }
 
   @Test
-  void itIsKnownForWhichChangeAllWait() {
-    entries.opened(0, Optional.of(rule(1, "p")));
+  void reportsThePendingInSyncSetChange() {
+    gate.opened(0, Optional.of(inSyncSet(1, "p")));
     var forced = new ReplicaSet("p", Set.of("p", "a"), 2, "sync", 1, true);
     offer(1, forced);
-    offer(2, rule(2, "p", "a", "b"));
-    assertEquals(Optional.of(forced), entries.nextReplicas());
-    has("a", 2);
+    offer(2, inSyncSet(2, "p", "a", "b"));
+    assertEquals(Optional.of(forced), gate.nextReplicas());
+    replicateTo("a", 2);
     awaitApplied(2);
-    assertEquals(Optional.empty(), entries.nextReplicas());
+    assertEquals(Optional.empty(), gate.nextReplicas());
   }
 
   @Test
-  void aLowerRuleFreesWhatWaitsBeforeIt() {
-    entries.opened(0, Optional.of(rule(3, "p", "a", "b")));
+  void smallerWriteQuorumReleasesEarlierEntries() {
+    gate.opened(0, Optional.of(inSyncSet(3, "p", "a", "b")));
     offer(1);
-    offer(2, rule(2, "p", "a", "b"));
-    has("a", 1);
+    offer(2, inSyncSet(2, "p", "a", "b"));
+    replicateTo("a", 1);
     assertEquals(List.of(), applied);
-    has("a", 2);
+    replicateTo("a", 2);
     awaitApplied(2);
   }
 
   @Test
-  void aReplicaInThePlaceOfOneThatIsGoneFreesWhatWaitsForThat() {
-    entries.opened(0, Optional.of(rule(2, "p", "gone")));
+  void replacingALostReplicaReleasesWaitingEntries() {
+    gate.opened(0, Optional.of(inSyncSet(2, "p", "gone")));
     offer(1);
     offer(2, new ReplicaSet("p", Set.of("p", "new"), 2, "sync", 1, true));
     assertEquals(List.of(), applied);
-    has("new", 2);
+    replicateTo("new", 2);
     awaitApplied(2);
   }
 
-  /** Who has applied it takes over by the new rule, and would miss what fewer members hold. */
+  /**
+   * A member that has applied the change bases promotions on the new write quorum, and would miss
+   * entries that fewer members have stored.
+   */
   @Test
-  void nothingIsAppliedFromAChangeOnThatDoesNotCountYet() {
-    entries.opened(0, Optional.of(rule(2, "p", "a", "b", "gone")));
-    have.put("a", 3L);
+  void stopsApplyingAtAChangeThatIsNotInEffect() {
+    gate.opened(0, Optional.of(inSyncSet(2, "p", "a", "b", "gone")));
+    matchIndexes.put("a", 3L);
     offer(1);
     offer(2, new ReplicaSet("p", Set.of("p", "a", "b", "new"), 3, "sync", 2, true));
     offer(3);
     assertEquals(List.of(1L), applied);
-    has("b", 3);
+    replicateTo("b", 3);
     awaitApplied(3);
   }
 
-  /** "b" may have applied rule 4 before the primary started again, and take over with "c". */
+  /**
+   * Replica "b" may have applied the write quorum of 4 before the primary restarted, and could then
+   * be promoted with the support of "c" alone.
+   */
   @Test
-  void membersAreGivenUpOnlyIfTheyCannotTakeOverByAChangeThatIsPassedOver() {
-    entries.opened(0, Optional.of(rule(2, "p", "a", "b", "c")));
-    offer(1, rule(4, "p", "a", "b", "c"));
+  void forcedChangeWaitsUntilASkippedChangeCannotAllowAPromotion() {
+    gate.opened(0, Optional.of(inSyncSet(2, "p", "a", "b", "c")));
+    offer(1, inSyncSet(4, "p", "a", "b", "c"));
     offer(2, new ReplicaSet("p", Set.of("p", "a", "b"), 2, "sync", 1, true));
-    has("a", 2);
-    Awaitility.await().until(entries::isSettled);
+    replicateTo("a", 2);
+    Awaitility.await().until(gate::isSettled);
     assertEquals(List.of(), applied);
-    has("b", 2);
+    replicateTo("b", 2);
     awaitApplied(2);
   }
 
   @Test
-  void aReplicaAppliesWhatItIsTold() {
-    entries.opened(0, Optional.of(new ReplicaSet("x", Set.of("x", "p"), 2, "sync", 1, false)));
+  void replicaAppliesCommittedEntriesImmediately() {
+    gate.opened(0, Optional.of(new ReplicaSet("x", Set.of("x", "p"), 2, "sync", 1, false)));
     offer(1);
     assertEquals(List.of(1L), applied);
   }
 
   @Test
-  void whatWaitsIsGivenUpWithTheState() {
-    entries.opened(0, Optional.of(rule(2, "p", "a")));
+  void discardsQueuedEntriesOnClose() {
+    gate.opened(0, Optional.of(inSyncSet(2, "p", "a")));
     offer(1);
-    entries.close();
+    gate.close();
     offer(2);
-    entries.opened(0, Optional.of(rule(2, "p", "a")));
+    gate.opened(0, Optional.of(inSyncSet(2, "p", "a")));
     offer(1);
-    has("a", 1);
+    replicateTo("a", 1);
     awaitApplied(1);
-    assertTrue(entries.replicas().isPresent());
+    assertTrue(gate.replicas().isPresent());
   }
 
-  private static ReplicaSet founding(boolean forced) {
+  private static ReplicaSet initialSet(boolean forced) {
     return new ReplicaSet("p", Set.of("p", "a", "b"), 2, "sync", 1, forced, 2);
   }
 
-  private static EpochHistory epoch(ReplicaSet founding, ReplicaSet... before) {
-    return new EpochHistory("second", List.of(), founding, List.of(before));
+  private static EpochHistory epoch(ReplicaSet initial, ReplicaSet... before) {
+    return new EpochHistory("second", List.of(), initial, List.of(before));
   }
 
-  /** What the old primary "a" had logged may count only once nobody can overlook the new epoch. */
+  /**
+   * Entries from the old primary "a" may be applied only once every later promotion is certain to
+   * see the new epoch.
+   */
   @Test
-  void aFounderAppliesNothingBeforeItsFirstEntryCounts() {
+  void firstPrimaryAppliesNothingUntilItsFirstEntryIsInEffect() {
     ReplicaSet before = new ReplicaSet("a", Set.of("p", "a", "b"), 2, "sync", 1, false);
     ReplicaSet changed = new ReplicaSet("a", Set.of("p", "a", "b"), 3, "sync", 2, false);
-    try (HighWatermarkGate founder =
+    try (HighWatermarkGate firstPrimary =
         new HighWatermarkGate(
-            "p", epoch(founding(false), before, changed), this::holders, () -> {}, () -> {})) {
-      founder.opened(0, Optional.of(before));
-      founder.offer(1, changed, () -> applied.add(1L));
-      founder.offer(2, founding(false), () -> applied.add(2L));
-      have.put("b", 1L);
-      founder.advanced();
-      assertTrue(founder.isFounding());
+            "p", epoch(initialSet(false), before, changed), this::storedOn, () -> {}, () -> {})) {
+      firstPrimary.opened(0, Optional.of(before));
+      firstPrimary.offer(1, changed, () -> applied.add(1L));
+      firstPrimary.offer(2, initialSet(false), () -> applied.add(2L));
+      matchIndexes.put("b", 1L);
+      firstPrimary.onReplicationProgress();
+      assertTrue(firstPrimary.isStartingEpoch());
       assertEquals(List.of(), applied);
-      have.put("b", 2L);
-      founder.advanced();
+      matchIndexes.put("b", 2L);
+      firstPrimary.onReplicationProgress();
       Awaitility.await().until(() -> applied.size() == 2);
-      assertEquals(Optional.of(founding(false)), founder.replicas());
+      assertEquals(Optional.of(initialSet(false)), firstPrimary.replicas());
     }
   }
 
   @Test
-  void aFounderWhoseLogHasItsFirstEntryDoesNotLogItAgain() {
+  void firstPrimaryDoesNotAppendItsFirstEntryTwice() {
     ReplicaSet before = new ReplicaSet("a", Set.of("p", "a", "b"), 2, "sync", 1, false);
-    try (HighWatermarkGate founder =
+    try (HighWatermarkGate firstPrimary =
         new HighWatermarkGate(
-            "p", epoch(founding(false), before), this::holders, () -> {}, () -> {})) {
-      founder.opened(0, Optional.empty());
-      founder.offer(1, before, () -> {});
-      assertTrue(founder.lacksFounding());
-      founder.offer(2, founding(false), () -> {});
-      assertTrue(founder.isFounding());
-      assertFalse(founder.lacksFounding());
+            "p", epoch(initialSet(false), before), this::storedOn, () -> {}, () -> {})) {
+      firstPrimary.opened(0, Optional.empty());
+      firstPrimary.offer(1, before, () -> {});
+      assertTrue(firstPrimary.needsEpochStartEntry());
+      firstPrimary.offer(2, initialSet(false), () -> {});
+      assertTrue(firstPrimary.isStartingEpoch());
+      assertFalse(firstPrimary.needsEpochStartEntry());
     }
   }
 
-  /** It has started again with a state that is older than its epoch. */
+  /** The primary has restarted with a state machine that is older than its epoch. */
   @Test
-  void aFounderTakesNoLaterChangeForAnAcceptedLoss() {
+  void firstPrimaryDoesNotTreatALaterForcedChangeAsAcceptedLoss() {
     ReplicaSet before = new ReplicaSet("a", Set.of("p", "a", "b"), 2, "sync", 1, false);
-    ReplicaSet alone = new ReplicaSet("p", Set.of("p", "a"), 1, "async", 1, true, 2);
-    try (HighWatermarkGate founder =
+    ReplicaSet asyncSet = new ReplicaSet("p", Set.of("p", "a"), 1, "async", 1, true, 2);
+    try (HighWatermarkGate firstPrimary =
         new HighWatermarkGate(
-            "p", epoch(founding(false), before), this::holders, () -> {}, () -> {})) {
-      founder.opened(0, Optional.of(before));
-      founder.offer(1, founding(false), () -> applied.add(1L));
-      founder.offer(2, alone, () -> applied.add(2L));
-      Awaitility.await().until(founder::isSettled);
+            "p", epoch(initialSet(false), before), this::storedOn, () -> {}, () -> {})) {
+      firstPrimary.opened(0, Optional.of(before));
+      firstPrimary.offer(1, initialSet(false), () -> applied.add(1L));
+      firstPrimary.offer(2, asyncSet, () -> applied.add(2L));
+      Awaitility.await().until(firstPrimary::isSettled);
       assertEquals(List.of(), applied);
-      have.put("a", 2L);
-      founder.advanced();
+      matchIndexes.put("a", 2L);
+      firstPrimary.onReplicationProgress();
       Awaitility.await().until(() -> applied.size() == 2);
     }
   }
 
   @Test
-  void whoFoundsAnEpochByForceWaitsForItsRuleAlone() {
+  void forcedPromotionWaitsOnlyForTheNewWriteQuorum() {
     ReplicaSet before = new ReplicaSet("a", Set.of("a", "x", "y", "p"), 1, "async", 1, false);
-    ReplicaSet alone = new ReplicaSet("p", Set.of("p"), 1, "async", 1, true, 2);
-    try (HighWatermarkGate founder =
-        new HighWatermarkGate("p", epoch(alone, before), this::holders, () -> {}, () -> {})) {
-      founder.opened(0, Optional.of(before));
-      founder.offer(1, null, () -> applied.add(1L));
+    ReplicaSet asyncSet = new ReplicaSet("p", Set.of("p"), 1, "async", 1, true, 2);
+    try (HighWatermarkGate firstPrimary =
+        new HighWatermarkGate("p", epoch(asyncSet, before), this::storedOn, () -> {}, () -> {})) {
+      firstPrimary.opened(0, Optional.of(before));
+      firstPrimary.offer(1, null, () -> applied.add(1L));
       assertEquals(List.of(), applied);
-      founder.offer(2, alone, () -> applied.add(2L));
+      firstPrimary.offer(2, asyncSet, () -> applied.add(2L));
       Awaitility.await().until(() -> applied.size() == 2);
     }
   }

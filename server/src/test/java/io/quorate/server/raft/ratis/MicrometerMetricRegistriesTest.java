@@ -15,25 +15,25 @@ class MicrometerMetricRegistriesTest {
     return new MetricRegistryInfo(MEMBER, "ratis", component, "");
   }
 
-  private static boolean shows(String meter) {
+  private static boolean isExported(String meter) {
     var node = Metrics.ofMember(MEMBER).orElseThrow();
     return node.find(meter).tag(Metrics.RATIS_MEMBER, MEMBER).meter() != null;
   }
 
   @Test
-  void theServersMetersSurviveALossOfLeadershipAndEndWithTheDivision() {
+  void keepsServerMetersAfterLeadershipLossUntilTheDivisionCloses() {
     String meter = "quorate.ratis.server.num_failed_client_write_on_server";
     var server = info("server");
     var elections = info("leader_election");
     try (var _ = new Metrics("test", "n1", "id-1")) {
       registries.create(elections);
       registries.create(server).counter("numFailedClientWriteOnServer").inc();
-      assertTrue(shows(meter));
-      registries.remove(server); // as Ratis does when it leads no more
-      assertTrue(shows(meter));
+      assertTrue(isExported(meter));
+      registries.remove(server); // as Ratis does on losing leadership
+      assertTrue(isExported(meter));
       registries.remove(elections);
-      registries.remove(server); // as it does when the division closes
-      assertFalse(shows(meter));
+      registries.remove(server); // as Ratis does when the division closes
+      assertFalse(isExported(meter));
     }
   }
 }

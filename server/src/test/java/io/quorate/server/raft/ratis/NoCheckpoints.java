@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Of a node that has nobody to fetch one from. */
+/**
+ * A checkpoint transfer whose fetches always fail, for test nodes that have no peer to fetch from.
+ */
 final class NoCheckpoints implements CheckpointTransfer {
   @Override
   public CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex) {
-    return CompletableFuture.failedFuture(new IOException("there is none"));
+    return CompletableFuture.failedFuture(new IOException("no checkpoint is available"));
   }
 
   @Override

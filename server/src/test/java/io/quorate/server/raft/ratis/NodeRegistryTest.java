@@ -19,33 +19,33 @@ class NodeRegistryTest {
     return new PeerAddress("b", "n2", "b:0", "b:1", "b:2");
   }
 
-  private void knows(PeerAddress first) {
+  private void assertAddress(PeerAddress first) {
     assertEquals(Map.of("a", first, "b", other()), registry.peers());
   }
 
   @Test
-  void aNodeThatMovedIsBelievedBeforeTheRegistryKnows() {
-    registry.told(at("new"));
-    knows(at("new"));
-    registry.update(List.of(at("old"), other())); // read for the first time, from an old state
-    knows(at("new"));
+  void prefersAnAnnouncedAddressUntilTheRegistryCatchesUp() {
+    registry.onAnnouncement(at("new"));
+    assertAddress(at("new"));
+    registry.update(List.of(at("old"), other())); // first load, from an outdated state
+    assertAddress(at("new"));
     registry.update(List.of(at("new"), other()));
-    knows(at("new"));
+    assertAddress(at("new"));
   }
 
   @Test
-  void aLaterEntryOfTheRegistryCountsMoreThanWhatWasTold() {
+  void laterRegistryChangeOverridesAnAnnouncedAddress() {
     registry.update(List.of(at("old"), other()));
-    registry.told(at("new"));
+    registry.onAnnouncement(at("new"));
     registry.update(List.of(at("newer"), other()));
-    knows(at("newer"));
+    assertAddress(at("newer"));
   }
 
   @Test
-  void strangersAreIgnoredAndNothingNewIsTheSameMap() {
+  void ignoresUnknownPeersAndUnchangedAddresses() {
     Map<String, PeerAddress> before = registry.peers();
-    registry.told(new PeerAddress("c", "n3", "c:0", "c:1", "c:2"));
-    registry.told(at("old"));
+    registry.onAnnouncement(new PeerAddress("c", "n3", "c:0", "c:1", "c:2"));
+    registry.onAnnouncement(at("old"));
     assertSame(before, registry.peers());
   }
 }

@@ -39,7 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A member fetches a checkpoint, and things change before it has installed that. */
+/**
+ * Tests leader and epoch changes that happen after a member starts fetching a checkpoint and before
+ * it has installed it.
+ */
 class PendingCheckpointTest implements CheckpointTransfer {
   private static final long FIRST = 100;
   private static final TermIndex FETCHED = new TermIndex(1, 120);
@@ -61,7 +64,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   PendingCheckpointTest(@TempDir Path directory) throws IOException {
     var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
     group =
-        GroupSpec.founded(
+        GroupSpec.bootstrap(
                 SimulatedLeader.GROUP.toString(),
                 List.of(TestRatis.peer("first", 1), TestRatis.peer("second", 2)))
             .withLearner(TestRatis.peer("member", port));
@@ -89,7 +92,10 @@ class PendingCheckpointTest implements CheckpointTransfer {
     ticker.close();
   }
 
-  /** Empty at first, and then as the checkpoint. */
+  /**
+   * Opens an empty engine the first time, and afterward an engine at the position of the fetched
+   * checkpoint.
+   */
   private Engine open(Path directory) {
     Engine engine = Engine.open(directory, StoreOptions.SMALL);
     if (openings.incrementAndGet() > 1) {
@@ -101,7 +107,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   private void assertInstalls(long firstIndex) throws Exception {
-    assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, second.notice(firstIndex));
+    assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, second.notifyCheckpoint(firstIndex));
     Awaitility.await().until(() -> state.applied().equals(FETCHED));
   }
 
@@ -122,9 +128,9 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   private CompletableFuture<TermIndex> beginFetch() throws Exception {
-    assertEquals(InstallSnapshotResult.IN_PROGRESS, first.notice(FIRST));
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, first.notifyCheckpoint(FIRST));
     var fetch = fetches.poll(10, TimeUnit.SECONDS);
-    assertNotNull(fetch, "no checkpoint is fetched");
+    assertNotNull(fetch, "the member did not start fetching a checkpoint");
     return fetch;
   }
 
@@ -134,7 +140,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   @Test
-  void itTakesTheEntriesOfALaterLeaderThatSendsNoNotice() throws Exception {
+  void discardsTheCheckpointWhenALaterLeaderSendsEntries() throws Exception {
     var fetch = beginFetch();
     assertEquals(AppendResult.INCONSISTENCY, append(second, 3));
     fetch.complete(FETCHED);
@@ -144,7 +150,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   @Test
-  void itsNextAttemptIsAtTheLaterLeader() throws Exception {
+  void retriesTheFetchFromTheLaterLeader() throws Exception {
     var _ = beginFetch();
     assertEquals("first", source.get());
 
@@ -154,16 +160,16 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   @Test
-  void itInstallsForALaterLeaderWhoseLogBeginsEarlier() throws Exception {
+  void installsForALaterLeaderWhoseLogStartsEarlier() throws Exception {
     var fetch = beginFetch();
-    assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notice(FIRST - 10));
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notifyCheckpoint(FIRST - 10));
     fetch.complete(FETCHED);
 
     assertInstalls(FIRST - 10);
   }
 
   @Test
-  void itsUncommittedTailDoesNotEndTheNotices() throws Exception {
+  void uncommittedTailDoesNotStopTheNotifications() throws Exception {
     assertEquals(AppendResult.SUCCESS, append(first, FIRST + 1));
     var _ = beginFetch();
 
@@ -173,7 +179,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   @Test
-  void neitherAHeartbeatNorAFormerLeaderMakesItDiscardTheCheckpoint() throws Exception {
+  void keepsTheCheckpointOnAHeartbeatOrAnAppendFromAFormerLeader() throws Exception {
     beginFetch().complete(FETCHED);
     second.append(List.of());
     assertEquals(AppendResult.INCONSISTENCY, second.reply().getResult());
@@ -184,19 +190,20 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   @Test
-  void itFetchesFromALeaderThatJoinedWhileItWasAway() throws Exception {
+  void fetchesFromALeaderThatJoinedWhileTheMemberWasDown() throws Exception {
     var members =
         RaftPeers.of(
             List.of(TestRatis.peer("joined", 3), TestRatis.peer("member", port)), List.of());
     try (var joined = new SimulatedLeader("joined", 2, "member", port)) {
-      assertEquals(InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, joined.notice(FIRST, members));
-      assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notice(FIRST, members));
+      assertEquals(
+          InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, joined.notifyCheckpoint(FIRST, members));
+      assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notifyCheckpoint(FIRST, members));
     }
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void itsGroupIsClosedForANextEpochIfItFetches(boolean fetching) throws Exception {
+  void cannotContinueInTheNextEpochWhileFetching(boolean fetching) throws Exception {
     first.commit(3);
     assertEquals(AppendResult.SUCCESS, append(first, 3));
     Awaitility.await().until(() -> state.applied().index() == 3);
@@ -205,35 +212,35 @@ class PendingCheckpointTest implements CheckpointTransfer {
     }
     assertTrue(member.seal());
 
-    // That epoch has given up the last entry of the checkpoint.
-    assertEquals(!fetching, member.canGoOn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+    // The next epoch rolls back the last entry of the checkpoint.
+    assertEquals(!fetching, member.canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
   }
 
   @Test
-  void andIfItInstallsWhatItHasFetched() throws Exception {
+  void cannotContinueInTheNextEpochWhileInstalling() throws Exception {
     first.commit(3);
     assertEquals(AppendResult.SUCCESS, append(first, 3));
     Awaitility.await().until(() -> state.applied().index() == 3);
     beginFetch().complete(FETCHED);
     mayInstall = new CompletableFuture<>();
     try {
-      assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notice(FIRST));
+      assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notifyCheckpoint(FIRST));
 
       assertFalse(
-          member.seal() && member.canGoOn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+          member.seal() && member.canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
     } finally {
       mayInstall.complete(true);
     }
   }
 
   private GroupSpec nextEpoch(TermIndex end) {
-    var founding =
+    var initialSet =
         new ReplicaSet("second", Set.of("second", "member"), 1, "async", 1, false, 2, false);
     var before = new EpochHistory.Ancestor(group.epochId(), 1, end.term(), end.index(), false);
     return new GroupSpec(
         group.groupId(),
         2,
         group.peers(),
-        new EpochHistory("next", List.of(before), founding, List.of()));
+        new EpochHistory("next", List.of(before), initialSet, List.of()));
   }
 }

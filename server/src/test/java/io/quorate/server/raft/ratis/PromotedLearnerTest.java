@@ -23,10 +23,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A learner is told that it has a vote while its thread that watches for the leader wakes up. */
+/**
+ * Tests the race in which a learner receives its promotion to voter just as its election timer
+ * thread wakes up.
+ */
 @Timeout(
     value = 60,
-    threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a deadlock ends by no interrupt
+    threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a deadlock ignores interrupts
 class PromotedLearnerTest {
   private static final PeerAddress LEADER = TestRatis.peer("leader", 1);
 
@@ -40,8 +43,9 @@ class PromotedLearnerTest {
     server =
         TestRatis.start(
             self.id(),
-            GroupSpec.founded(SimulatedLeader.GROUP.toString(), List.of(LEADER)).withLearner(self),
-            new RatisHost.Hosted(
+            GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), List.of(LEADER))
+                .withLearner(self),
+            new RatisHost.HostedGroup(
                 TestRatis.settings(directory.resolve("raft"), port, Duration.ofSeconds(1)),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
@@ -65,7 +69,7 @@ class PromotedLearnerTest {
     }
   }
 
-  private Thread watch() {
+  private Thread electionTimerThread() {
     var threads = new Thread[100];
     int count = division().getThreadGroup().enumerate(threads);
     return Arrays.stream(threads, 0, count)
@@ -75,24 +79,25 @@ class PromotedLearnerTest {
   }
 
   @Test
-  void goesOn() throws Exception {
-    leader.append(List.of()); // it has a leader
+  void becomesAVoterWithoutDeadlock() throws Exception {
+    leader.append(List.of()); // establish the leader
     assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
     assertTrue(division().getInfo().isListener());
-    Thread watch = watch();
-    var both =
+    Thread timer = electionTimerThread();
+    var voters =
         RaftPeers.of(List.of(LEADER, self), List.of()).stream()
             .map(RaftPeer::getRaftPeerProto)
             .toList();
-    synchronized (division()) { // which the append needs first, and then the thread
+    // Hold the division's lock, so that the append and then the timer thread queue up for it.
+    synchronized (division()) {
       leader.append(
           List.of(
               LogEntryProto.newBuilder()
                   .setTerm(1)
                   .setIndex(0)
-                  .setConfigurationEntry(RaftConfigurationProto.newBuilder().addAllPeers(both))
+                  .setConfigurationEntry(RaftConfigurationProto.newBuilder().addAllPeers(voters))
                   .build()));
-      while (watch.isAlive() && watch.getState() != Thread.State.BLOCKED) {
+      while (timer.isAlive() && timer.getState() != Thread.State.BLOCKED) {
         Thread.onSpinWait();
       }
     }

@@ -18,24 +18,28 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 
 /**
- * The server's own take-overs in random orders of events: writes, changes of the rule, cut links,
- * crashes, wiped nodes, and two drivers that take turns and stop after any step. Each transition
- * must pass the guards of the model. Unless a loss is accepted, nothing that was acknowledged may
- * be missing and nothing that was applied may vanish. There is always a way out.
+ * Runs the production promotion code under random sequences of events: writes, write quorum
+ * changes, network partitions, crashes, wiped nodes, and two interleaved coordinators that may stop
+ * after any step. Every transition must satisfy the guards of the model. Unless data loss was
+ * accepted, no acknowledged or applied write may be lost. The cluster must always be able to
+ * recover.
  */
 class PromotionSimulationTest {
   private static final int RUNS =
       Integer.getInteger("quorate.rounds", Boolean.getBoolean("quorate.full") ? 1000 : 30);
 
-  private static final int AT_ONCE = 32;
+  private static final int PARALLELISM = 32;
   private static final int STEPS = 80;
 
   private final Map<String, Integer> counts = new ConcurrentSkipListMap<>();
 
   @TempDir(factory = InMemory.class)
-  private Path folder;
+  private Path directory;
 
-  /** Where there is such a place: nodes write their promises with an fsync. */
+  /**
+   * Creates the temporary directory in memory if {@code /dev/shm} is available, because nodes fsync
+   * every promise.
+   */
   static final class InMemory implements TempDirFactory {
     @Override
     public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension)
@@ -48,12 +52,14 @@ class PromotionSimulationTest {
   }
 
   @Test
-  void eachTransitionIsAllowedAndNothingAcknowledgedIsLost() throws Exception {
+  void everyTransitionIsValidAndNoAcknowledgedWriteIsLost() throws Exception {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("seed " + seed + " (repeat with -Dquorate.seed=" + seed + ")");
-    try (var threads = Executors.newFixedThreadPool(AT_ONCE)) {
+    try (var threads = Executors.newFixedThreadPool(PARALLELISM)) {
       var runs =
-          IntStream.range(0, RUNS).mapToObj(run -> threads.submit(() -> play(seed + run))).toList();
+          IntStream.range(0, RUNS)
+              .mapToObj(run -> threads.submit(() -> simulate(seed + run)))
+              .toList();
       for (Future<?> run : runs) {
         run.get();
       }
@@ -61,9 +67,9 @@ class PromotionSimulationTest {
     }
   }
 
-  private void play(long seed) {
-    Path own = folder.resolve(Long.toString(seed));
-    try (var cluster = new SimulatedCluster(own, new SplittableRandom(seed))) {
+  private void simulate(long seed) {
+    Path runDirectory = directory.resolve(Long.toString(seed));
+    try (var cluster = new SimulatedCluster(runDirectory, new SplittableRandom(seed))) {
       try {
         for (int step = 0; step < STEPS; step++) {
           cluster.step();
@@ -75,7 +81,7 @@ class PromotionSimulationTest {
       }
     }
     try {
-      DurableFiles.deleteTree(own);
+      DurableFiles.deleteTree(runDirectory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -18,11 +18,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member comes back to a leader whose log begins right after what the member has. */
+/**
+ * Tests a member that reconnects to a leader whose purged log starts immediately after the member's
+ * last entry.
+ */
 class PurgedLogTest {
   @TempDir Path directory;
 
-  private final CompletableFuture<TermIndex> asked = new CompletableFuture<>();
+  private final CompletableFuture<TermIndex> requested = new CompletableFuture<>();
   private TestGroup group;
 
   @BeforeEach
@@ -30,7 +33,10 @@ class PurgedLogTest {
     group = new TestGroup(directory, Duration.ofMillis(75), this::host);
   }
 
-  /** Tells what the leader's log begins with, and has no checkpoint. */
+  /**
+   * Returns a host that records the first index in the leader's checkpoint notification and cannot
+   * fetch a checkpoint.
+   */
   private StateMachineHost host(Path state) {
     var real = TestRatis.host(state);
     return (StateMachineHost)
@@ -39,7 +45,7 @@ class PurgedLogTest {
             new Class<?>[] {StateMachineHost.class},
             (_, method, arguments) -> {
               if (method.getName().equals("fetchCheckpoint")) {
-                asked.complete((TermIndex) arguments[1]);
+                requested.complete((TermIndex) arguments[1]);
               }
               return method.invoke(real, arguments);
             });
@@ -51,7 +57,7 @@ class PurgedLogTest {
   }
 
   @Test
-  void itFetchesACheckpoint() throws Exception {
+  void memberFetchesACheckpoint() throws Exception {
     var a = TestRatis.peer("a", TestRatis.freePort());
     var b = TestRatis.peer("b", TestRatis.freePort());
     var member = group.start(b, List.of(a), List.of(b));
@@ -61,17 +67,20 @@ class PurgedLogTest {
     Awaitility.await().until(() -> division(member).getInfo().getLastAppliedIndex() == last);
     group.stop(leader);
 
-    // The new term's entries are in a new file, and do not get to the member yet.
+    // The new term's entries go to a new segment, and the fence keeps them from reaching the
+    // member.
     group.fence.raise("the test");
-    var again = group.start(a, List.of(a), List.of(b));
-    Awaitility.await().until(() -> division(again).getInfo().isLeaderReady());
-    division(again).getRaftLog().purge(last).get(10, TimeUnit.SECONDS);
-    assertEquals(last + 1, division(again).getRaftLog().getStartIndex());
+    var restarted = group.start(a, List.of(a), List.of(b));
+    Awaitility.await().until(() -> division(restarted).getInfo().isLeaderReady());
+    division(restarted).getRaftLog().purge(last).get(10, TimeUnit.SECONDS);
+    assertEquals(last + 1, division(restarted).getRaftLog().getStartIndex());
 
-    synchronized (division(again)) { // as whoever changes the term does: nobody may wait for that
+    // Hold the lock that a term change takes; the appender must not wait for it.
+    synchronized (division(restarted)) {
       group.fence.lower();
-      // Of the first entry at least: with less the member would be where it was.
-      assertEquals(last + 2, asked.get(30, TimeUnit.SECONDS).index());
+      // The checkpoint must include the leader's first entry, or the member would make no
+      // progress.
+      assertEquals(last + 2, requested.get(30, TimeUnit.SECONDS).index());
     }
   }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class RaftFailuresTest {
   @Test
-  void aFailedTransferIsToldWithoutRatisInternals() {
+  void reportsAFailedTransferWithoutRatisInternals() {
     var ratis =
         new TransferLeadershipException(
             "n1@group-4F5A: Failed to transfer leadership to n2 (timed out 2s): current leader is"

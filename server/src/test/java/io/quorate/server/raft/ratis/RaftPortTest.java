@@ -20,10 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RaftPortTest {
-  /** Each of these calls would go past the engine's sessions and our membership. */
+  /** Each of these calls would bypass Quorate's sessions and membership management. */
   @Test
-  void ratisServicesForClientsAndAdministratorsAreRefused(@TempDir Path directory)
-      throws Exception {
+  void rejectsRatisClientAndAdminServices(@TempDir Path directory) throws Exception {
     int port = TestRatis.freePort();
     var channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
     try (var _ = TestRatis.host("a", TestRatis.settings(directory, port, Duration.ofMillis(300)))) {
@@ -44,17 +43,17 @@ class RaftPortTest {
 
   private static <Q, R> Status.Code call(Channel channel, MethodDescriptor<Q, R> method)
       throws Exception {
-    var ended = new CompletableFuture<Status>();
+    var closed = new CompletableFuture<Status>();
     ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<R>() {
           @Override
           public void onClose(Status status, Metadata trailers) {
-            ended.complete(status);
+            closed.complete(status);
           }
         },
         new Metadata());
-    call.halfClose(); // a unary call is not sent before
-    return ended.get(30, TimeUnit.SECONDS).getCode();
+    call.halfClose(); // a unary call is sent only on half-close
+    return closed.get(30, TimeUnit.SECONDS).getCode();
   }
 }

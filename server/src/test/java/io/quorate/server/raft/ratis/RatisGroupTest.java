@@ -26,9 +26,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node of a group, with Ratis and a state, and nothing else of a server. */
+/**
+ * Tests one member of a group with only Ratis and a state machine, without the rest of the server.
+ */
 class RatisGroupTest {
-  /** Longer than any test: nobody is elected. */
+  /** An election timeout that is longer than any test, so that no leader is elected. */
   private static final Duration NEVER = Duration.ofSeconds(30);
 
   private final Ticker ticker = new Ticker();
@@ -47,7 +49,7 @@ class RatisGroupTest {
         new RatisGroup(
             host,
             settings,
-            GroupSpec.founded(new UUID(7, 8).toString(), List.of(a, b)),
+            GroupSpec.bootstrap(new UUID(7, 8).toString(), List.of(a, b)),
             new LocalStateHost(
                 new LocalState(Runnable::run),
                 () -> {
@@ -62,33 +64,33 @@ class RatisGroupTest {
 
   @AfterEach
   void stop() throws IOException {
-    openings.release(); // a test that failed may have left a start waiting
+    openings.release(); // unblock a start left by a failed test
     replicator.close();
     host.close();
     ticker.close();
   }
 
   @Test
-  void anElectionThatIsWonBeforeTheServerIsUpCounts() throws Exception {
-    BlockingQueue<Role> heard = new LinkedBlockingQueue<>();
-    replicator.onLeadershipChange(() -> heard.add(replicator.leadership().role()));
-    replicator.leaderReady(); // on Ratis' thread, which closes the division if this fails
-    assertEquals(Role.NONE, heard.poll(10, TimeUnit.SECONDS));
+  void handlesAnElectionWonBeforeStartupCompletes() throws Exception {
+    BlockingQueue<Role> roles = new LinkedBlockingQueue<>();
+    replicator.onLeadershipChange(() -> roles.add(replicator.leadership().role()));
+    replicator.leaderReady(); // if this throws, Ratis closes the division
+    assertEquals(Role.NONE, roles.poll(10, TimeUnit.SECONDS));
     replicator.start();
-    Role told;
-    do { // it is also told that there are members now
-      told = heard.poll(10, TimeUnit.SECONDS);
-    } while (told == Role.NONE);
-    assertEquals(Role.FOLLOWER, told, "told once it is known");
+    Role role;
+    do { // skip notifications of the new membership
+      role = roles.poll(10, TimeUnit.SECONDS);
+    } while (role == Role.NONE);
+    assertEquals(Role.FOLLOWER, role, "listeners are notified once the role is known");
   }
 
   @Test
-  void aStartOfTheDivisionThatWasNotWaitedForCountsWhenItEnds() throws Exception {
+  void resumesAnAbandonedStartOfTheDivision() throws Exception {
     replicator.start();
     DivisionLifecycle division = replicator.division();
     division.stop();
 
-    Thread.currentThread().interrupt(); // sooner than the longest wait
+    Thread.currentThread().interrupt(); // give up before the start timeout expires
     assertThrows(IOException.class, division::start);
     assertTrue(Thread.interrupted());
     assertTrue(division.isStopped());

@@ -45,10 +45,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes, each with two groups in one RaftServer. */
+/** Tests three nodes that each host two groups in one {@code RaftServer}. */
 @Timeout(120)
 class RatisHostTest {
-  private static final UUID STAYS = new UUID(1, 1);
+  private static final UUID UNCHANGED = new UUID(1, 1);
   private static final UUID OLD = new UUID(1, 2);
   private static final UUID NEW = new UUID(1, 3);
 
@@ -64,7 +64,7 @@ class RatisHostTest {
       nodes.add(new Node(directory.resolve(peer.id()), peer, peers));
     }
     for (Node node : nodes) {
-      node.open(STAYS, "stays");
+      node.open(UNCHANGED, "stays");
       node.open(OLD, "replaced");
     }
   }
@@ -101,7 +101,7 @@ class RatisHostTest {
           new RatisGroup(
               host,
               settings,
-              GroupSpec.founded(id.toString(), peers),
+              GroupSpec.bootstrap(id.toString(), peers),
               new LocalStateHost(
                   local,
                   () -> Engine.open(directory.resolve(state), StoreOptions.SMALL),
@@ -141,7 +141,7 @@ class RatisHostTest {
     }
   }
 
-  /** Writes one key after the other, each until it is acknowledged. */
+  /** A client that writes keys sequentially and retries each write until it is acknowledged. */
   private final class Client implements Runnable {
     private final List<UUID> groups;
     private final AtomicBoolean stop = new AtomicBoolean();
@@ -180,7 +180,7 @@ class RatisHostTest {
           }
           TimeUnit.MILLISECONDS.sleep(1);
         } catch (ExecutionException | TimeoutException unknown) {
-          // the same again: the session knows whether it was applied
+          // Retry the same command; the session deduplicates it.
         } catch (InterruptedException e) {
           throw new IllegalStateException(e);
         }
@@ -189,12 +189,12 @@ class RatisHostTest {
   }
 
   @Test
-  void aGroupIsReplacedWhileClientsWriteAndTheOtherDoesNotNotice() throws Exception {
+  void replacesAGroupUnderLoadWithoutAffectingTheOther() throws Exception {
     Client moved = new Client(OLD, NEW);
-    Client other = new Client(STAYS);
+    Client other = new Client(UNCHANGED);
     var writing = Stream.of(moved, other).map(CompletableFuture::runAsync).toList();
     Awaitility.await().until(() -> moved.written > 20 && other.written > 20);
-    long terms = term(STAYS);
+    long termBefore = term(UNCHANGED);
     for (Node node : nodes) {
       node.replace();
     }
@@ -202,13 +202,13 @@ class RatisHostTest {
     Awaitility.await().until(() -> moved.written > before + 20);
     moved.stop.set(true);
     other.stop.set(true);
-    for (var each : writing) {
-      each.get(30, TimeUnit.SECONDS);
+    for (var writer : writing) {
+      writer.get(30, TimeUnit.SECONDS);
     }
-    assertEquals(terms, term(STAYS), "no election in the other group");
+    assertEquals(termBefore, term(UNCHANGED), "no election in the other group");
     for (Node node : nodes) {
       awaitOperations(node, NEW, moved.written);
-      awaitOperations(node, STAYS, other.written);
+      awaitOperations(node, UNCHANGED, other.written);
     }
   }
 
@@ -216,7 +216,7 @@ class RatisHostTest {
     return nodes.getFirst().group(group).leadership().term();
   }
 
-  /** Each put once, none twice, and the session that was opened. */
+  /** Waits until the node has applied the session's open command and each put exactly once. */
   private static void awaitOperations(Node node, UUID group, long puts) {
     Awaitility.await()
         .untilAsserted(
@@ -228,7 +228,7 @@ class RatisHostTest {
   }
 
   @Test
-  void aGroupThatCannotBeOpenedKeepsNoOtherFromIt() throws IOException {
+  void opensAGroupAfterAnotherFailedToOpen() throws IOException {
     Node node = nodes.getFirst();
     Files.createDirectories(node.settings.storage().resolve(NEW.toString()).resolve("current"));
     Files.writeString(

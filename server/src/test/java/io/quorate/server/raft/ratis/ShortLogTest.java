@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A follower whose state is further than its log: it was killed while it installed a checkpoint, or
- * the power failed before the log was written. Ratis takes no entry after such a log for as long as
- * the leader stays; a node deletes it before its start, and goes on.
+ * Tests a follower whose state machine is ahead of its log, because it was killed while installing
+ * a checkpoint or lost power before the log was written. Ratis appends nothing to such a log until
+ * the leader changes, so the node deletes the log before it starts.
  */
 class ShortLogTest {
   private final PeerAddress self;
@@ -36,10 +36,10 @@ class ShortLogTest {
   private RaftServer start() throws IOException {
     return TestRatis.start(
         self.id(),
-        GroupSpec.founded(
+        GroupSpec.bootstrap(
             SimulatedLeader.GROUP.toString(),
             List.of(TestRatis.peer("leader", 1), self, TestRatis.peer("c", 2))),
-        new RatisHost.Hosted(
+        new RatisHost.HostedGroup(
             TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5)),
             TestRatis.host(directory.resolve("state")),
             new ReplicationTracker(Runnable::run),
@@ -56,7 +56,7 @@ class ShortLogTest {
   }
 
   @Test
-  void goesOnFromTheState() throws Exception {
+  void resumesReplicationFromTheAppliedIndex() throws Exception {
     try (var _ = start()) {
       assertEquals(AppendResult.SUCCESS, append(0, 5));
     }

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the leader does while a follower is down, on Ratis as we set it up. */
+/**
+ * Tests with real Ratis servers that the leader's log appender does not spin while a follower is
+ * down.
+ */
 @Tag("integration")
 class SilentFollowerTest {
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
@@ -18,7 +21,7 @@ class SilentFollowerTest {
   @TempDir Path directory;
 
   @Test
-  void itsAppenderWaitsWhenThereIsNothingToSend() throws Exception {
+  void appenderSleepsWhenThereIsNothingToSend() throws Exception {
     try (var group = new TestGroup(directory, HEARTBEAT_INTERVAL, TestRatis::host)) {
       var a = TestRatis.peer("a", TestRatis.freePort());
       var b = TestRatis.peer("b", TestRatis.freePort());
@@ -28,7 +31,7 @@ class SilentFollowerTest {
       Awaitility.await()
           .until(() -> division(follower).getRaftLog().getLastEntryTermIndex() != null);
       group.stop(follower);
-      // Longer than until the first heartbeat that fails.
+      // Observe for long enough to include the first failed heartbeat.
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
           .during(HEARTBEAT_INTERVAL.multipliedBy(3))

@@ -40,57 +40,59 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group with one primary whose take-overs, promises and rules are the server's own ({@link
- * PromotionCoordinator}, {@link PromotionAcceptor}, {@link HighWatermarkGate}, {@link
- * DataDirectory}) and whose logs, disks and links are played. {@link ModelChecker} is told of each
- * transition. One thread runs at a time: the caller's or that of a {@link SimulatedCoordinator},
- * which also waits for what {@link HighWatermarkGate} does.
+ * A primary-replica group that runs the production code for promotions, promises and write quorums
+ * ({@link PromotionCoordinator}, {@link PromotionAcceptor}, {@link HighWatermarkGate}, {@link
+ * DataDirectory}) on simulated logs, disks and connections. Every transition is reported to a
+ * {@link ModelChecker}. Only one thread runs at a time, either the caller's or a {@link
+ * SimulatedCoordinator}'s, and it waits for the background work of {@link HighWatermarkGate} to
+ * finish.
  */
 final class SimulatedCluster implements AutoCloseable {
   /**
-   * An entry of a log: a client's write, or who counts, or to whom Raft sends, or none of these.
+   * A simulated log entry: a client write, an in-sync set change, a Raft membership change, or a
+   * no-op.
    */
-  record Item(
-      TermIndex at,
+  record SimulatedEntry(
+      TermIndex position,
       @Nullable ReplicaSet replicas,
       @Nullable List<GroupSpec.Member> peers,
       String write) {
     @Override
     public String toString() {
-      String rule =
-          replicas == null ? "" : " rule " + replicas.rule() + " of " + replicas.members().size();
-      return (at.term() + "/" + at.index() + rule + " " + write).strip();
+      String writeQuorum =
+          replicas == null ? "" : " quorum " + replicas.rule() + " of " + replicas.members().size();
+      return (position.term() + "/" + position.index() + writeQuorum + " " + write).strip();
     }
   }
 
-  private static final int DRIVERS = 2;
+  private static final int MAX_COORDINATORS = 2;
 
-  private final Path folder;
+  private final Path baseDirectory;
   private final SplittableRandom random;
   private final boolean wipes;
   private final boolean acceptsLoss;
   private final List<Node> nodes = new ArrayList<>();
   private final String firstPrimary;
-  private final Set<Set<String>> cut = new HashSet<>();
-  private final List<SimulatedCoordinator> drivers = new ArrayList<>();
-  private final List<String> story = new ArrayList<>();
-  private final ModelChecker referee;
+  private final Set<Set<String>> partitions = new HashSet<>();
+  private final List<SimulatedCoordinator> coordinators = new ArrayList<>();
+  private final List<String> trace = new ArrayList<>();
+  private final ModelChecker checker;
 
-  /** Write → the entry that its client was told of. */
-  private final ConcurrentMap<String, Item> acknowledged = new ConcurrentHashMap<>();
+  /** The log entry of each acknowledged write, by write name. */
+  private final ConcurrentMap<String, SimulatedEntry> acknowledged = new ConcurrentHashMap<>();
 
-  /** What has happened → how often. */
+  /** The number of occurrences of each kind of event. */
   final Map<String, Integer> counts = new TreeMap<>();
 
   private int writes;
   private int identities;
-  private int questions;
+  private int requests;
   private boolean wiped;
   private boolean forced;
   private boolean conflict;
 
-  SimulatedCluster(Path folder, SplittableRandom random) {
-    this.folder = folder;
+  SimulatedCluster(Path baseDirectory, SplittableRandom random) {
+    this.baseDirectory = baseDirectory;
     this.random = random;
     wipes = random.nextBoolean();
     acceptsLoss = random.nextInt(3) == 0;
@@ -108,10 +110,10 @@ final class SimulatedCluster implements AutoCloseable {
                 .map(node -> GroupSpec.Member.of(node.address(), node == first))
                 .toList());
     ReplicaSet all = replicas(first.id, ids(), random.nextInt(2, members + 1), false, 1);
-    referee = new ModelChecker(group, all);
+    checker = new ModelChecker(group, all);
     for (Node node : nodes) {
       node.directory.enter(group);
-      referee.joins(node.id, group);
+      checker.onJoin(node.id, group);
       node.start();
     }
     first.log(all, null, "");
@@ -123,13 +125,14 @@ final class SimulatedCluster implements AutoCloseable {
   }
 
   private static ReplicaSet replicas(
-      String primary, Set<String> members, int rule, boolean forced, long epoch) {
-    String mode = rule == 1 ? "async" : rule == 2 ? "semi-sync" : "sync";
-    return new ReplicaSet(primary, members, rule, mode, Math.max(1, rule - 1), forced, epoch);
+      String primary, Set<String> members, int writeQuorum, boolean forced, long epoch) {
+    String mode = writeQuorum == 1 ? "async" : writeQuorum == 2 ? "semi-sync" : "sync";
+    return new ReplicaSet(
+        primary, members, writeQuorum, mode, Math.max(1, writeQuorum - 1), forced, epoch);
   }
 
-  private void tell(String event) {
-    story.add(event);
+  private void logEvent(String event) {
+    trace.add(event);
   }
 
   private void count(String event) {
@@ -138,13 +141,15 @@ final class SimulatedCluster implements AutoCloseable {
 
   @Override
   public String toString() {
-    return String.join("\n", story)
+    return String.join("\n", trace)
         + nodes.stream().map(node -> "\n" + node.describe()).collect(Collectors.joining());
   }
 
-  // ---- what happens ----
+  // ---- Events ----
 
-  /** Entries go their ways, wherever there is one, until nothing is left to do. */
+  /**
+   * Flushes all logs and replicates over all working connections until the cluster is quiescent.
+   */
   private void tick() {
     for (int round = 0; round < 3; round++) {
       for (Node from : nodes) {
@@ -156,7 +161,7 @@ final class SimulatedCluster implements AutoCloseable {
     }
   }
 
-  /** Something happens. */
+  /** Performs one random event. */
   void step() {
     Node node = nodes.get(random.nextInt(nodes.size()));
     Node other = nodes.get(random.nextInt(nodes.size()));
@@ -166,30 +171,30 @@ final class SimulatedCluster implements AutoCloseable {
       case 6 -> node.flush();
       case 7, 8 -> nodes.forEach(from -> send(from, other, random.nextBoolean()));
       case 9 -> {
-        if (node != other && cut.add(Set.of(node.name, other.name))) {
-          tell(node + " and " + other + " are cut off");
+        if (node != other && partitions.add(Set.of(node.name, other.name))) {
+          logEvent(node + " and " + other + " are partitioned");
         }
       }
       case 10 -> heal();
       case 11 -> node.crash();
       case 12, 13 -> {
         node.start();
-        node.lookAround();
+        node.poll();
       }
       case 14 -> serving().forEach(this::configure);
       case 15 -> wipe(node);
       case 16, 17 -> {
         promote(node, other, acceptsLoss && random.nextBoolean());
-        drive();
+        advancePromotion();
       }
       case 18 -> race(node, other);
-      default -> drive();
+      default -> advancePromotion();
     }
   }
 
   private void heal() {
-    cut.clear();
-    tell("all links work");
+    partitions.clear();
+    logEvent("all partitions are healed");
   }
 
   private List<Node> serving() {
@@ -199,47 +204,64 @@ final class SimulatedCluster implements AutoCloseable {
   private void write() {
     for (Node node : serving()) {
       String write = "w" + ++writes;
-      tell(node + " logs " + write);
+      logEvent(node + " appends " + write);
       node.log(null, null, write);
     }
   }
 
-  /** Any rule, for the members that Raft has. Who has left is given up, as by InSyncSetManager. */
+  /**
+   * Appends a random write quorum for the current Raft members. Members that have left are removed
+   * by a forced change, as {@code InSyncSetManager} does.
+   */
   private void configure(Node primary) {
-    Set<String> before = primary.held().replicas().map(ReplicaSet::members).orElse(Set.of());
+    Set<String> before = primary.gate().replicas().map(ReplicaSet::members).orElse(Set.of());
     GroupSpec group = primary.group().orElseThrow();
     Set<String> members =
         group.peers().stream()
             .map(GroupSpec.Member::id)
             .filter(id -> before.contains(id) || ids().contains(id))
             .collect(Collectors.toSet());
-    int rule = random.nextInt(1, members.size() + 1);
-    tell(primary + " logs rule " + rule + (members.equals(before) ? "" : " and other members"));
-    count(members.equals(before) ? "changes of the rule" : "changes of members");
+    int writeQuorum = random.nextInt(1, members.size() + 1);
+    logEvent(
+        primary
+            + " appends write quorum "
+            + writeQuorum
+            + (members.equals(before) ? "" : " and other members"));
+    count(members.equals(before) ? "write quorum changes" : "membership changes");
     primary.log(
-        replicas(primary.id, members, rule, !members.containsAll(before), group.epoch()), null, "");
+        replicas(primary.id, members, writeQuorum, !members.containsAll(before), group.epoch()),
+        null,
+        "");
   }
 
-  /** One at a time: the next one when all have learnt that the last one has been replaced. */
+  /**
+   * Wipes the node, but only if every node has applied the replacement of the previously wiped
+   * node.
+   */
   private void wipe(Node node) {
     if (wipes
         && nodes.stream()
             .allMatch(
-                each -> each.replicas().filter(now -> now.members().equals(ids())).isPresent())) {
+                member ->
+                    member.replicas().filter(now -> now.members().equals(ids())).isPresent())) {
       node.crash();
-      tell(node + " is wiped");
+      logEvent(node + " is wiped");
       count("wiped nodes");
       wiped = true;
       nodes.set(nodes.indexOf(node), new Node(node.name));
     }
   }
 
-  /** A primary of that epoch, or of any, takes the node in the place of the one of its name. */
+  /**
+   * Asks a primary of the given epoch (of any epoch if null) to admit the node, replacing the
+   * member with the same name.
+   */
   private Optional<GroupSpec> admit(Node node, @Nullable GroupSpec epoch) {
     for (Node primary : serving()) {
       GroupSpec group = primary.group().orElseThrow();
-      if (isLinked(primary, node) && (epoch == null || epoch.epochId().equals(group.epochId()))) {
-        tell(primary + " admits " + node);
+      if (isConnected(primary, node)
+          && (epoch == null || epoch.epochId().equals(group.epochId()))) {
+        logEvent(primary + " admits " + node);
         var others = group.peers().stream().filter(peer -> !peer.name().equals(node.name));
         primary.log(null, group.with(others.toList()).withLearner(node.address()).peers(), "");
         primary.flush();
@@ -250,82 +272,87 @@ final class SimulatedCluster implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Begins a take-over, which may come to its end now, later or never. */
+  /** Starts a promotion, which may finish immediately, later or never. */
   private void promote(Node node, Node target, boolean acceptLoss) {
-    PromotionCoordinator takeOver = node.takeOver;
-    if (!node.up || takeOver == null || drivers.size() == DRIVERS) {
+    PromotionCoordinator promotionCoordinator = node.promotionCoordinator;
+    if (!node.up || promotionCoordinator == null || coordinators.size() == MAX_COORDINATORS) {
       return;
     }
-    tell(node + " promotes " + target + (acceptLoss ? ", accepting loss" : ""));
+    logEvent(node + " promotes " + target + (acceptLoss ? ", accepting loss" : ""));
     var request = PromotionRequest.newBuilder().setNode(target.id).setAcceptLoss(acceptLoss);
     Runnable work =
         () -> {
           try {
-            tell(node + " is done: " + takeOver.promote(request.build()).getMessage());
+            logEvent(
+                node + " is done: " + promotionCoordinator.promote(request.build()).getMessage());
             count("promotions");
-          } catch (RequestException refusal) {
-            refused(node, refusal);
+          } catch (RequestException e) {
+            onRejected(node, e);
           }
         };
-    if (!drivers.isEmpty()) {
-      count("take-overs beside another one");
+    if (!coordinators.isEmpty()) {
+      count("concurrent promotions");
     }
-    drivers.add(new SimulatedCoordinator(node.id, acceptLoss, work));
+    coordinators.add(new SimulatedCoordinator(node.id, acceptLoss, work));
   }
 
-  /** Both want to be the primary, and ask in short turns. */
+  /** Starts promotions of both nodes and interleaves their requests in short turns. */
   private void race(Node one, Node other) {
     promote(one, one, acceptsLoss && random.nextBoolean());
     promote(other, other, acceptsLoss && random.nextBoolean());
     for (int turns = random.nextInt(2, 10); turns > 0; turns--) {
-      drivers.forEach(driver -> driver.ask(random.nextInt(1, 4)));
+      coordinators.forEach(coordinator -> coordinator.advance(random.nextInt(1, 4)));
     }
-    drivers.removeIf(SimulatedCoordinator::isOver);
+    coordinators.removeIf(SimulatedCoordinator::isFinished);
   }
 
-  /** A take-over goes on for some questions, or to its end, or its driver stops. */
-  private void drive() {
-    if (!drivers.isEmpty()) {
-      SimulatedCoordinator driver = drivers.get(random.nextInt(drivers.size()));
-      if (isLucky(8)) {
-        driver.stop();
+  /**
+   * Picks a running promotion and advances it by a few requests, runs it to completion, or stops
+   * its coordinator.
+   */
+  private void advancePromotion() {
+    if (!coordinators.isEmpty()) {
+      SimulatedCoordinator coordinator = coordinators.get(random.nextInt(coordinators.size()));
+      if (oneChanceIn(8)) {
+        coordinator.stop();
       } else {
-        driver.ask(isLucky(4) ? Integer.MAX_VALUE : random.nextInt(1, 12));
+        coordinator.advance(oneChanceIn(4) ? Integer.MAX_VALUE : random.nextInt(1, 12));
       }
-      drivers.removeIf(SimulatedCoordinator::isOver);
+      coordinators.removeIf(SimulatedCoordinator::isFinished);
     }
   }
 
-  private void finishDrivers() {
-    drivers.forEach(driver -> driver.ask(Integer.MAX_VALUE));
-    drivers.clear();
+  private void finishPromotions() {
+    coordinators.forEach(coordinator -> coordinator.advance(Integer.MAX_VALUE));
+    coordinators.clear();
   }
 
-  private void refused(Node node, RequestException refusal) {
-    tell(node + " is refused: " + refusal.error().getMessage());
-    if (refusal.error().getMessage().contains("two histories")) {
+  private void onRejected(Node node, RequestException e) {
+    logEvent(node + " is rejected: " + e.error().getMessage());
+    if (e.error().getMessage().contains("two diverged histories")) {
       conflict = true;
       if (!forced) {
-        throw new AssertionError("a conflict, and nobody has accepted a loss");
+        throw new AssertionError("histories diverged although no data loss was accepted");
       }
     }
   }
 
   /**
-   * All is well from now on: somebody leads and all follow, or two histories are named. All that
-   * was acknowledged is there, unless a loss was accepted; only a wiped node may call for that.
+   * Stops injecting faults and drives the cluster until all nodes follow one primary or diverged
+   * histories are reported. Verifies that all acknowledged writes survive unless data loss was
+   * accepted, which recovery does only if a node was wiped.
    */
   void recover() {
     heal();
-    finishDrivers();
+    finishPromotions();
     conflict = false;
     for (int round = 0; round < 30; round++) {
       nodes.forEach(Node::start);
-      nodes.forEach(Node::lookAround);
+      nodes.forEach(Node::poll);
       tick();
       List<Node> serving = serving();
       if (conflict) {
-        count("named conflicts");
+        count("reported conflicts");
         return;
       }
       if (serving.size() == 1
@@ -333,41 +360,45 @@ final class SimulatedCluster implements AutoCloseable {
         checkAcknowledged(serving.getFirst());
         return;
       }
-      // As a member does by itself that was left sealed: who leads stays.
+      // Promote the current primary again if there is one, as a member that was left sealed does
+      // automatically.
       Node target = serving.isEmpty() ? nodes.get(round % nodes.size()) : serving.getFirst();
       promote(nodes.get(random.nextInt(nodes.size())), target, wiped && round >= 8);
-      finishDrivers();
+      finishPromotions();
     }
-    throw new AssertionError("no way out");
+    throw new AssertionError("the cluster did not recover");
   }
 
   private void checkAcknowledged(Node primary) {
     counts.put("acknowledged writes", acknowledged.size());
-    for (Item item : acknowledged.values()) {
+    for (SimulatedEntry item : acknowledged.values()) {
       if (!forced && !primary.log.contains(item)) {
         throw new AssertionError(
-            "%s was acknowledged, and %s leads without it".formatted(item, primary));
+            "%s was acknowledged, but primary %s does not have it".formatted(item, primary));
       }
     }
   }
 
-  private boolean isLinked(Node one, Node other) {
-    return one == other || !cut.contains(Set.of(one.name, other.name));
+  private boolean isConnected(Node one, Node other) {
+    return one == other || !partitions.contains(Set.of(one.name, other.name));
   }
 
-  /** What a leader's appender does, past {@link EpochGate}. */
+  /**
+   * Replicates the leader's log to one member as a log appender would, subject to the checks of
+   * {@link EpochGate}.
+   */
   private void send(Node from, Node to, boolean fsynced) {
-    GroupSpec theirs = to.epoch;
+    GroupSpec targetEpoch = to.epoch;
     if (from == to
         || !from.up
         || !to.up
-        || !from.leads
+        || !from.isLeader
         || to.closed
-        || theirs == null
-        || !isLinked(from, to)
+        || targetEpoch == null
+        || !isConnected(from, to)
         || from.group().orElseThrow().peer(to.id).isEmpty()
-        || !theirs.hasTerm(from.term)
-        || !isFounder(theirs, from)) {
+        || !targetEpoch.hasTerm(from.term)
+        || !isFirstPrimary(targetEpoch, from)) {
       return;
     }
     int common = 0;
@@ -375,65 +406,67 @@ final class SimulatedCluster implements AutoCloseable {
         && from.log.get(common).equals(to.log.get(common))) {
       common++;
     }
-    to.cut(common);
+    to.truncate(common);
     to.log.addAll(from.log.subList(common, from.log.size()));
     to.term = from.term;
-    referee.receives(to.id, from.id, to.end(), fsynced);
+    checker.onReceive(to.id, from.id, to.end(), fsynced);
     if (fsynced) {
       to.flushed = to.log.size();
       from.match.put(to.id, (long) to.flushed);
-      from.held().advanced();
+      from.gate().onReplicationProgress();
       from.settle();
     }
-    to.offer(Math.min(from.held().last(), to.log.size()));
+    to.offer(Math.min(from.gate().lastAppliedIndex(), to.log.size()));
   }
 
-  private boolean isFounder(GroupSpec epoch, Node node) {
+  private boolean isFirstPrimary(GroupSpec epoch, Node node) {
     return primary(epoch).equals(node.id);
   }
 
   private String primary(GroupSpec epoch) {
-    EpochHistory lineage = epoch.lineage();
-    return lineage == null ? firstPrimary : lineage.founding().primary();
+    EpochHistory history = epoch.lineage();
+    return history == null ? firstPrimary : history.founding().primary();
   }
 
-  private CompletableFuture<TakeOverReply> ask(Node from, String address, TakeOverRequest request) {
-    SimulatedCoordinator driver =
-        drivers.stream().filter(SimulatedCoordinator::runs).findAny().orElse(null);
-    if (driver != null) {
-      driver.awaitTurn();
-      if (++questions % 12 == 0) {
-        tick(); // time passes while a take-over waits
+  private CompletableFuture<TakeOverReply> sendRequest(
+      Node from, String address, TakeOverRequest request) {
+    SimulatedCoordinator coordinator =
+        coordinators.stream().filter(SimulatedCoordinator::isCurrentThread).findAny().orElse(null);
+    if (coordinator != null) {
+      coordinator.awaitTurn();
+      if (++requests % 12 == 0) {
+        tick(); // time passes while a promotion waits
       }
     }
     Node to =
         nodes.stream().filter(node -> node.address().grpc().equals(address)).findFirst().get();
-    PromotionAcceptor seat = to.seat;
-    if (!to.up || seat == null || !isLinked(from, to) || (to != from && isLucky(40))) {
-      return CompletableFuture.failedFuture(RequestException.unavailable("no answer"));
+    PromotionAcceptor acceptor = to.acceptor;
+    if (!to.up || acceptor == null || !isConnected(from, to) || (to != from && oneChanceIn(40))) {
+      return CompletableFuture.failedFuture(RequestException.unavailable("no response"));
     }
-    TakeOverReply reply = seat.answer(request);
-    to.showPromise();
+    TakeOverReply reply = acceptor.handle(request);
+    to.reportPromise();
     if (request.hasSeal() && !reply.hasError()) {
-      tell(to + " is sealed by " + from + " for epoch " + reply.getPromised().getEpoch());
+      logEvent(to + " is sealed by " + from + " for epoch " + reply.getPromised().getEpoch());
     }
-    if (to != from && isLucky(40)) {
-      tell("the answer of " + to + " is lost");
-      return CompletableFuture.failedFuture(RequestException.unavailable("the answer is lost"));
+    if (to != from && oneChanceIn(40)) {
+      logEvent("the response from " + to + " is lost");
+      return CompletableFuture.failedFuture(RequestException.unavailable("the response was lost"));
     }
     if (request.hasSeal() && !reply.hasError()) {
       var ballot = request.getSeal().getBallot();
-      referee.answersSeal(
+      checker.onSealResponse(
           to.id,
           new Ballot(ballot.getEpoch(), ballot.getId()),
           new TermIndex(reply.getLastTerm(), reply.getLastIndex()),
-          Objects.requireNonNull(driver).acceptsLoss);
+          Objects.requireNonNull(coordinator).acceptsLoss);
     }
-    // Drivers do not give way to each other here: safety must not rest on that.
+    // Hide concurrent promotions from the coordinators, because safety must not depend on one
+    // yielding to the other.
     return CompletableFuture.completedFuture(reply.toBuilder().clearPromoting().build());
   }
 
-  private boolean isLucky(int oneIn) {
+  private boolean oneChanceIn(int oneIn) {
     return random.nextInt(oneIn) == 0;
   }
 
@@ -442,36 +475,37 @@ final class SimulatedCluster implements AutoCloseable {
     nodes.forEach(Node::halt);
   }
 
-  /** A member, and its part in the group as {@link RatisGroup} plays it. */
+  /** A simulated member that takes part in promotions the way {@link RatisGroup} does. */
   final class Node implements PromotionParticipant {
     final String name;
     final String id;
-    private final Path own = folder.resolve(Integer.toString(++identities));
+    private final Path nodeDirectory = baseDirectory.resolve(Integer.toString(++identities));
     private DataDirectory directory;
-    private @Nullable PromotionAcceptor seat;
-    private @Nullable PromotionCoordinator takeOver;
+    private @Nullable PromotionAcceptor acceptor;
+    private @Nullable PromotionCoordinator promotionCoordinator;
     private boolean up;
 
-    /** Null = the group is not open. */
+    /** The current epoch, or null if the group is not open. */
     private @Nullable GroupSpec epoch;
 
-    /** In which the log was last written. */
-    private @Nullable GroupSpec logged;
+    /** The epoch in which the log was last written. */
+    private @Nullable GroupSpec lastLoggedEpoch;
 
     private boolean closed;
-    private boolean silent;
-    private boolean leads;
+    private boolean localAppendsBlocked;
+    private boolean isLeader;
     private long term;
-    private final List<Item> log = new ArrayList<>();
+    private final List<SimulatedEntry> log = new ArrayList<>();
     private int flushed;
     private int offered;
-    private @Nullable HighWatermarkGate held;
-    private final ConcurrentSkipListMap<Long, Item> applied = new ConcurrentSkipListMap<>();
+    private @Nullable HighWatermarkGate gate;
+    private final ConcurrentSkipListMap<Long, SimulatedEntry> applied =
+        new ConcurrentSkipListMap<>();
     private final Map<String, Long> match = new ConcurrentHashMap<>();
 
     Node(String name) {
       this.name = name;
-      this.directory = DataDirectory.open(own, "played", name);
+      this.directory = DataDirectory.open(nodeDirectory, "played", name);
       this.id = directory.nodeId();
     }
 
@@ -491,71 +525,77 @@ final class SimulatedCluster implements AutoCloseable {
               up,
               epoch == null ? "-" : epoch.epoch(),
               closed,
-              leads,
+              isLeader,
               term,
               applied.isEmpty() ? 0 : applied.lastKey(),
-              log.stream().map(Item::toString).toList());
+              log.stream().map(SimulatedEntry::toString).toList());
     }
 
-    private HighWatermarkGate held() {
-      return Objects.requireNonNull(held);
+    private HighWatermarkGate gate() {
+      return Objects.requireNonNull(gate);
     }
 
     private void settle() {
-      while (!held().isSettled()) {
+      while (!gate().isSettled()) {
         LockSupport.parkNanos(20_000);
       }
-      referee.applies(id, applied());
-      ReplicaSet now = leads ? held().replicas().orElse(null) : null;
+      checker.onApply(id, applied());
+      ReplicaSet now = isLeader ? gate().replicas().orElse(null) : null;
       log.stream()
           .filter(item -> now != null && now.equals(item.replicas) && now.epoch() == epochNumber())
           .findFirst()
-          .ifPresent(item -> referee.countsOn(id, item.at));
+          .ifPresent(item -> checker.onConfigurationUsed(id, item.position));
     }
 
     private long epochNumber() {
       return Objects.requireNonNull(epoch).epoch();
     }
 
-    private void showPromise() {
-      referee.promises(id, directory.promised().orElseThrow());
+    private void reportPromise() {
+      checker.onPromise(id, directory.promisedBallot().orElseThrow());
     }
 
     private boolean serves() {
-      return up && epoch != null && leads && !closed && !silent && !held().isFounding();
+      return up
+          && epoch != null
+          && isLeader
+          && !closed
+          && !localAppendsBlocked
+          && !gate().isStartingEpoch();
     }
 
-    // ---- its life ----
+    // ---- Lifecycle ----
 
     void start() {
       if (up) {
         return;
       }
-      tell(name + " starts");
+      logEvent(name + " starts");
       if (directory == null) {
-        directory = DataDirectory.open(own, "played", name);
+        directory = DataDirectory.open(nodeDirectory, "played", name);
       }
-      if (directory.formed().isEmpty()) {
+      if (directory.enteredGroup().isEmpty()) {
         GroupSpec group = admit(this, null).orElse(null);
         if (group == null) {
           return;
         }
         directory.enter(group);
-        referee.joins(id, group);
+        checker.onJoin(id, group);
       }
-      showPromise();
-      PromotionAcceptor mine = new PromotionAcceptor(name, directory, this);
-      seat = mine;
-      // Under another id it asks itself as it asks the others, and not in a thread of its own.
-      takeOver =
+      reportPromise();
+      PromotionAcceptor newAcceptor = new PromotionAcceptor(name, directory, this);
+      acceptor = newAcceptor;
+      // With a different ID, the coordinator contacts its own node like any other instead of using
+      // a separate thread.
+      promotionCoordinator =
           new PromotionCoordinator(
-              mine,
+              newAcceptor,
               new PeerAddress("driver", name, "", "", ""),
-              (address, request, _) -> ask(this, address, request),
+              (address, request, _) -> sendRequest(this, address, request),
               this::listedIn);
       up = true;
-      lookAround();
-      if (log.isEmpty()) { // it joins with a copy
+      poll();
+      if (log.isEmpty()) { // a new member starts with a full copy
         nodes.forEach(from -> send(from, this, true));
       }
     }
@@ -566,37 +606,42 @@ final class SimulatedCluster implements AutoCloseable {
           : admit(this, next).orElseThrow(() -> RequestException.unavailable("not admitted"));
     }
 
-    /** What every node does now and then. */
-    void lookAround() {
+    /** Runs the periodic check in which a node looks for a later epoch to follow. */
+    void poll() {
       if (!up) {
         return;
       }
       try {
-        if (!Objects.requireNonNull(takeOver).followLatest()) {
-          Objects.requireNonNull(seat).open();
+        if (!Objects.requireNonNull(promotionCoordinator).followLatest()) {
+          Objects.requireNonNull(acceptor).open();
         }
       } catch (RequestException refusal) {
-        refused(this, refusal);
+        onRejected(this, refusal);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      showPromise();
+      reportPromise();
     }
 
-    /** What was not fsynced is gone, and the state is older than it was. */
+    /**
+     * Crashes the node. Entries that were not fsynced are lost, and the state machine reverts to an
+     * earlier index.
+     */
     void crash() {
       if (up) {
-        tell(name + " crashes");
+        logEvent(name + " crashes");
         halt();
         log.subList(flushed, log.size()).clear();
-        referee.crashes(id, end());
+        checker.onCrash(id, end());
       }
     }
 
-    @SuppressWarnings("NullAway") // until the next start
+    @SuppressWarnings("NullAway") // directory is null until the next start
     private void halt() {
-      drivers.stream().filter(driver -> driver.node.equals(id)).forEach(SimulatedCoordinator::stop);
-      drivers.removeIf(SimulatedCoordinator::isOver);
+      coordinators.stream()
+          .filter(coordinator -> coordinator.node.equals(id))
+          .forEach(SimulatedCoordinator::stop);
+      coordinators.removeIf(SimulatedCoordinator::isFinished);
       up = false;
       leave();
       if (directory != null) {
@@ -605,19 +650,19 @@ final class SimulatedCluster implements AutoCloseable {
       }
     }
 
-    // ---- its log ----
+    // ---- Log ----
 
     private void log(
         @Nullable ReplicaSet replicas, @Nullable List<GroupSpec.Member> peers, String write) {
-      log.add(new Item(new TermIndex(term, log.size() + 1), replicas, peers, write));
-      referee.appends(id, end(), replicas);
+      log.add(new SimulatedEntry(new TermIndex(term, log.size() + 1), replicas, peers, write));
+      checker.onAppend(id, end(), replicas);
     }
 
     private void flush() {
       if (up && epoch != null) {
         flushed = log.size();
-        if (leads) {
-          referee.fsyncs(id);
+        if (isLeader) {
+          checker.onFsync(id);
           offer(flushed);
         }
       }
@@ -625,23 +670,23 @@ final class SimulatedCluster implements AutoCloseable {
 
     private void offer(long upTo) {
       while (offered < upTo) {
-        Item item = log.get(offered++);
-        held().offer(offered, item.replicas, () -> apply(item));
+        SimulatedEntry item = log.get(offered++);
+        gate().offer(offered, item.replicas, () -> apply(item));
       }
       settle();
     }
 
-    private void apply(Item item) {
-      applied.put(item.at.index(), item);
-      if (leads && !item.write.isEmpty()) {
+    private void apply(SimulatedEntry item) {
+      applied.put(item.position.index(), item);
+      if (isLeader && !item.write.isEmpty()) {
         acknowledged.put(item.write, item);
       }
     }
 
-    private void cut(int length) {
+    private void truncate(int length) {
       if (length < log.size()) {
         if (!applied.isEmpty() && applied.lastKey() > length) {
-          throw new AssertionError(name + " has applied what the cluster goes on without");
+          throw new AssertionError(name + " has applied an entry that the cluster rolled back");
         }
         log.subList(length, log.size()).clear();
         flushed = Math.min(flushed, length);
@@ -650,45 +695,50 @@ final class SimulatedCluster implements AutoCloseable {
     }
 
     private TermIndex end() {
-      return log.isEmpty() ? TermIndex.NONE : log.getLast().at;
+      return log.isEmpty() ? TermIndex.NONE : log.getLast().position;
     }
 
     private TermIndex applied() {
-      return applied.isEmpty() ? TermIndex.NONE : applied.lastEntry().getValue().at;
+      return applied.isEmpty() ? TermIndex.NONE : applied.lastEntry().getValue().position;
     }
 
     private Optional<ReplicaSet> replicas() {
       return applied.descendingMap().values().stream()
-          .map(Item::replicas)
+          .map(SimulatedEntry::replicas)
           .filter(Objects::nonNull)
           .findFirst();
     }
 
-    private void reign() {
-      leads = true;
+    private void becomeLeader() {
+      isLeader = true;
       term++;
       match.clear();
       log(null, null, "");
-      if (held().isFounding()) {
-        flush(); // a leader is ready once its first entry, and all before it, were offered
+      if (gate().isStartingEpoch()) {
+        // A leader is ready once its first entry and all earlier ones have been offered to the
+        // gate.
+        flush();
       }
-      if (held().lacksFounding()) {
+      if (gate().needsEpochStartEntry()) {
         log(Objects.requireNonNull(Objects.requireNonNull(epoch).lineage()).founding(), null, "");
       }
     }
 
-    // ---- as a take-over sees it ----
+    // ---- PromotionParticipant ----
 
     @Override
     public Optional<GroupSpec> group() {
       return Optional.ofNullable(epoch).map(this::withPeers);
     }
 
-    /** As Raft has them: by the last entry of the epoch that names them. */
+    /**
+     * Returns the group with its Raft membership, which is defined by the last membership entry of
+     * the epoch.
+     */
     private GroupSpec withPeers(GroupSpec group) {
       return log.reversed().stream()
-          .filter(item -> group.hasTerm(item.at.term()))
-          .map(Item::peers)
+          .filter(item -> group.hasTerm(item.position.term()))
+          .map(SimulatedEntry::peers)
           .filter(Objects::nonNull)
           .findFirst()
           .map(group::with)
@@ -696,22 +746,22 @@ final class SimulatedCluster implements AutoCloseable {
     }
 
     @Override
-    public Optional<GroupSpec> remembered() {
-      return directory.formed().map(this::withPeers);
+    public Optional<GroupSpec> storedGroup() {
+      return directory.enteredGroup().map(this::withPeers);
     }
 
     @Override
-    public Optional<Standing> standing() {
-      GroupSpec group = group().or(this::remembered).orElseThrow();
+    public Optional<ParticipantState> participantState() {
+      GroupSpec group = group().or(this::storedGroup).orElseThrow();
       List<ReplicaSet> sets = new ArrayList<>();
-      (held == null ? replicas() : held.replicas()).ifPresent(sets::add);
+      (gate == null ? replicas() : gate.replicas()).ifPresent(sets::add);
       log.stream()
           .skip(Math.max(0, applied().index()))
-          .map(Item::replicas)
+          .map(SimulatedEntry::replicas)
           .filter(Objects::nonNull)
           .forEach(sets::add);
       return Optional.of(
-          new Standing(
+          new ParticipantState(
               group,
               end(),
               applied(),
@@ -723,13 +773,13 @@ final class SimulatedCluster implements AutoCloseable {
     }
 
     @Override
-    public void entriesAfter(long index, Consumer<io.quorate.command.Entry> taker) {
-      throw new UnsupportedOperationException("no take-over asks for them");
+    public void entriesAfter(long index, Consumer<io.quorate.command.Entry> consumer) {
+      throw new UnsupportedOperationException("promotions do not read log entries");
     }
 
     @Override
-    public void yieldTo(String replica, Duration limit) {
-      silent = leads;
+    public void yieldTo(String replica, Duration timeout) {
+      localAppendsBlocked = isLeader;
       tick();
     }
 
@@ -742,29 +792,32 @@ final class SimulatedCluster implements AutoCloseable {
     }
 
     @Override
-    public boolean canGoOn(GroupSpec next) {
-      EpochHistory lineage = next.lineage();
-      if (epoch == null || lineage == null || !closed) {
+    public boolean canContinueIn(GroupSpec next) {
+      EpochHistory history = next.lineage();
+      if (epoch == null || history == null || !closed) {
         return false;
       }
-      TermIndex reached = leads || lineage.founding().forced() ? end() : applied();
-      return isFounder(next, this)
-          || (held().isIdle()
-              && (!leads || applied().index() >= end().index())
-              && lineage.split(epoch).filter(split -> reached.compareTo(split) <= 0).isPresent());
+      TermIndex reached = isLeader || history.founding().forced() ? end() : applied();
+      return isFirstPrimary(next, this)
+          || (gate().isIdle()
+              && (!isLeader || applied().index() >= end().index())
+              && history
+                  .forkPoint(epoch)
+                  .filter(split -> reached.compareTo(split) <= 0)
+                  .isPresent());
     }
 
     @Override
     public void leave() {
       if (epoch != null) {
-        logged = epoch;
+        lastLoggedEpoch = epoch;
         epoch = null;
-        leads = false;
+        isLeader = false;
         closed = false;
-        silent = false;
-        held().close();
-        held = null;
-        // The state on the disk is older than the one in memory.
+        localAppendsBlocked = false;
+        gate().close();
+        gate = null;
+        // The state on disk may lag behind the state in memory.
         long kept = applied.isEmpty() ? 0 : random.nextLong(applied.lastKey() + 1);
         applied.tailMap(kept, false).clear();
         offered = (int) kept;
@@ -773,7 +826,7 @@ final class SimulatedCluster implements AutoCloseable {
 
     @Override
     public boolean hasLeader() {
-      return true; // whoever waits too long is played by the steps
+      return true; // timeouts are simulated by the random steps
     }
 
     @Override
@@ -782,52 +835,53 @@ final class SimulatedCluster implements AutoCloseable {
     @Override
     public void enter(GroupSpec next) {
       GroupSpec now = epoch;
-      EpochHistory lineage = next.lineage();
+      EpochHistory history = next.lineage();
       if (now != null && now.epochId().equals(next.epochId())) {
         return;
       }
-      boolean founds = isFounder(next, this);
-      tell(name + (founds ? " leads epoch " : " enters epoch ") + next.epoch());
-      if (founds && lineage != null && lineage.founding().forced() && !forced) {
+      boolean firstInEpoch = isFirstPrimary(next, this);
+      logEvent(name + (firstInEpoch ? " leads epoch " : " enters epoch ") + next.epoch());
+      if (firstInEpoch && history != null && history.founding().forced() && !forced) {
         count("runs with accepted loss");
         forced = true;
       }
-      showPromise();
-      referee.enters(id, next);
+      reportPromise();
+      checker.onEnter(id, next);
       if (now != null) {
-        held().begin(Objects.requireNonNull(lineage));
+        gate().enterEpoch(Objects.requireNonNull(history));
       } else {
-        if (lineage != null && logged != null && !founds) {
-          if (!logged.epochId().equals(next.epochId())) {
-            TermIndex split = lineage.split(logged).orElseThrow();
-            int common = (int) log.stream().filter(item -> item.at.compareTo(split) <= 0).count();
+        if (history != null && lastLoggedEpoch != null && !firstInEpoch) {
+          if (!lastLoggedEpoch.epochId().equals(next.epochId())) {
+            TermIndex split = history.forkPoint(lastLoggedEpoch).orElseThrow();
+            int common =
+                (int) log.stream().filter(item -> item.position.compareTo(split) <= 0).count();
             if (forced) {
-              applied.tailMap((long) common, false).clear(); // it copies another member's state
+              applied.tailMap((long) common, false).clear(); // full sync from another member
             }
-            cut(common);
-            referee.cuts(id, end());
+            truncate(common);
+            checker.onTruncate(id, end());
           }
         }
-        held =
+        gate =
             new HighWatermarkGate(
                 id,
-                lineage,
+                history,
                 index ->
                     match.entrySet().stream()
-                        .filter(has -> has.getValue() >= index)
+                        .filter(progress -> progress.getValue() >= index)
                         .map(Map.Entry::getKey)
                         .collect(Collectors.toSet()),
                 () -> {},
                 () -> {});
-        held().opened(offered, replicas());
+        gate().opened(offered, replicas());
       }
       epoch = next;
       closed = false;
-      silent = false;
-      leads = false;
-      if (founds) {
+      localAppendsBlocked = false;
+      isLeader = false;
+      if (firstInEpoch) {
         term = Math.max(term, next.termBefore());
-        reign();
+        becomeLeader();
       }
     }
   }

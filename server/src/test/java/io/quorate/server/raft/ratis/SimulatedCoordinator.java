@@ -4,26 +4,26 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives a take-over of a {@link SimulatedCluster}, some questions at a time. It has a thread of
- * its own, which runs only while the caller waits.
+ * Runs one promotion in a {@link SimulatedCluster}, a few requests at a time. The promotion has its
+ * own thread, which runs only while the caller is blocked.
  */
 final class SimulatedCoordinator {
-  /** A driver does not wait for ever. */
-  private static final int QUESTIONS = 80;
+  /** The maximum number of requests per promotion, which simulates the coordinator's timeout. */
+  private static final int MAX_REQUESTS = 80;
 
   @SuppressWarnings("serial")
   private static final class Stopped extends RuntimeException {}
 
-  /** Id of the node on which it runs. */
+  /** The ID of the node on which the coordinator runs. */
   final String node;
 
   final boolean acceptsLoss;
-  private final Semaphore mine = new Semaphore(0);
-  private final Semaphore theirs = new Semaphore(0);
+  private final Semaphore coordinatorTurn = new Semaphore(0);
+  private final Semaphore callerTurn = new Semaphore(0);
   private final Thread thread;
   private int allowed;
-  private int left = QUESTIONS;
-  private boolean over;
+  private int remainingRequests = MAX_REQUESTS;
+  private boolean finished;
   private @Nullable Throwable failure;
 
   SimulatedCoordinator(String node, boolean acceptsLoss, Runnable work) {
@@ -33,54 +33,60 @@ final class SimulatedCoordinator {
   }
 
   private void run(Runnable work) {
-    mine.acquireUninterruptibly();
+    coordinatorTurn.acquireUninterruptibly();
     try {
       work.run();
     } catch (Stopped stopped) {
-      // Each step is safe to be the last one.
+      // Stopping after any step must be safe.
     } catch (RuntimeException | AssertionError e) {
       failure = e;
     } finally {
-      over = true;
-      theirs.release();
+      finished = true;
+      callerTurn.release();
     }
   }
 
-  /** Returns when it has asked so many more questions, or has ended. */
-  void ask(int questions) {
-    if (!over) {
-      allowed = questions;
-      mine.release();
-      theirs.acquireUninterruptibly();
+  /**
+   * Lets the coordinator send the given number of additional requests. Blocks until it has sent
+   * them or has finished.
+   */
+  void advance(int requests) {
+    if (!finished) {
+      allowed = requests;
+      coordinatorTurn.release();
+      callerTurn.acquireUninterruptibly();
       if (failure != null) {
         throw new AssertionError(failure.toString(), failure);
       }
     }
   }
 
-  /** It asks nothing more. */
+  /** Stops the coordinator before its next request. */
   void stop() {
-    left = 0;
-    ask(1);
+    remainingRequests = 0;
+    advance(1);
   }
 
-  boolean isOver() {
-    return over;
+  boolean isFinished() {
+    return finished;
   }
 
-  /** Whether the caller is this driver. */
-  boolean runs() {
+  /** Returns whether the calling thread is this coordinator's thread. */
+  boolean isCurrentThread() {
     return Thread.currentThread().equals(thread);
   }
 
-  /** For the driver, before each question. */
+  /**
+   * Blocks until the coordinator may send another request. Called on the coordinator's thread
+   * before each request.
+   */
   void awaitTurn() {
     if (allowed == 0) {
-      theirs.release();
-      mine.acquireUninterruptibly();
+      callerTurn.release();
+      coordinatorTurn.acquireUninterruptibly();
     }
     allowed--;
-    if (left-- <= 0) {
+    if (remainingRequests-- <= 0) {
       throw new Stopped();
     }
   }

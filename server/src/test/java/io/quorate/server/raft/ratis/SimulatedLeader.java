@@ -28,7 +28,7 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
-/** A leader on a connection of its own to one member. */
+/** A fake Raft leader that sends handcrafted requests to one member over its own connection. */
 final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, AutoCloseable {
   static final UUID GROUP = new UUID(3, 4);
   static final long TERM = 1;
@@ -42,7 +42,7 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
   private long lastCall;
   private long commit = -1;
 
-  /** Of {@link #TERM}, named leader. */
+  /** Creates a leader named "leader" in term {@link #TERM}. */
   SimulatedLeader(String member, int port) {
     this("leader", TERM, member, port);
   }
@@ -55,12 +55,12 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
     stream = RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(this);
   }
 
-  /** What the next appends say is committed. */
+  /** Sets the commit index that subsequent appends carry. */
   void commit(long index) {
     commit = index;
   }
 
-  /** Sends entries that say nothing. */
+  /** Sends placeholder entries for the given inclusive range of indexes. */
   void append(long from, long to) {
     append(
         LongStream.rangeClosed(from, to)
@@ -74,7 +74,7 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
             .toList());
   }
 
-  /** Without entries it is a heartbeat. */
+  /** Sends an AppendEntries request, which is a heartbeat if the list is empty. */
   void append(List<LogEntryProto> entries) {
     var request =
         AppendEntriesRequestProto.newBuilder()
@@ -88,27 +88,33 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
     stream.onNext(request.build());
   }
 
-  /** Says that the member needs a checkpoint, since the log begins with this index. */
-  InstallSnapshotResult notice(long first) throws Exception {
-    return notice(first, InstallSnapshotRequestProto.newBuilder());
+  /**
+   * Notifies the member that it needs a checkpoint because the leader's log starts at the given
+   * index.
+   */
+  InstallSnapshotResult notifyCheckpoint(long first) throws Exception {
+    return notifyCheckpoint(first, InstallSnapshotRequestProto.newBuilder());
   }
 
-  /** And who the members are since the entry before. */
-  InstallSnapshotResult notice(long first, List<RaftPeer> members) throws Exception {
-    var notice = InstallSnapshotRequestProto.newBuilder();
-    notice
+  /**
+   * Sends a checkpoint notification that also carries the membership as of the entry before {@code
+   * first}.
+   */
+  InstallSnapshotResult notifyCheckpoint(long first, List<RaftPeer> members) throws Exception {
+    var notification = InstallSnapshotRequestProto.newBuilder();
+    notification
         .getLastRaftConfigurationLogEntryProtoBuilder()
         .setTerm(term)
         .setIndex(first - 1)
         .getConfigurationEntryBuilder()
         .addAllPeers(members.stream().map(RaftPeer::getRaftPeerProto).toList());
-    return notice(first, notice);
+    return notifyCheckpoint(first, notification);
   }
 
-  private InstallSnapshotResult notice(long first, InstallSnapshotRequestProto.Builder notice)
-      throws Exception {
+  private InstallSnapshotResult notifyCheckpoint(
+      long first, InstallSnapshotRequestProto.Builder notification) throws Exception {
     var reply = new CompletableFuture<InstallSnapshotReplyProto>();
-    var notices =
+    var requests =
         RaftServerProtocolServiceGrpc.newStub(channel)
             .installSnapshot(
                 new StreamObserver<>() {
@@ -125,15 +131,15 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
                   @Override
                   public void onCompleted() {}
                 });
-    notices.onNext(
-        notice
+    requests.onNext(
+        notification
             .setServerRequest(header())
             .setLeaderTerm(term)
             .setNotification(
                 NotificationProto.newBuilder()
                     .setFirstAvailableTermIndex(TermIndex.valueOf(term, first).toProto()))
             .build());
-    notices.onCompleted();
+    requests.onCompleted();
     return reply.get(20, TimeUnit.SECONDS).getResult();
   }
 

@@ -14,25 +14,27 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster of one starts and stops in a moment: tests do it again and again. */
+/**
+ * Tests that a single-node cluster starts and stops quickly, since test suites do both many times.
+ */
 class SingleVoterTest {
-  /** Longer than any test. */
+  /** An election timeout that is longer than any test. */
   private static final Duration NEVER = Duration.ofMinutes(5);
 
-  private static final Duration QUIET_OF_RATIS = Duration.ofSeconds(2);
+  private static final Duration RATIS_QUIET_PERIOD = Duration.ofSeconds(2);
 
   @TempDir Path directory;
 
   @Test
-  void itDoesNotWaitForALeaderToCall() throws IOException {
+  void becomesLeaderWithoutWaitingForAnElectionTimeout() throws IOException {
     var self = TestRatis.peer("a", TestRatis.freePort());
     var port = Integer.parseInt(self.raft().replaceFirst(".*:", ""));
-    var group = GroupSpec.founded(TestGroup.ID.toString(), List.of(self));
+    var group = GroupSpec.bootstrap(TestGroup.ID.toString(), List.of(self));
     RaftServer server =
         TestRatis.start(
             "a",
             group,
-            new RatisHost.Hosted(
+            new RatisHost.HostedGroup(
                 TestRatis.settings(directory.resolve("raft"), port, NEVER),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
@@ -45,14 +47,14 @@ class SingleVoterTest {
   }
 
   @Test
-  void itsSocketsEndWithoutAQuietPeriod() {
-    // On a busy machine one may take as long all the same.
+  void closesWithoutTheDefaultQuietPeriod() {
+    // Try several times, because a single close can be slow on a busy machine.
     assertTrue(
-        IntStream.range(0, 5).anyMatch(round -> closing().compareTo(QUIET_OF_RATIS) < 0),
-        "each server took " + QUIET_OF_RATIS + " to close");
+        IntStream.range(0, 5).anyMatch(round -> timeToClose().compareTo(RATIS_QUIET_PERIOD) < 0),
+        "every server took at least " + RATIS_QUIET_PERIOD + " to close");
   }
 
-  private Duration closing() {
+  private Duration timeToClose() {
     try {
       var settings = TestRatis.settings(directory.resolve("raft"), TestRatis.freePort(), NEVER);
       var host = TestRatis.host("a", settings);

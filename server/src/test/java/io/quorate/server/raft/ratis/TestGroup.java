@@ -14,7 +14,7 @@ import java.util.function.Function;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 
-/** Members of one group on Ratis as we set it up, in this process. */
+/** Runs the members of one Raft group in this process, with Ratis configured as in production. */
 final class TestGroup implements AutoCloseable {
   static final UUID ID = new UUID(5, 6);
 
@@ -26,7 +26,9 @@ final class TestGroup implements AutoCloseable {
   private final List<RaftServer> running = new ArrayList<>();
 
   /**
-   * @param hosts folder of a member's state → its host
+   * Creates a group with no running members.
+   *
+   * @param hosts a function that creates a member's state machine host from its state directory
    */
   TestGroup(Path directory, Duration heartbeatInterval, Function<Path, StateMachineHost> hosts) {
     this.directory = directory;
@@ -36,14 +38,14 @@ final class TestGroup implements AutoCloseable {
 
   RaftServer start(PeerAddress self, List<PeerAddress> voters, List<PeerAddress> learners)
       throws IOException {
-    var folder = directory.resolve(self.id());
+    var memberDirectory = directory.resolve(self.id());
     var settings =
         TestRatis.settings(
-            folder.resolve("raft"),
+            memberDirectory.resolve("raft"),
             Integer.parseInt(self.raft().replaceFirst(".*:", "")),
             Duration.ofMillis(300),
             heartbeatInterval);
-    GroupSpec group = GroupSpec.founded(ID.toString(), voters);
+    GroupSpec group = GroupSpec.bootstrap(ID.toString(), voters);
     for (PeerAddress learner : learners) {
       group = group.withLearner(learner);
     }
@@ -51,9 +53,9 @@ final class TestGroup implements AutoCloseable {
         TestRatis.start(
             self.id(),
             group,
-            new RatisHost.Hosted(
+            new RatisHost.HostedGroup(
                 settings,
-                hosts.apply(folder.resolve("state")),
+                hosts.apply(memberDirectory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
                 fence,
                 () -> false,

@@ -9,12 +9,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.ratis.server.RaftServer;
 
-/** What a RaftServer of a test needs: set up as ours are, without a node around it. */
+/**
+ * Helpers that start a standalone {@code RaftServer}, configured as in production but without the
+ * rest of a node.
+ */
 final class TestRatis {
   private TestRatis() {}
 
   /**
-   * @param electionTimeout the least; the longest is twice that
+   * Returns Raft settings for a test server.
+   *
+   * @param electionTimeout the minimum election timeout; the maximum is twice as long
    */
   static RaftSettings settings(Path directory, int port, Duration electionTimeout) {
     return settings(directory, port, electionTimeout, electionTimeout.dividedBy(4));
@@ -40,13 +45,13 @@ final class TestRatis {
         false);
   }
 
-  /** A server with that group. */
-  static RaftServer start(String self, GroupSpec group, RatisHost.Hosted hosted)
+  /** Starts a server and opens the given group on it. */
+  static RaftServer start(String self, GroupSpec group, RatisHost.HostedGroup hosted)
       throws IOException {
     var host = host(self, hosted.settings());
     try {
       var id = RatisHost.id(group);
-      host.host(id, hosted);
+      host.register(id, hosted);
       var requests = new RaftRequests(self, id);
       RaftDivision.join(host.open(requests.addGroup(group.voters(), group.learners()), true));
     } catch (IOException | RuntimeException e) {
@@ -56,7 +61,7 @@ final class TestRatis {
     return host.server();
   }
 
-  /** With its port open and without groups. */
+  /** Starts a host that listens on its port and has no groups. */
   static RatisHost host(String self, RaftSettings settings) throws IOException {
     var host = new RatisHost(self, settings);
     host.start();
@@ -73,7 +78,7 @@ final class TestRatis {
     return new PeerAddress(id, id, "127.0.0.1:1", "127.0.0.1:" + port, "");
   }
 
-  /** With an engine of its own; there is no checkpoint to be had. */
+  /** Returns a state machine host that has its own engine and cannot fetch checkpoints. */
   static StateMachineHost host(Path state) {
     return new WarmupGroup.Host(state);
   }

@@ -23,15 +23,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The file of a lone node's term and vote cannot be written when it stands for election. */
+/** Tests a single node that cannot persist its term and vote when it starts an election. */
 @Timeout(60)
 class UnwrittenVoteTest {
   private static final UUID GROUP = new UUID(7, 8);
 
   @Test
-  void theNodeStandsAgainOnceItsVoteCanBeWritten(@TempDir Path directory) throws IOException {
+  void startsAnotherElectionOnceTheVoteCanBePersisted(@TempDir Path directory) throws IOException {
     var self = TestRatis.peer("a", TestRatis.freePort());
-    var inTheWay = // of the file that replaces the old one
+    var temporaryFile = // a directory here blocks the temporary file
         directory
             .resolve("raft")
             .resolve(GROUP.toString())
@@ -48,11 +48,11 @@ class UnwrittenVoteTest {
             new RatisGroup(
                 host,
                 settings,
-                GroupSpec.founded(GROUP.toString(), List.of(self)),
+                GroupSpec.bootstrap(GROUP.toString(), List.of(self)),
                 new LocalStateHost(
                     new LocalState(Runnable::run),
                     () -> {
-                      block(inTheWay);
+                      block(temporaryFile);
                       return Engine.open(directory.resolve("state"), StoreOptions.SMALL);
                     },
                     new NoCheckpoints()),
@@ -60,19 +60,19 @@ class UnwrittenVoteTest {
                 Map::of,
                 ticker)) {
       replicator.start();
-      await(() -> !isMended(replicator.division()));
+      await(() -> !tryRepair(replicator.division()));
       assertEquals(Role.CANDIDATE, replicator.leadership().role());
 
-      Files.delete(inTheWay);
-      await(() -> isMended(replicator.division()) && replicator.leadership().ready());
+      Files.delete(temporaryFile);
+      await(() -> tryRepair(replicator.division()) && replicator.leadership().ready());
     }
   }
 
-  private static boolean isMended(DivisionLifecycle division) {
+  private static boolean tryRepair(DivisionLifecycle division) {
     try {
-      division.mendVote();
+      division.repairVoteFile();
       return true;
-    } catch (IOException stillUnwritable) {
+    } catch (IOException e) {
       return false;
     }
   }

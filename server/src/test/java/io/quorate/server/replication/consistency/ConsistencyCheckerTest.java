@@ -30,13 +30,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Members a, b, c, …, of which a leads. They apply the same entries unless a test plants others.
+ * Tests a group of members a, b, c and so on, with a as the leader. All members apply the same
+ * entries unless a test injects a difference.
  */
 class ConsistencyCheckerTest {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
-  @TempDir private Path folder;
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // it wraps
+  @TempDir private Path directory;
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // tests overflow
   private final List<Member> members = new ArrayList<>();
   private long index;
 
@@ -44,45 +45,46 @@ class ConsistencyCheckerTest {
     final FakeReplicator replicator;
     final LocalState state = new LocalState(Runnable::run);
     Engine engine;
-    final ConsistencyChecker watch;
-    boolean succeeded = true; // another one takes over from it
+    final ConsistencyChecker checker;
+    boolean hasSuccessor = true; // whether leadership transfer succeeds
 
     Member(String name, String... all) {
       replicator = new FakeReplicator(name).voters(all);
-      engine = Engine.open(folder.resolve(name), StoreOptions.SMALL);
-      state.opened(engine);
-      watch =
+      engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
+      state.onOpened(engine);
+      checker =
           new ConsistencyChecker(
               replicator,
               state,
-              ConsistencyCheckerTest.this::logMark,
-              this::giveUp,
+              ConsistencyCheckerTest.this::proposeMark,
+              this::halt,
               INTERVAL,
               nanos::get);
     }
 
-    /** As a resync does. */
+    /** Replaces this member's state with a copy of another member's, as a resync does. */
     void copyFrom(Member other) throws IOException {
-      state.closed();
+      state.onClosed();
       engine.close();
-      Path own = folder.resolve("copy");
-      new StateDirectory(own).install(other.engine.checkpoint(folder.resolve("checkpoint")));
-      engine = Engine.open(own, StoreOptions.SMALL);
-      state.opened(engine);
+      Path stateDirectory = directory.resolve("copy");
+      new StateDirectory(stateDirectory)
+          .install(other.engine.checkpoint(directory.resolve("checkpoint")));
+      engine = Engine.open(stateDirectory, StoreOptions.SMALL);
+      state.onOpened(engine);
     }
 
     void apply(Command command) {
       engine.apply(1, index, new Entry(index, index, List.of(ProposedCommand.of(command))));
     }
 
-    private boolean giveUp(String why) {
-      if (replicator.leadership().leads()) {
-        if (!succeeded) {
+    private boolean halt(String reason) {
+      if (replicator.leadership().isLeader()) {
+        if (!hasSuccessor) {
           return false;
         }
         replicator.follow("b", 6);
       }
-      state.halt(why);
+      state.halt(reason);
       return true;
     }
   }
@@ -95,7 +97,7 @@ class ConsistencyCheckerTest {
     members.getFirst().replicator.lead(5);
   }
 
-  private CompletableFuture<?> logMark() {
+  private CompletableFuture<?> proposeMark() {
     index++;
     members.forEach(member -> member.apply(new Command.DigestMark()));
     return CompletableFuture.completedFuture(null);
@@ -106,8 +108,8 @@ class ConsistencyCheckerTest {
     members.forEach(member -> member.apply(put("key", value)));
   }
 
-  /** One member applies an entry in another way than the others. */
-  private void putOtherwise(Member wrong) {
+  /** Applies a put on all members, with a different value on the given member. */
+  private void putDivergentValue(Member wrong) {
     index++;
     members.forEach(member -> member.apply(put("key", member == wrong ? "wrong" : "right")));
   }
@@ -116,28 +118,33 @@ class ConsistencyCheckerTest {
     return new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
-  /** A minute passes, all news arrives, and everybody looks. */
-  private void pass() throws InterruptedException {
+  /**
+   * Advances the clock by one interval, delivers all reports and results, and polls every member.
+   */
+  private void runRound() throws InterruptedException {
     nanos.addAndGet(INTERVAL.toNanos());
     Member leader = members.getFirst();
-    leader.watch.look();
+    leader.checker.poll();
     for (Member member : members) {
-      member.watch.mark().ifPresent(mark -> leader.watch.told(news(member, mark)));
+      member
+          .checker
+          .mark()
+          .ifPresent(mark -> leader.checker.onProgress(progressReport(member, mark)));
     }
-    leader.watch.look();
+    leader.checker.poll();
     for (Member member : members.subList(1, members.size())) {
-      member.watch.heard(leader.watch.word());
-      member.watch.look();
+      member.checker.onLeaderResult(leader.checker.result());
+      member.checker.poll();
     }
   }
 
-  private static Progress news(Member member, DigestAt mark) {
+  private static Progress progressReport(Member member, DigestAt mark) {
     return Progress.newBuilder().setNodeId(member.replicator.self()).setMark(mark).build();
   }
 
   private List<String> halted() {
     return members.stream()
-        .filter(member -> member.state.haltedBecause() != null)
+        .filter(member -> member.state.haltReason() != null)
         .map(member -> member.replicator.self())
         .toList();
   }
@@ -148,125 +155,125 @@ class ConsistencyCheckerTest {
   }
 
   @Test
-  void itMarksWhileSomethingChangesAndNeverWhileIdle() throws InterruptedException {
+  void proposesMarksOnlyWhileTheDataChanges() throws InterruptedException {
     start("a", "b", "c");
     put("1");
-    members.getFirst().watch.look();
+    members.getFirst().checker.poll();
     assertEquals(1, index, "the interval has not passed");
-    pass();
+    runRound();
     assertEquals(2, index);
-    pass();
-    pass();
+    runRound();
+    runRound();
     assertEquals(2, index, "nothing has changed since");
     put("2");
-    pass();
+    runRound();
     assertEquals(4, index);
     assertEquals(List.of(), halted());
-    assertTrue(members.stream().allMatch(member -> member.watch.dispute().isEmpty()));
+    assertTrue(members.stream().allMatch(member -> member.checker.dispute().isEmpty()));
   }
 
   @Test
-  void whoDiffersFromMostHalts() throws InterruptedException {
+  void aMemberThatDiffersFromTheMajorityHalts() throws InterruptedException {
     start("a", "b", "c");
-    putOtherwise(members.get(2));
-    pass();
+    putDivergentValue(members.get(2));
+    runRound();
     assertEquals(List.of("c"), halted());
-    String why = members.get(2).state.haltedBecause();
-    assertTrue(why != null && why.contains("log index 2"), why);
+    String reason = members.get(2).state.haltReason();
+    assertTrue(reason != null && reason.contains("log index 2"), reason);
   }
 
   @Test
-  void aLeaderThatDiffersHandsOverAndHalts() throws InterruptedException {
+  void aLeaderThatDiffersTransfersLeadershipAndHalts() throws InterruptedException {
     start("a", "b", "c");
-    putOtherwise(members.getFirst());
-    pass();
-    assertFalse(members.getFirst().replicator.leadership().leads());
+    putDivergentValue(members.getFirst());
+    runRound();
+    assertFalse(members.getFirst().replicator.leadership().isLeader());
     assertEquals(List.of("a"), halted());
   }
 
   @Test
-  void aPrimaryThatNobodyReplacesServesOnAndSaysSo() throws InterruptedException {
+  void aPrimaryWithoutASuccessorKeepsServingAndReportsTheMismatch() throws InterruptedException {
     start("a", "b", "c");
-    members.getFirst().succeeded = false;
-    putOtherwise(members.getFirst());
-    pass();
+    members.getFirst().hasSuccessor = false;
+    putDivergentValue(members.getFirst());
+    runRound();
     assertEquals(List.of(), halted());
     for (Member member : members) {
-      assertTrue(member.watch.dispute().orElse("").contains("the data of a, which leads"));
+      assertTrue(member.checker.dispute().orElse("").contains("the data of the leader a"));
     }
   }
 
-  /** Most members have the same, but without the one that differs no voter could be elected. */
+  /** A majority of members agree, but no leader could be elected without the voter that differs. */
   @Test
-  void aVoterThatIsNeededServesOn() throws InterruptedException {
+  void aVoterNeededForQuorumKeepsServing() throws InterruptedException {
     start("a", "b", "c");
     members.forEach(
         member ->
             member.replicator.members(
                 List.of(FakeReplicator.peer("a"), FakeReplicator.peer("b")),
                 List.of(FakeReplicator.peer("c"))));
-    putOtherwise(members.get(1));
-    pass();
+    putDivergentValue(members.get(1));
+    runRound();
     assertEquals(List.of(), halted());
-    assertTrue(members.get(1).watch.dispute().orElse("").contains("a, c | b"));
+    assertTrue(members.get(1).checker.dispute().orElse("").contains("a, c | b"));
   }
 
   @Test
-  void ofTwoNobodyHaltsAndBothSaySo() throws InterruptedException {
+  void withTwoMembersNeitherHaltsAndBothReportTheMismatch() throws InterruptedException {
     start("a", "b");
-    putOtherwise(members.get(1));
-    pass();
+    putDivergentValue(members.get(1));
+    runRound();
     assertEquals(List.of(), halted());
     for (Member member : members) {
-      assertTrue(member.watch.dispute().orElse("").contains("a | b"));
+      assertTrue(member.checker.dispute().orElse("").contains("a | b"));
     }
   }
 
   @Test
-  void aDisputeEndsOnceAllHaveTheSameAndNotBefore() throws Exception {
+  void aMismatchIsClearedOnlyOnceAllDigestsAgree() throws Exception {
     start("a", "b");
-    putOtherwise(members.get(1));
-    pass();
+    putDivergentValue(members.get(1));
+    runRound();
     put("later");
     nanos.addAndGet(INTERVAL.toNanos());
     Member leader = members.getFirst();
-    leader.watch.look();
-    assertEquals(4, index, "another mark, of which the other has told nothing yet");
-    assertTrue(leader.watch.dispute().orElse("").contains("a | b"));
+    leader.checker.poll();
+    assertEquals(4, index, "a new mark, for which b has not reported a digest yet");
+    assertTrue(leader.checker.dispute().orElse("").contains("a | b"));
     members.get(1).copyFrom(leader);
-    pass();
+    runRound();
     for (Member member : members) {
-      assertEquals(Optional.empty(), member.watch.dispute());
+      assertEquals(Optional.empty(), member.checker.dispute());
     }
-    putOtherwise(members.get(1));
-    pass();
-    assertTrue(leader.watch.dispute().isPresent(), "it is compared again");
+    putDivergentValue(members.get(1));
+    runRound();
+    assertTrue(leader.checker.dispute().isPresent(), "the resynced member is compared again");
   }
 
   @Test
-  void aScrubIsRepeatedOnceWhatItFoundMayBeHealed() throws InterruptedException {
+  void aScrubIsRepeatedAfterAResync() throws InterruptedException {
     start("a", "b");
-    ConsistencyChecker leader = members.getFirst().watch;
-    leader.scrubbed("a | b", false);
-    pass();
+    ConsistencyChecker leader = members.getFirst().checker;
+    leader.onScrubResult("a | b", false);
+    runRound();
     assertEquals(Optional.of("a | b"), leader.dispute());
     assertFalse(leader.isScrubOutdated());
-    leader.told(Progress.newBuilder().setNodeId("b").setSyncing(true).build());
+    leader.onProgress(Progress.newBuilder().setNodeId("b").setSyncing(true).build());
     assertTrue(leader.isScrubOutdated());
-    leader.scrubs(true);
-    leader.scrubbed("", false);
+    leader.onScrub(true);
+    leader.onScrubResult("", false);
     assertFalse(leader.isScrubOutdated());
-    pass();
+    runRound();
     assertEquals(Optional.empty(), leader.dispute());
   }
 
   @Test
-  void twoOfFiveThatAreSilentCountAgainstAMajority() throws InterruptedException {
+  void unresponsiveMembersDoNotCountTowardAMajority() throws InterruptedException {
     start("a", "b", "c", "d", "e");
-    putOtherwise(members.get(2));
-    members.subList(3, 5).forEach(member -> member.state.closed());
-    pass();
-    assertNull(members.get(2).state.haltedBecause(), "two of five are no majority");
-    assertTrue(members.get(2).watch.dispute().orElse("").contains("a, b | c"));
+    putDivergentValue(members.get(2));
+    members.subList(3, 5).forEach(member -> member.state.onClosed());
+    runRound();
+    assertNull(members.get(2).state.haltReason(), "two of five are not a majority");
+    assertTrue(members.get(2).checker.dispute().orElse("").contains("a, b | c"));
   }
 }

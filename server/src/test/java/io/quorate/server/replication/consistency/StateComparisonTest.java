@@ -38,12 +38,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members apply the same entries, but for what a test plants. */
+/** Tests scrubs of members that apply the same entries unless a test injects a difference. */
 class StateComparisonTest {
-  /** More than are listed at once. */
+  /** More keys than fit into one listing response. */
   private static final int KEYS = 3000;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private final Map<String, Member> members = new TreeMap<>();
   private String dispute = "";
   private String damaged = "";
@@ -52,17 +52,17 @@ class StateComparisonTest {
   private final class Member {
     final LocalState state = new LocalState(Runnable::run);
     final Engine engine;
-    final ScrubSnapshot copy;
+    final ScrubSnapshot snapshot;
     String wrong = "";
 
     Member(String name) {
-      engine = Engine.open(folder.resolve(name), StoreOptions.SMALL);
-      state.opened(engine);
-      copy =
+      engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
+      state.onOpened(engine);
+      snapshot =
           new ScrubSnapshot(
               state,
-              why -> {
-                wrong = why;
+              reason -> {
+                wrong = reason;
                 return true;
               });
     }
@@ -108,36 +108,40 @@ class StateComparisonTest {
     return compare(members.keySet(), members.keySet());
   }
 
-  private ScrubReport compare(Set<String> asked, Set<String> voters) throws InterruptedException {
+  private ScrubReport compare(Set<String> requested, Set<String> voters)
+      throws InterruptedException {
     Membership all = new FakeReplicator("a").voters(voters.toArray(String[]::new)).membership();
     var comparison =
         new StateComparison(
-            asked,
+            requested,
             all,
-            this::ask,
-            (space, key) -> {
+            this::send,
+            (family, key) -> {
               try (View view = member("a").engine.view()) {
-                return view.name(space, key);
+                return view.name(family, key);
               }
             },
             progress -> {});
-    ScrubReport report = comparison.run("a", this::logMark);
-    dispute = comparison.dispute(asked);
+    ScrubReport report = comparison.run("a", this::proposeMark);
+    dispute = comparison.dispute(requested);
     members.values().forEach(member -> assertEquals(0, member.engine.openViews()));
     return report;
   }
 
-  private CompletableFuture<CompareReply> ask(String member, CompareRequest step) {
+  private CompletableFuture<CompareReply> send(String member, CompareRequest step) {
     if (step.hasVerify() && member.equals(damaged)) {
-      return CompletableFuture.failedFuture(RequestException.corrupt("planted"));
+      return CompletableFuture.failedFuture(RequestException.corrupt("injected"));
     }
     return members.containsKey(member)
-        ? member(member).copy.answer(step)
-        : CompletableFuture.failedFuture(new IOException("it is away"));
+        ? member(member).snapshot.handle(step)
+        : CompletableFuture.failedFuture(new IOException("unreachable"));
   }
 
-  /** After the mark members differ, as they do while writes go on and one is behind. */
-  private CompletableFuture<Long> logMark() {
+  /**
+   * Applies a digest mark and then makes the members diverge, as they do when writes continue and
+   * one member lags.
+   */
+  private CompletableFuture<Long> proposeMark() {
     applyToAll(new Command.DigestMark());
     long mark = index;
     members.keySet().stream()
@@ -152,22 +156,22 @@ class StateComparisonTest {
         .values()
         .forEach(
             member -> {
-              member.copy.close();
+              member.snapshot.close();
               member.engine.close();
             });
   }
 
   @Test
-  void equalCopiesMatchWhateverIsWrittenMeanwhile() throws InterruptedException {
+  void identicalReplicasMatchDespiteConcurrentWrites() throws InterruptedException {
     start("a", "b", "c");
     ScrubReport report = compare();
     assertEquals("match", report.getResult(), report::toString);
-    members.values().forEach(member -> assertEquals(report, member.copy.report()));
+    members.values().forEach(member -> assertEquals(report, member.snapshot.report()));
     assertEquals(KEYS, report.getKeys());
   }
 
   @Test
-  void itNamesTheRecordsAndWhoIsWrong() throws InterruptedException {
+  void reportsTheDifferingRecordsAndTheWrongMembers() throws InterruptedException {
     start("a", "b", "c", "d", "e");
     applyToAll(
         new DocumentOperation.CreateCollection(
@@ -184,16 +188,16 @@ class StateComparisonTest {
     assertEquals(
         List.of("key-00005 b", "key-02000x b", "key-02999 b"),
         report.getDifferencesList().stream()
-            .filter(each -> each.getKind().equals("key"))
+            .filter(difference -> difference.getKind().equals("key"))
             .map(StateComparisonTest::text)
             .toList());
     assertTrue(
         report.getDifferencesList().stream()
             .anyMatch(
-                each ->
-                    each.getKind().equals("document")
-                        && each.getCollection().equals("people")
-                        && text(each).equals("ada c")),
+                difference ->
+                    difference.getKind().equals("document")
+                        && difference.getCollection().equals("people")
+                        && text(difference).equals("ada c")),
         report::toString);
     assertFalse(report.toString().contains("bob"), report::toString);
     assertEquals(List.of("b"), report.getDifferences(2).getAbsentList());
@@ -212,7 +216,7 @@ class StateComparisonTest {
   }
 
   @Test
-  void ofTwoNobodyIsCalledWrong() throws InterruptedException {
+  void withTwoMembersNeitherIsMarkedWrong() throws InterruptedException {
     start("a", "b");
     applyTo("b", put("key-00005", "wrong"));
     ScrubReport report = compare();
@@ -223,9 +227,12 @@ class StateComparisonTest {
     assertTrue(dispute.contains("a | b (key key-00005)"), dispute);
   }
 
-  /** Each of them is outvoted, and together they are a majority of the voters. */
+  /**
+   * Both b and c differ from the majority on one key each, and together they are a majority of the
+   * voters.
+   */
   @Test
-  void nodesWithoutWhichNobodyCouldBeElectedServeOn() throws InterruptedException {
+  void wrongNodesKeepServingIfNeededForQuorum() throws InterruptedException {
     start("a", "b", "c");
     applyTo("b", put("key-00005", "wrong"));
     applyTo("c", put("key-00006", "wrong"));
@@ -236,9 +243,11 @@ class StateComparisonTest {
     assertTrue(dispute.contains("the data of b, c is wrong"), dispute);
   }
 
-  /** A witness is not compared, and may be away. */
+  /**
+   * A witness is not compared, and counts toward the remaining majority only if it is reachable.
+   */
   @Test
-  void nobodyHaltsWhoseVoteIsNeeded() throws InterruptedException {
+  void aDamagedNodeHaltsOnlyIfItsVoteIsNotNeeded() throws InterruptedException {
     start("a", "b");
     damaged = "b";
     assertEquals("differ", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
@@ -246,13 +255,13 @@ class StateComparisonTest {
     assertTrue(dispute.contains("the data of b is wrong"), dispute);
     start("w");
     assertEquals("differ", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
-    assertEquals("planted", member("b").wrong);
+    assertEquals("injected", member("b").wrong);
   }
 
   @Test
-  void whoCannotBeAskedIsNotCalledEqual() throws InterruptedException {
+  void anUnavailableMemberIsReportedAsNotChecked() throws InterruptedException {
     start("a", "b", "c");
-    member("c").state.halt("planted");
+    member("c").state.halt("injected");
     ScrubReport report = compare();
     assertEquals("not_checked", report.getResult());
     assertEquals("match", report.getNodes(1).getResult());

@@ -10,35 +10,41 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class MinMatchIndexTest {
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // it wraps
-  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").leads(3);
-  private final FakePeerTransport links = new FakePeerTransport();
-  private final MinMatchIndex log = new MinMatchIndex(group, () -> 7, links, nanos::get);
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // tests overflow
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(3);
+  private final FakePeerTransport transport = new FakePeerTransport();
+  private final MinMatchIndex minMatchIndex =
+      new MinMatchIndex(group, () -> 7, transport, nanos::get);
 
   @Test
-  void theLeaderTellsTheOthers() {
-    log.run();
-    assertEquals(7, log.index());
+  void theLeaderSendsTheIndexToAllFollowers() {
+    minMatchIndex.run();
+    assertEquals(7, minMatchIndex.index());
     assertEquals(
-        List.of("b", "c"), links.told.stream().map(FakePeerTransport.Told::peer).sorted().toList());
-    assertEquals(7, links.told.getLast().news().getCommonLog().getMatchIndex());
+        List.of("b", "c"),
+        transport.notifications.stream()
+            .map(FakePeerTransport.SentNotification::peer)
+            .sorted()
+            .toList());
+    assertEquals(
+        7, transport.notifications.getLast().notification().getCommonLog().getMatchIndex());
   }
 
   @Test
-  void itIsToldAgainEveryTwoSeconds() {
+  void resendsTheIndexEveryTwoSeconds() {
     for (int ms = 0; ms < 10_000; ms++) {
-      log.run();
+      minMatchIndex.run();
       nanos.addAndGet(Duration.ofMillis(1).toNanos());
     }
-    assertEquals(5 * 2, links.told.size());
+    assertEquals(5 * 2, transport.notifications.size());
   }
 
   @Test
-  void othersBelieveTheLeader() {
-    group.follows("b", 3);
-    log.told(5);
-    log.run();
-    assertEquals(5, log.index());
-    assertEquals(List.of(), links.told);
+  void aFollowerUsesTheLeadersIndex() {
+    group.becomeFollower("b", 3);
+    minMatchIndex.onLeaderUpdate(5);
+    minMatchIndex.run();
+    assertEquals(5, minMatchIndex.index());
+    assertEquals(List.of(), transport.notifications);
   }
 }

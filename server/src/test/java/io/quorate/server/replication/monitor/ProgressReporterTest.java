@@ -13,11 +13,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ProgressReporterTest {
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // it wraps
-  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").follows("b", 3);
-  private final FakePeerTransport links = new FakePeerTransport();
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // tests overflow
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeFollower("b", 3);
+  private final FakePeerTransport transport = new FakePeerTransport();
   private long index = 5;
-  private final ProgressReporter report =
+  private final ProgressReporter reporter =
       new ProgressReporter(
           group,
           () -> new TermIndex(3, index),
@@ -25,93 +25,99 @@ class ProgressReporterTest {
           () -> 7,
           () -> false,
           Optional::empty,
-          links,
+          transport,
           Duration.ofSeconds(5),
           nanos::get);
 
   @Test
-  void unaskedItTellsEveryTenthLook() {
-    assertEquals(2, reportsOf(20));
-    assertEquals("b", links.told.getLast().peer());
-    assertEquals(index, links.told.getLast().news().getProgress().getAppliedIndex());
+  void reportsOnEveryTenthTickByDefault() {
+    assertEquals(2, reportsDuring(20));
+    assertEquals("b", transport.notifications.getLast().peer());
+    assertEquals(
+        index, transport.notifications.getLast().notification().getProgress().getAppliedIndex());
   }
 
   @Test
-  void askedItTellsWhateverMovesForASecond() {
-    report.wanted();
-    assertEquals(20, reportsOf(20));
+  void reportsEveryChangeForOneSecondAfterARequest() {
+    reporter.onProgressRequested();
+    assertEquals(20, reportsDuring(20));
     nanos.addAndGet(Duration.ofSeconds(1).toNanos());
-    assertEquals(2, reportsOf(20));
+    assertEquals(2, reportsDuring(20));
   }
 
   @Test
-  void askedItTellsAgainWhatMayHaveBeenLost() {
+  void resendsAnUnchangedIndexAfterARequest() {
     for (int i = 0; i < 20; i++) {
-      report.run();
+      reporter.run();
     }
-    assertEquals(1, links.told.size());
-    report.wanted();
+    assertEquals(1, transport.notifications.size());
+    reporter.onProgressRequested();
     for (int i = 0; i < 20; i++) {
-      report.run();
+      reporter.run();
     }
-    assertEquals(3, links.told.size());
+    assertEquals(3, transport.notifications.size());
   }
 
   @Test
-  void withNothingToTellItGivesASignOfLifeNowAndThen() {
-    reportsOf(10);
+  void sendsHeartbeatsWhileTheIndexIsUnchanged() {
+    reportsDuring(10);
     for (int second = 0; second < 20; second++) {
       nanos.addAndGet(Duration.ofSeconds(1).toNanos());
       for (int i = 0; i < 100; i++) {
-        report.run();
+        reporter.run();
       }
     }
-    assertEquals(1 + 4, links.told.size());
-    assertEquals(4, report.heartbeats());
+    assertEquals(1 + 4, transport.notifications.size());
+    assertEquals(4, reporter.heartbeats());
   }
 
   @Test
-  void itTellsTheLeaderAgainThatDoubtsIt() {
-    for (int look = 0; look < 40; look++) {
-      if (look == 20) {
-        report.doubted();
+  void resendsWhenTheLeaderConsidersItLagging() {
+    for (int tick = 0; tick < 40; tick++) {
+      if (tick == 20) {
+        reporter.requestResend();
       }
-      report.run();
+      reporter.run();
     }
-    assertEquals(2, links.told.size());
-    assertEquals(7, links.told.getLast().news().getProgress().getOperations());
+    assertEquals(2, transport.notifications.size());
+    assertEquals(7, transport.notifications.getLast().notification().getProgress().getOperations());
   }
 
   @Test
-  void aLeaderTellsNobody() {
-    group.leads(3);
-    report.wanted();
-    assertEquals(0, reportsOf(20));
+  void aLeaderSendsNoReports() {
+    group.becomeLeader(3);
+    reporter.onProgressRequested();
+    assertEquals(0, reportsDuring(20));
   }
 
   @Test
-  void whileSomebodyWaitsTheLeaderAsksTheOthersFourTimesASecond() {
+  void theLeaderRequestsProgressFourTimesPerSecondWhileAWriteWaits() {
     var isWaiting = new AtomicBoolean();
-    var wish = new ProgressRequester(group.leads(3), isWaiting::get, links, nanos::get);
-    wish.run();
-    assertEquals(0, links.told.size(), "nobody waits");
+    var requester =
+        new ProgressRequester(group.becomeLeader(3), isWaiting::get, transport, nanos::get);
+    requester.run();
+    assertEquals(0, transport.notifications.size(), "no write is waiting");
     isWaiting.set(true);
     for (int ms = 0; ms < 1000; ms++) {
-      wish.run();
+      requester.run();
       nanos.addAndGet(Duration.ofMillis(1).toNanos());
     }
-    assertEquals(4, links.told.stream().filter(told -> told.peer().equals("b")).count());
-    assertEquals(4, links.told.stream().filter(told -> told.peer().equals("c")).count());
-    assertEquals(8, links.told.size());
-    assertTrue(links.told.stream().allMatch(told -> told.news().hasProgressWanted()));
+    assertEquals(
+        4, transport.notifications.stream().filter(message -> message.peer().equals("b")).count());
+    assertEquals(
+        4, transport.notifications.stream().filter(message -> message.peer().equals("c")).count());
+    assertEquals(8, transport.notifications.size());
+    assertTrue(
+        transport.notifications.stream()
+            .allMatch(message -> message.notification().hasProgressWanted()));
   }
 
-  private int reportsOf(int looks) {
-    int before = links.told.size();
-    for (int i = 0; i < looks; i++) {
+  private int reportsDuring(int ticks) {
+    int before = transport.notifications.size();
+    for (int i = 0; i < ticks; i++) {
       index++;
-      report.run();
+      reporter.run();
     }
-    return links.told.size() - before;
+    return transport.notifications.size() - before;
   }
 }

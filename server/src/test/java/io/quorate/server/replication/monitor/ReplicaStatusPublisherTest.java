@@ -16,35 +16,41 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** The leader a and its replica b, each with its own clock. */
+/** Tests the replica status as seen by leader a and by its replica b, using a fake clock. */
 class ReplicaStatusPublisherTest {
-  private static final ReplicaClassifier RULES =
+  private static final ReplicaClassifier CLASSIFIER =
       new ReplicaClassifier(Duration.ofSeconds(1), Duration.ofSeconds(10), Duration.ofSeconds(60));
 
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // it wraps
-  private final FakePeerTransport links = new FakePeerTransport();
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // tests overflow
+  private final FakePeerTransport transport = new FakePeerTransport();
   private final FakeReplicator leader = new FakeReplicator("a").voters("a", "b").lead(5);
   private final FakeReplicator follower = new FakeReplicator("b").voters("a", "b").follow("a", 5);
   private Optional<Duration> sinceNextCommit = Optional.of(Duration.ZERO);
-  private final ReplicaLagMonitor watch = watch(leader);
+  private final ReplicaLagMonitor lagMonitor = newLagMonitor(leader);
   private final ReplicaStatusPublisher atLeader =
       new ReplicaStatusPublisher(
-          leader, RULES, watch, links, CopiesWord::getDefaultInstance, _ -> false, nanos::get);
+          leader,
+          CLASSIFIER,
+          lagMonitor,
+          transport,
+          CopiesWord::getDefaultInstance,
+          _ -> false,
+          nanos::get);
   private final ReplicaStatusPublisher atReplica =
       new ReplicaStatusPublisher(
           follower,
-          RULES,
-          watch(follower),
+          CLASSIFIER,
+          newLagMonitor(follower),
           new FakePeerTransport(),
           CopiesWord::getDefaultInstance,
           _ -> false,
           nanos::get);
 
-  private ReplicaLagMonitor watch(FakeReplicator replicator) {
+  private ReplicaLagMonitor newLagMonitor(FakeReplicator replicator) {
     return new ReplicaLagMonitor(
         replicator,
-        RULES,
-        new ReplicaLagMonitor.Front(
+        CLASSIFIER,
+        new ReplicaLagMonitor.LeaderPosition(
             () -> 100,
             () -> 1000,
             index -> sinceNextCommit,
@@ -54,23 +60,27 @@ class ReplicaStatusPublisherTest {
         nanos::get);
   }
 
-  /** The leader looks, and its word arrives or not. */
-  private void look(boolean arrives) {
+  /**
+   * Runs one broadcast interval on both nodes, and delivers the leader's broadcast if {@code
+   * arrives} is true.
+   */
+  private void broadcast(boolean arrives) {
     for (int tick = 0; tick < 20; tick++) {
       atLeader.run();
       atReplica.run();
     }
     if (arrives) {
-      atReplica.told(links.told.getLast().news().getReplicas().getReplicasList());
+      atReplica.onBroadcast(
+          transport.notifications.getLast().notification().getReplicas().getReplicasList());
     }
   }
 
   private void applied(long index) {
-    watch.progress(
+    lagMonitor.onProgress(
         Progress.newBuilder().setNodeId("b").setAppliedIndex(index).setOperations(index).build());
   }
 
-  private void pass(Duration time) {
+  private void advanceClock(Duration time) {
     nanos.addAndGet(time.toNanos());
   }
 
@@ -83,10 +93,10 @@ class ReplicaStatusPublisherTest {
   }
 
   @Test
-  void aReplicaThatHasAllIsConnectedOnBothNodes() {
-    leader.silences.put("b", Duration.ZERO);
+  void aCaughtUpReplicaIsConnectedOnBothNodes() {
+    leader.lastReplyAges.put("b", Duration.ZERO);
     applied(100);
-    look(true);
+    broadcast(true);
     for (ReplicaStatus replica : new ReplicaStatus[] {atLeader(), atReplica()}) {
       assertEquals("connected", replica.getReplicaState());
       assertEquals(0, replica.getLagMs());
@@ -98,8 +108,8 @@ class ReplicaStatusPublisherTest {
   }
 
   @Test
-  void whatOnlyTheLeaderHasOnDiskIsAtRisk() {
-    leader.silences.put("b", Duration.ZERO);
+  void writesStoredOnlyOnTheLeaderAreAtRisk() {
+    leader.lastReplyAges.put("b", Duration.ZERO);
     leader.matchIndexes.put("b", 100L);
     assertTrue(atLeader.atRisk().isEmpty());
     applied(40);
@@ -113,29 +123,29 @@ class ReplicaStatusPublisherTest {
   }
 
   @Test
-  void whatAWitnessHasIsAtRiskNevertheless() {
+  void writesReplicatedOnlyToAWitnessAreAtRisk() {
     leader.voters("a", "b", "witness");
-    leader.silences.put("witness", Duration.ZERO);
+    leader.lastReplyAges.put("witness", Duration.ZERO);
     leader.matchIndexes.put("witness", 100L);
     leader.matchIndexes.put("b", 40L);
-    leader.silent("b");
+    leader.unresponsive("b");
     assertEquals(600, atLeader.atRisk().orElseThrow().getBytes());
   }
 
   @Test
-  void whatAMemberHasThatIsAwayCountsOnlyWhileNoOtherIsInReach() {
+  void anUnreachableReplicaCountsOnlyIfNoReplicaIsReachable() {
     leader.voters("a", "b", "c");
     leader.matchIndexes.put("b", 100L);
     leader.matchIndexes.put("c", 40L);
-    leader.silent("b", "c");
-    assertTrue(atLeader.atRisk().isEmpty(), "b has all, and may come back");
-    leader.silences.put("c", Duration.ZERO);
+    leader.unresponsive("b", "c");
+    assertTrue(atLeader.atRisk().isEmpty(), "b has every entry and may come back");
+    leader.lastReplyAges.put("c", Duration.ZERO);
     assertEquals(600, atLeader.atRisk().orElseThrow().getBytes());
   }
 
   @Test
-  void whatNobodyKnowsIsNotToldAsNothing() {
-    look(true);
+  void unknownLagIsNotReportedAsZero() {
+    broadcast(true);
     ReplicaStatus replica = atReplica();
     assertEquals(-1, replica.getLagMs());
     assertEquals(-1, replica.getCatchUpMs());
@@ -146,87 +156,87 @@ class ReplicaStatusPublisherTest {
   }
 
   @Test
-  void aSlowReplicaLagsThenServesNoReadsAndComesBack() {
-    leader.silences.put("b", Duration.ZERO);
+  void aSlowReplicaLagsStopsServingReadsAndRecovers() {
+    leader.lastReplyAges.put("b", Duration.ZERO);
     AtomicLong changes = new AtomicLong();
     atLeader.onRotationChange(changes::incrementAndGet);
     applied(40);
     sinceNextCommit = Optional.of(Duration.ofMillis(1_001));
-    look(true);
+    broadcast(true);
     assertEquals("lagging", atLeader().getReplicaState());
     assertEquals("lagging", atReplica().getReplicaState());
     assertEquals(60, atReplica().getLagEntries());
     assertEquals(960, atReplica().getLagOperations());
     assertEquals(600, atReplica().getLagBytes());
-    assertTrue(atLeader.serveReads("b"));
+    assertTrue(atLeader.servesReads("b"));
     sinceNextCommit = Optional.of(Duration.ofMillis(10_001));
-    look(true);
-    assertFalse(atLeader.serveReads("b"));
-    assertFalse(atReplica.serveReads("b"));
+    broadcast(true);
+    assertFalse(atLeader.servesReads("b"));
+    assertFalse(atReplica.servesReads("b"));
     assertEquals(1, changes.get());
     applied(100);
-    look(true);
+    broadcast(true);
     assertEquals("connected", atReplica().getReplicaState());
-    assertTrue(atLeader.serveReads("b"));
+    assertTrue(atLeader.servesReads("b"));
     assertEquals(2, changes.get());
   }
 
   @Test
-  void aReplicaThatIsCutOffKnowsItAsTheLeaderDoes() {
-    leader.silences.put("b", Duration.ZERO);
+  void aPartitionedReplicaReportsTheSameStateAsTheLeader() {
+    leader.lastReplyAges.put("b", Duration.ZERO);
     applied(100);
-    look(true);
+    broadcast(true);
     for (var step :
         new Object[][] {
           {2, "lagging", true}, {11, "lagging", false}, {61, "disconnected", false}
         }) {
-      Duration silence = Duration.ofSeconds((int) step[0]);
-      leader.silences.put("b", silence);
-      pass(silence);
-      look(false);
+      Duration sinceContact = Duration.ofSeconds((int) step[0]);
+      leader.lastReplyAges.put("b", sinceContact);
+      advanceClock(sinceContact);
+      broadcast(false);
       assertEquals(step[1], atLeader().getReplicaState());
       assertEquals(step[1], atReplica().getReplicaState());
-      assertEquals(step[2], atLeader.serveReads("b"));
-      assertEquals(step[2], atReplica.serveReads("b"));
-      assertEquals(silence.toMillis(), atReplica().getLagMs(), "it may be that old");
+      assertEquals(step[2], atLeader.servesReads("b"));
+      assertEquals(step[2], atReplica.servesReads("b"));
+      assertEquals(sinceContact.toMillis(), atReplica().getLagMs(), "the data may be this stale");
       assertFalse(atReplica().hasLagEntries());
-      pass(silence.negated());
+      advanceClock(sinceContact.negated());
     }
   }
 
   @Test
-  void aPauseBetweenHeartbeatsIsNoSilence() {
+  void aNormalGapBetweenHeartbeatsDoesNotCountAsLag() {
     leader.minElectionTimeout = Duration.ofSeconds(20);
-    leader.silences.put("b", Duration.ofSeconds(9));
+    leader.lastReplyAges.put("b", Duration.ofSeconds(9));
     applied(100);
-    look(true);
+    broadcast(true);
     assertEquals("connected", atLeader().getReplicaState());
   }
 
   @Test
-  void whoIsGivenAStateSyncsAndIsNotRead() {
-    leader.silences.put("b", Duration.ZERO);
-    watch.progress(Progress.newBuilder().setNodeId("b").setSyncing(true).build());
-    look(true);
+  void aReplicaInFullSyncServesNoReads() {
+    leader.lastReplyAges.put("b", Duration.ZERO);
+    lagMonitor.onProgress(Progress.newBuilder().setNodeId("b").setSyncing(true).build());
+    broadcast(true);
     assertEquals("syncing", atLeader().getReplicaState());
-    assertFalse(atReplica.serveReads("b"));
+    assertFalse(atReplica.servesReads("b"));
   }
 
   @Test
-  void theTimeToCatchUpIsThatOfTheLastSeconds() {
+  void estimatesCatchUpTimeFromRecentRates() {
     CatchUpEstimator catchUp = new CatchUpEstimator();
-    OptionalLong left = OptionalLong.empty();
+    OptionalLong estimate = OptionalLong.empty();
     for (long second = 0; second <= 60; second++) {
-      left = catchUp.look(second * 1_000_000_000, 300 * second, 100_000 + 100 * second);
+      estimate = catchUp.update(second * 1_000_000_000, 300 * second, 100_000 + 100 * second);
     }
-    assertEquals(88_000 / 200, left.orElseThrow() / 1000.0, 1);
+    assertEquals(88_000 / 200, estimate.orElseThrow() / 1000.0, 1);
     assertEquals(
-        OptionalLong.empty(), new CatchUpEstimator().look(1, 5, 10), "no pace is known yet");
+        OptionalLong.empty(), new CatchUpEstimator().update(1, 5, 10), "no rate is known yet");
   }
 
   @Test
   void entriesWithoutClientWritesAreNotAtRisk() {
-    leader.silences.put("b", Duration.ZERO);
+    leader.lastReplyAges.put("b", Duration.ZERO);
     applied(1000);
     leader.matchIndexes.put("b", 99L);
     assertEquals(Optional.empty(), atLeader.atRisk());

@@ -13,31 +13,31 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that is configured as sync, in an epoch that began in mode async. */
+/** Tests a node that is configured for sync mode in an epoch that started in async mode. */
 class EffectiveModeTest {
   @TempDir private Path directory;
 
   @Test
   void theConfigurationDecidesInAnEpochOfAnOlderVersion() {
-    assertEquals("sync", modeInForce(false));
+    assertEquals("sync", effectiveMode(false));
   }
 
   @Test
   void aRecordedModeOverridesTheConfiguration() {
-    assertEquals("async", modeInForce(true));
+    assertEquals("async", effectiveMode(true));
   }
 
-  private String modeInForce(boolean recorded) {
+  private String effectiveMode(boolean recorded) {
     var settings =
         Map.of(
             "node.name", "a",
             "node.data_dir", directory.toString(),
             "replication.mode", "sync",
             "replication.role", "primary");
-    var founding = ReplicaSet.electing("a", Set.of("a", "b", "c"), false, 2).inMode("async", 1);
-    var lineage = new EpochHistory("second", List.of(), founding, List.of(), false, recorded);
-    var epoch = GroupSpec.of(new GroupSpec("group", 2, List.of(), lineage).toProto());
+    var initialSet = ReplicaSet.ofVoters("a", Set.of("a", "b", "c"), false, 2).withMode("async", 1);
+    var history = new EpochHistory("second", List.of(), initialSet, List.of(), false, recorded);
+    var epoch = GroupSpec.of(new GroupSpec("group", 2, List.of(), history).toProto());
     return EffectiveMode.elected(NodeConfig.load(null, Map.of(), settings).replication(), epoch)
-        .word();
+        .name();
   }
 }

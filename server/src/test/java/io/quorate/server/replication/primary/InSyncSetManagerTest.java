@@ -21,27 +21,27 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The primary a, which was promoted without its replicas b and c. */
+/** Tests primary a, which was promoted while its replicas b and c were unavailable. */
 class InSyncSetManagerTest {
   private final FakeReplicator raft = new FakeReplicator("a");
-  private final FakeGroup log = new FakeGroup("a", "a").leads(2);
-  @TempDir private Path folder;
+  private final FakeGroup log = new FakeGroup("a", "a").becomeLeader(2);
+  @TempDir private Path directory;
 
   @Test
-  void writesAreToldWhyTheyWaitWhenAReplacementDiesBeforeItHasTheHigherRule() {
+  void reportsWhyWritesBlockWhenAReplacementDiesBeforeStoringTheLargerQuorum() {
     raft.members(List.of(peer("a")), List.of(peer("b"), peer("c2", "c"))).lead(2);
     raft.replicas = new ReplicaSet("a", Set.of("a", "b", "c"), 1, "semi-sync", 1, true);
-    raft.silent("b").current("c2");
+    raft.unresponsive("b").caughtUp("c2");
     raft.nextReplicas = new ReplicaSet("a", Set.of("a", "b", "c2"), 2, "semi-sync", 1, true);
-    log.proposals = _ -> new CompletableFuture<>(); // it is never held
+    log.proposals = _ -> new CompletableFuture<>(); // never replicated
     try (var ticker = new Ticker();
         var proposer = proposer(ticker);
-        var keeper = keeper(proposer)) {
-      assertEquals(Optional.empty(), keeper.obstacle());
+        var manager = manager(proposer)) {
+      assertEquals(Optional.empty(), manager.obstacle());
 
-      raft.silent("c2");
-      String why = keeper.obstacle().orElse("no reason");
-      assertTrue(why.contains("on 2 members, and b, c cannot be reached"), why);
+      raft.unresponsive("c2");
+      String reason = manager.obstacle().orElse("no reason");
+      assertTrue(reason.contains("on 2 members, and b, c cannot be reached"), reason);
     }
   }
 
@@ -56,11 +56,11 @@ class InSyncSetManagerTest {
         ticker);
   }
 
-  private InSyncSetManager keeper(Proposer proposer) {
+  private InSyncSetManager manager(Proposer proposer) {
     var settings =
         Map.of(
             "node.name", "a",
-            "node.data_dir", folder.toString(),
+            "node.data_dir", directory.toString(),
             "replication.mode", "semi-sync",
             "replication.role", "primary");
     return new InSyncSetManager(

@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 class DivergenceCheckTest {
   private static final Ancestor FIRST = new Ancestor("first", 1, 3, 100, false);
 
-  /** With entries of its epoch. */
+  /** Returns the reply of a member whose log contains entries of its current epoch. */
   private static TakeOverReply member(int epoch, boolean forced, Ancestor... ancestors) {
-    var founding = new ReplicaSet("a", Set.of("a"), 1, "semi-sync", 1, forced, epoch);
+    var initialSet = new ReplicaSet("a", Set.of("a"), 1, "semi-sync", 1, forced, epoch);
     var group =
         new GroupSpec(
             "first",
             epoch,
             List.of(),
-            new EpochHistory("e" + epoch, List.of(ancestors), founding, List.of()));
+            new EpochHistory("e" + epoch, List.of(ancestors), initialSet, List.of()));
     return TakeOverReply.newBuilder()
         .setGroup(group.toProto())
         .setLastTerm(group.termBefore() + 1)
@@ -32,7 +32,7 @@ class DivergenceCheckTest {
   }
 
   @Test
-  void anEpochThatWasOutbidWithoutLossHaltsNobodyWhoAcceptedALossLater() {
+  void aSafelySupersededEpochDoesNotConflictWithALaterForcedPromotion() {
     var healthy = member(4, true, FIRST, new Ancestor("e3", 3, 2_000_000_000_001L, 150, false));
     DivergenceCheck.check(healthy, List.of(member(2, false, FIRST)));
     assertThrows(

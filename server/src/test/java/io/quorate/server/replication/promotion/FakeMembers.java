@@ -26,57 +26,67 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Real seats and take-overs on logs that a test sets by hand. The first member is the primary. */
+/**
+ * A group of members with real promotion acceptors and coordinators, but fake logs that the test
+ * sets directly. The first member is the primary.
+ */
 final class FakeMembers implements AutoCloseable {
   private final List<Member> all = new ArrayList<>();
 
-  /** Runs when a member has answered another one's seal, before that goes on. */
+  /**
+   * A hook that runs after a member has handled a remote seal request and before the coordinator
+   * receives the response.
+   */
   volatile Runnable afterSeal = () -> {};
 
-  /** Asked when a member has taken a step for another one. */
-  volatile Predicate<TakeOverRequest> losesAnswer = _ -> false;
+  /**
+   * Decides whether the response to a remote request is dropped after the member has handled the
+   * request.
+   */
+  volatile Predicate<TakeOverRequest> dropsResponse = _ -> false;
 
-  FakeMembers(Path folder, int count, String mode) {
+  FakeMembers(Path dataDir, int count, String mode) {
     for (int i = 1; i <= count; i++) {
-      all.add(new Member("n" + i, folder.resolve("n" + i)));
+      all.add(new Member("n" + i, dataDir.resolve("n" + i)));
     }
     String groupId = UUID.randomUUID().toString();
     for (Member member : all) {
-      member.knows(groupId, mode, all);
+      member.setMembers(groupId, mode, all);
       member.directory.enter(member.group);
     }
   }
 
-  /** From 1. */
+  /** Returns the member with the given number, starting at 1. */
   Member get(int number) {
     return all.get(number - 1);
   }
 
   List<String> serving() {
-    return all.stream().filter(Member::serves).map(member -> member.address.name()).toList();
+    return all.stream().filter(Member::acceptsWrites).map(member -> member.address.name()).toList();
   }
 
   boolean isAnySealed() {
     return all.stream().anyMatch(member -> member.up && member.sealed);
   }
 
-  private CompletableFuture<TakeOverReply> ask(
-      String address, TakeOverRequest request, Duration patience) {
-    Member asked = all.stream().filter(each -> each.address.grpc().equals(address)).findAny().get();
-    if (asked.frozen && patience.compareTo(PromotionRpc.BUSY) > 0) {
+  private CompletableFuture<TakeOverReply> send(
+      String address, TakeOverRequest request, Duration timeout) {
+    Member recipient =
+        all.stream().filter(member -> member.address.grpc().equals(address)).findAny().get();
+    if (recipient.frozen && timeout.compareTo(PromotionRpc.BUSY_TIMEOUT) > 0) {
       return new CompletableFuture<TakeOverReply>()
-          .orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS);
+          .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
-    if (!asked.up || asked.frozen || asked.isSlowerThan(patience)) {
-      return CompletableFuture.failedFuture(RequestException.unavailable("no answer"));
+    if (!recipient.up || recipient.frozen || recipient.isSlowerThan(timeout)) {
+      return CompletableFuture.failedFuture(RequestException.unavailable("no response"));
     }
-    TakeOverReply reply = asked.seat.answer(request);
+    TakeOverReply reply = recipient.acceptor.handle(request);
     if (request.hasSeal()) {
       afterSeal.run();
     }
-    asked.frozen = asked.freezesAfter.test(request);
-    return losesAnswer.test(request)
-        ? CompletableFuture.failedFuture(RequestException.unavailable("no answer"))
+    recipient.frozen = recipient.freezesAfter.test(request);
+    return dropsResponse.test(request)
+        ? CompletableFuture.failedFuture(RequestException.unavailable("no response"))
         : CompletableFuture.completedFuture(reply);
   }
 
@@ -85,21 +95,27 @@ final class FakeMembers implements AutoCloseable {
     all.forEach(member -> member.directory.close());
   }
 
-  @SuppressWarnings("NullAway.Init") // once all members are there
+  @SuppressWarnings("NullAway.Init") // initialized once all members exist
   final class Member implements PromotionParticipant {
     final PeerAddress address;
     final DataDirectory directory;
     volatile boolean up = true;
 
-    /** It never responds. To save time, requests with a short timeout fail immediately. */
+    /**
+     * Whether the member never responds. To save time, requests with a short timeout fail
+     * immediately.
+     */
     volatile boolean frozen;
 
     volatile Predicate<TakeOverRequest> freezesAfter = _ -> false;
 
-    /** What its next answer takes. */
-    volatile Duration takes = Duration.ZERO;
+    /** The simulated latency of the member's next response. */
+    volatile Duration latency = Duration.ZERO;
 
-    /** The version that it knows all members to apply; 0 simulates a node of an older version. */
+    /**
+     * The entry version that this member knows all members to apply. 0 simulates a node of an older
+     * version.
+     */
     volatile int entryVersion = Entry.VERSION;
 
     volatile Runnable onSeal = () -> {};
@@ -107,45 +123,47 @@ final class FakeMembers implements AutoCloseable {
     volatile GroupSpec group;
     private volatile ReplicaSet replicas;
     private volatile boolean sealed;
-    private final PromotionAcceptor seat;
-    final PromotionCoordinator takeOver;
+    private final PromotionAcceptor acceptor;
+    final PromotionCoordinator coordinator;
 
-    Member(String name, Path folder) {
-      directory = DataDirectory.open(folder, "staged", name);
+    Member(String name, Path dataDir) {
+      directory = DataDirectory.open(dataDir, "staged", name);
       address = new PeerAddress(directory.nodeId(), name, name + ":1", name + ":2", name + ":3");
-      seat = new PromotionAcceptor(name, directory, this);
-      takeOver = new PromotionCoordinator(seat, address, FakeMembers.this::ask, same -> same);
+      acceptor = new PromotionAcceptor(name, directory, this);
+      coordinator =
+          new PromotionCoordinator(acceptor, address, FakeMembers.this::send, same -> same);
     }
 
-    private boolean isSlowerThan(Duration patience) {
-      if (takes.compareTo(patience) > 0) {
+    private boolean isSlowerThan(Duration timeout) {
+      if (latency.compareTo(timeout) > 0) {
         return true;
       }
-      takes = Duration.ZERO;
+      latency = Duration.ZERO;
       return false;
     }
 
-    /** Its log says that these are the members. */
-    void knows(String groupId, String mode, List<Member> members) {
+    /** Sets the membership that this member's log records. */
+    void setMembers(String groupId, String mode, List<Member> members) {
       Member first = members.getFirst();
       group =
           new GroupSpec(
               groupId,
               1,
               members.stream()
-                  .map(each -> GroupSpec.Member.of(each.address, each.equals(first)))
+                  .map(member -> GroupSpec.Member.of(member.address, member.equals(first)))
                   .toList());
-      Set<String> ids = members.stream().map(each -> each.address.id()).collect(Collectors.toSet());
+      Set<String> ids =
+          members.stream().map(member -> member.address.id()).collect(Collectors.toSet());
       replicas =
           new ReplicaSet(first.address.id(), ids, mode.equals("async") ? 1 : 2, mode, 1, false);
     }
 
     PromotionReply promote(String node, boolean acceptLoss) {
-      return takeOver.promote(
+      return coordinator.promote(
           PromotionRequest.newBuilder().setNode(node).setAcceptLoss(acceptLoss).build());
     }
 
-    private boolean serves() {
+    private boolean acceptsWrites() {
       return up && !frozen && !sealed && replicas.primary().equals(address.id());
     }
 
@@ -155,14 +173,15 @@ final class FakeMembers implements AutoCloseable {
     }
 
     @Override
-    public Optional<GroupSpec> remembered() {
+    public Optional<GroupSpec> storedGroup() {
       return group();
     }
 
     @Override
-    public Optional<Standing> standing() {
+    public Optional<ParticipantState> participantState() {
       return Optional.of(
-          new Standing(group, end, end, List.of(replicas), serves(), "", Set.of(), entryVersion));
+          new ParticipantState(
+              group, end, end, List.of(replicas), acceptsWrites(), "", Set.of(), entryVersion));
     }
 
     @Override
@@ -175,7 +194,7 @@ final class FakeMembers implements AutoCloseable {
     }
 
     @Override
-    public boolean canGoOn(GroupSpec next) {
+    public boolean canContinueIn(GroupSpec next) {
       return true;
     }
 
@@ -195,10 +214,10 @@ final class FakeMembers implements AutoCloseable {
 
     @Override
     public void enter(GroupSpec next) {
-      EpochHistory lineage = Objects.requireNonNull(next.lineage());
+      EpochHistory history = Objects.requireNonNull(next.lineage());
       group = next;
-      replicas = lineage.founding();
-      end = new TermIndex(next.termBefore() + 1, lineage.begins().index() + 1);
+      replicas = history.founding();
+      end = new TermIndex(next.termBefore() + 1, history.startPosition().index() + 1);
       sealed = false;
     }
   }

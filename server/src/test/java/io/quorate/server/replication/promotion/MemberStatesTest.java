@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Of the nodes b and c, which have data, and the witness a. */
+/** Tests a group that consists of the witness a and the data-bearing nodes b and c. */
 class MemberStatesTest {
   private static final ReplicaSet ALL = electing("a", "b", "c");
 
   private static ReplicaSet electing(String... members) {
-    return ReplicaSet.electing("b", Set.of(members), false, 1);
+    return ReplicaSet.ofVoters("b", Set.of(members), false, 1);
   }
 
   private static TakeOverReply reply(String id, long end, ReplicaSet... known) {
@@ -35,7 +35,7 @@ class MemberStatesTest {
         .build();
   }
 
-  private static MemberStates answers(TakeOverReply... replies) {
+  private static MemberStates states(TakeOverReply... replies) {
     Map<String, TakeOverReply> byId = new TreeMap<>();
     for (TakeOverReply reply : replies) {
       byId.put(reply.getNodeId(), reply);
@@ -44,52 +44,54 @@ class MemberStatesTest {
   }
 
   @Test
-  void ofEqualLogsOneWithDataIsGoneOnFrom() {
-    assertEquals("b", answers(reply("a", 7, ALL), reply("b", 7, ALL)).founder("a"));
-    assertEquals("a", answers(reply("a", 8, ALL), reply("b", 7, ALL)).founder("b"));
-    MemberStates all = answers(reply("a", 7, ALL), reply("b", 7, ALL), reply("c", 7, ALL));
-    assertEquals("b", all.founder("b"));
-    assertEquals("c", all.founder("c"));
+  void prefersAMemberWithDataAmongEqualLogs() {
+    assertEquals("b", states(reply("a", 7, ALL), reply("b", 7, ALL)).firstPrimary("a"));
+    assertEquals("a", states(reply("a", 8, ALL), reply("b", 7, ALL)).firstPrimary("b"));
+    MemberStates all = states(reply("a", 7, ALL), reply("b", 7, ALL), reply("c", 7, ALL));
+    assertEquals("b", all.firstPrimary("b"));
+    assertEquals("c", all.firstPrimary("c"));
   }
 
   @Test
-  void withoutTheTargetOneThatCanTakeWritesFounds() {
+  void prefersAWritableMemberIfTheTargetIsMissing() {
     TakeOverReply full = reply("b", 7, ALL).toBuilder().setUnfit("its disk is full").build();
-    assertEquals("c", answers(full, reply("c", 7, ALL)).founder("d"));
+    assertEquals("c", states(full, reply("c", 7, ALL)).firstPrimary("d"));
   }
 
-  /** Node c was the leader, and died after only the witness had heard of the change. */
+  /**
+   * Node c was the leader and crashed after only the witness had received the membership change.
+   */
   @Test
-  void membersElectOnTheLogOfAWitnessWhileOneIsAddedOrRemoved() {
+  void canElectFromAWitnessLogDuringASingleMemberChange() {
     ReplicaSet removed = electing("a", "b");
-    assertFalse(answers(reply("a", 8, ALL, removed), reply("b", 7, ALL)).isStuck("b"));
+    assertFalse(states(reply("a", 8, ALL, removed), reply("b", 7, ALL)).isStuck("b"));
     ReplicaSet added = electing("a", "b", "c", "d");
-    MemberStates three = answers(reply("a", 8, ALL, added), reply("b", 7, ALL), reply("d", 7, ALL));
+    MemberStates three = states(reply("a", 8, ALL, added), reply("b", 7, ALL), reply("d", 7, ALL));
     assertFalse(three.isStuck("b"));
-    assertTrue(three.mayElect("a"));
+    assertTrue(three.canStartWithElection("a"));
   }
 
   @Test
-  void whileAMemberIsReplacedNothingBeginsOnTheLogOfAWitness() {
+  void cannotStartFromAWitnessLogWhileAMemberIsReplaced() {
     ReplicaSet next = electing("a", "b", "d");
-    assertTrue(answers(reply("a", 8, ALL, next), reply("b", 7, ALL)).isStuck("b"));
-    assertFalse(answers(reply("a", 8, ALL, next), reply("b", 8, ALL, next)).isStuck("b"));
-    assertFalse(answers(reply("a", 8, ALL), reply("b", 7, ALL)).isStuck("b"));
+    assertTrue(states(reply("a", 8, ALL, next), reply("b", 7, ALL)).isStuck("b"));
+    assertFalse(states(reply("a", 8, ALL, next), reply("b", 8, ALL, next)).isStuck("b"));
+    assertFalse(states(reply("a", 8, ALL), reply("b", 7, ALL)).isStuck("b"));
   }
 
   @Test
   void aDamagedLogCountsOnlyIfAnotherLogReachesItsFloor() {
     TakeOverReply damaged = reply("b", 5, ALL).toBuilder().setFloorTerm(1).setFloorIndex(9).build();
 
-    assertFalse(answers(damaged, reply("c", 7, ALL)).loss().isNone());
-    assertTrue(answers(damaged, reply("c", 9, ALL)).loss().isNone());
+    assertFalse(states(damaged, reply("c", 7, ALL)).loss().isNone());
+    assertTrue(states(damaged, reply("c", 9, ALL)).loss().isNone());
     // No majority had entries 8 and 9, so they were never acknowledged.
-    assertTrue(answers(reply("a", 7, ALL), damaged, reply("c", 7, ALL)).loss().isNone());
+    assertTrue(states(reply("a", 7, ALL), damaged, reply("c", 7, ALL)).loss().isNone());
   }
 
   @Test
-  void aWitnessDoesNotGoOnAlone() {
-    assertThrows(RequestException.class, answers(reply("a", 7, ALL))::checkData);
-    answers(reply("a", 7, ALL), reply("b", 1, ALL)).checkData();
+  void aWitnessCannotContinueAlone() {
+    assertThrows(RequestException.class, states(reply("a", 7, ALL))::checkHasData);
+    states(reply("a", 7, ALL), reply("b", 1, ALL)).checkHasData();
   }
 }

@@ -29,32 +29,35 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What whoever asks for a take-over is told, and what is left behind. */
+/**
+ * Tests the result that the caller of a promotion receives and the state that the cluster is left
+ * in.
+ */
 @Timeout(60)
 class PromotionCoordinatorTest {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
-  private static Error fails(ErrorCode code, String words, Executable request) {
+  private static Error assertFails(ErrorCode code, String expected, Executable request) {
     Error error = assertThrows(RequestException.class, request).error();
     assertEquals(code, error.getCode(), error::toString);
-    assertSays(words, error.getMessage());
+    assertContains(expected, error.getMessage());
     return error;
   }
 
-  private static void assertSays(String words, String message) {
-    assertTrue(message.contains(words), message);
+  private static void assertContains(String expected, String message) {
+    assertTrue(message.contains(expected), message);
   }
 
   @Test
-  void aSwitchFailsWhenItsTargetDiesAlthoughAnotherMemberTakesWrites() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+  void aSwitchoverFailsIfItsTargetDiesEvenIfAnotherMemberAcceptsWrites() {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       members.get(1).onSeal = () -> members.get(2).up = false;
       Error error =
-          fails(
+          assertFails(
               ErrorCode.ABANDONED,
-              "n2 has not become the primary: n2 does not answer any more",
+              "n2 was not promoted: n2 is no longer responding",
               () -> members.get(3).promote("n2", false));
-      assertSays(members.serving().getFirst() + " is the primary now", error.getMessage());
+      assertContains(members.serving().getFirst() + " is now the primary", error.getMessage());
       assertFalse(members.isAnySealed());
     }
   }
@@ -62,31 +65,31 @@ class PromotionCoordinatorTest {
   @Test
   @Timeout(value = 15, threadMode = SEPARATE_THREAD)
   void writesResumeSoonWhenTheTargetFreezesWhileThePrimaryIsSealed() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       members.get(1).onSeal = () -> members.get(2).frozen = true;
-      assertAbandonedForSilence(members);
+      assertAbandonedAsUnresponsive(members);
     }
   }
 
   @Test
   @Timeout(value = 15, threadMode = SEPARATE_THREAD)
   void writesResumeSoonWhenTheTargetFreezesAfterItHasBegunItsEpoch() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       members.get(2).freezesAfter = TakeOverRequest::hasEnter;
-      assertAbandonedForSilence(members);
+      assertAbandonedAsUnresponsive(members);
     }
   }
 
   @Test
-  void aTargetThatWasSilentForAWhileIsNotBlamedForRefusing() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+  void aBrieflyUnresponsiveTargetIsNotReportedAsRejecting() {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       members.get(1).onSeal = () -> members.get(2).up = false;
       members.afterSeal =
           () -> {
             members.get(1).onSeal = () -> {};
             members.get(2).up = true;
           };
-      fails(
+      assertFails(
           ErrorCode.ABANDONED,
           "n2 stopped responding during the promotion",
           () -> members.get(1).promote("n2", false));
@@ -94,12 +97,12 @@ class PromotionCoordinatorTest {
   }
 
   @Test
-  void aModeChangeIsRefusedWhileAMemberRunsAnOlderVersion() {
-    try (var members = new FakeMembers(folder, 3, "async")) {
+  void rejectsAModeChangeWhileAMemberRunsAnOlderVersion() {
+    try (var members = new FakeMembers(directory, 3, "async")) {
       members.get(1).entryVersion = 1;
       members.get(2).entryVersion = 1;
       members.get(3).entryVersion = 0;
-      fails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
+      assertFails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
       assertFalse(members.isAnySealed());
 
       members.get(3).entryVersion = 1;
@@ -110,11 +113,11 @@ class PromotionCoordinatorTest {
 
   @Test
   void aModeChangeNeedsToKnowTheVersionOfAnUnreachableMember() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       members.get(1).entryVersion = 6;
       members.get(2).entryVersion = 6;
       members.get(3).up = false;
-      fails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
+      assertFails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
 
       members.get(1).entryVersion = Entry.VERSION;
       assertEquals(2, setSync(members).getEpoch());
@@ -123,7 +126,7 @@ class PromotionCoordinatorTest {
 
   @Test
   void anEpochThatBeganDuringAnUpgradeRecordsNoModeUntilTheModeIsSet() {
-    try (var members = new FakeMembers(folder, 3, "sync")) {
+    try (var members = new FakeMembers(directory, 3, "sync")) {
       members.get(3).entryVersion = 0;
       members.get(1).promote("n2", false);
       assertFalse(isModeRecorded(members));
@@ -131,41 +134,49 @@ class PromotionCoordinatorTest {
       members.get(3).entryVersion = Entry.VERSION;
       assertEquals(3, setSync(members).getEpoch());
       assertTrue(isModeRecorded(members));
-      assertSays("already sync", setSync(members).getMessage());
+      assertContains("already sync", setSync(members).getMessage());
     }
   }
 
   private static PromotionReply setSync(FakeMembers members) {
-    return members.get(1).takeOver.promote(PromotionRequest.newBuilder().setMode("sync").build());
+    return members
+        .get(1)
+        .coordinator
+        .promote(PromotionRequest.newBuilder().setMode("sync").build());
   }
 
   private static boolean isModeRecorded(FakeMembers members) {
     return members.get(1).group.toProto().getLineage().getModeRecorded();
   }
 
-  private static void assertAbandonedForSilence(FakeMembers members) {
-    fails(ErrorCode.ABANDONED, "n2 does not answer", () -> members.get(1).promote("n2", false));
+  private static void assertAbandonedAsUnresponsive(FakeMembers members) {
+    assertFails(
+        ErrorCode.ABANDONED,
+        "n2 is no longer responding",
+        () -> members.get(1).promote("n2", false));
     assertEquals(1, members.serving().size());
   }
 
-  /** As one does that has just started, and replays its log on a busy machine. */
+  /**
+   * A replica responds slowly if it has just started and is replaying its log on a busy machine.
+   */
   @Test
-  void aReplicaThatIsSlowToAnswerIsWaitedForWhereItIsNeeded() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
-      members.get(2).takes = Duration.ofSeconds(2);
+  void waitsForASlowReplicaIfItIsNeeded() {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
+      members.get(2).latency = Duration.ofSeconds(2);
       assertEquals("n2", members.get(1).promote("n2", false).getTo());
 
       members.get(2).up = false;
-      members.get(3).takes = Duration.ofSeconds(2);
+      members.get(3).latency = Duration.ofSeconds(2);
       assertEquals("n1", members.get(1).promote("n1", false).getTo());
     }
   }
 
   @Test
-  void aFounderWhoseAnswerIsLostMayBeThePrimaryBesideTheOldOne() {
-    try (var members = new FakeMembers(folder, 3, "async")) {
+  void reportsAnUnknownOutcomeIfTheNewPrimarysResponseIsLost() {
+    try (var members = new FakeMembers(directory, 3, "async")) {
       members.get(1).up = false;
-      members.losesAnswer =
+      members.dropsResponse =
           request -> {
             if (request.hasEnter()) {
               members.get(2).up = false;
@@ -174,66 +185,72 @@ class PromotionCoordinatorTest {
             return request.hasEnter();
           };
       Error error =
-          fails(ErrorCode.UNAVAILABLE, "epoch 2", () -> members.get(3).promote("n2", true));
+          assertFails(ErrorCode.UNAVAILABLE, "epoch 2", () -> members.get(3).promote("n2", true));
       assertEquals(Outcome.UNKNOWN, error.getOutcome());
     }
   }
 
   @Test
-  void whoHasLeftThePrimarySealedSaysSoAndWhatHelps() {
-    try (var members = new FakeMembers(folder, 2, "async")) {
+  void explainsHowToRecoverIfThePrimaryIsLeftSealed() {
+    try (var members = new FakeMembers(directory, 2, "async")) {
       var n1 = members.get(1);
       n1.onSeal = () -> members.get(2).up = false;
       String advice = "quorate replication promote --node n1 --accept-loss";
-      Error error = fails(ErrorCode.UNAVAILABLE, advice, () -> n1.promote("n2", false));
+      Error error = assertFails(ErrorCode.UNAVAILABLE, advice, () -> n1.promote("n2", false));
       assertEquals(Outcome.UNKNOWN, error.getOutcome());
-      assertSays("no member that answers takes writes", error.getMessage());
+      assertContains("no reachable member is accepting writes", error.getMessage());
       assertEquals(List.of(), members.serving());
-      fails(ErrorCode.REFUSED, advice, () -> n1.promote("n2", true));
-      fails(ErrorCode.REFUSED, advice, () -> n1.promote("", true));
+      assertFails(ErrorCode.REFUSED, advice, () -> n1.promote("n2", true));
+      assertFails(ErrorCode.REFUSED, advice, () -> n1.promote("", true));
       assertTrue(n1.promote("n1", true).getDone());
       assertEquals(List.of("n1"), members.serving());
     }
   }
 
   @Test
-  void noReplicaIsSealedInVainWhenThePrimaryCannotWriteItsPromise() throws IOException {
-    try (var members = new FakeMembers(folder, 3, "async")) {
-      Files.createDirectory(folder.resolve("n1/node.json.new"));
+  void sealsNoReplicaIfTheRequiredPrimaryCannotPersistTheBallot() throws IOException {
+    try (var members = new FakeMembers(directory, 3, "async")) {
+      Files.createDirectory(directory.resolve("n1/node.json.new"));
       var n2 = members.get(2);
       var error = assertThrows(RequestException.class, () -> n2.promote("n2", false)).error();
       assertFalse(members.isAnySealed());
       assertEquals(List.of("n1"), members.serving());
       assertEquals(ErrorCode.REFUSED, error.getCode());
-      assertSays("n1 cannot write its promise", error.getMessage());
+      assertContains("n1 cannot persist the promotion ballot", error.getMessage());
     }
   }
 
   @Test
-  void replicasThatAreEnoughReplaceAPrimaryThatCannotWriteItsPromise() throws IOException {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
-      Files.createDirectory(folder.resolve("n1/node.json.new"));
+  void aQuorumOfReplicasReplacesAPrimaryThatCannotPersistTheBallot() throws IOException {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
+      Files.createDirectory(directory.resolve("n1/node.json.new"));
       assertEquals("n2", members.get(2).promote("n2", false).getTo());
     }
   }
 
-  /** The ids decide whose list a look takes, so each replica lags once. */
+  /**
+   * The peer ids determine whose member list a query uses, so each replica takes a turn as the
+   * lagging one.
+   */
   @Test
   void aReplicaThatLagsBehindARemovalDoesNotBringTheMemberBack() {
     for (int round = 0; round < 2; round++) {
-      try (var members = new FakeMembers(folder.resolve("round" + round), 4, "semi-sync")) {
-        var stay = List.of(members.get(1), members.get(2), members.get(3));
+      try (var members = new FakeMembers(directory.resolve("round" + round), 4, "semi-sync")) {
+        var remaining = List.of(members.get(1), members.get(2), members.get(3));
         var replicas =
-            stay.stream().skip(1).sorted(Comparator.comparing(each -> each.address.id())).toList();
-        var late = replicas.get(round);
+            remaining.stream()
+                .skip(1)
+                .sorted(Comparator.comparing(replica -> replica.address.id()))
+                .toList();
+        var lagging = replicas.get(round);
         var next = replicas.get(1 - round);
         for (var member : List.of(members.get(1), next)) {
-          member.knows(member.group.groupId(), "semi-sync", stay);
+          member.setMembers(member.group.groupId(), "semi-sync", remaining);
           member.end = new TermIndex(1, 12);
         }
         members.get(1).up = false;
         members.get(4).up = round == 1;
-        late.promote(next.address.name(), false);
+        lagging.promote(next.address.name(), false);
         assertEquals(
             List.of("n1", "n2", "n3"),
             next.group.peers().stream().map(GroupSpec.Member::name).sorted().toList());
@@ -242,26 +259,27 @@ class PromotionCoordinatorTest {
   }
 
   @Test
-  void theReplyTellsWhatItHasCost() {
-    try (var members = new FakeMembers(folder.resolve("async"), 2, "async")) {
-      assertSays("Nobody took writes for", members.get(1).promote("n2", false).getMessage());
+  void reportsDowntimeDataLossAndALoweredWriteQuorum() {
+    try (var members = new FakeMembers(directory.resolve("async"), 2, "async")) {
+      assertContains(
+          "Writes were unavailable for", members.get(1).promote("n2", false).getMessage());
       members.get(2).up = false;
       String message = members.get(1).promote("n1", true).getMessage();
-      assertSays("Acknowledged writes may be lost", message);
-      assertSays("ms from the request on", message);
+      assertContains("Acknowledged writes may be lost", message);
+      assertContains("not counting the write outage before the request", message);
       assertFalse(message.contains("at most"), message);
     }
-    try (var members = new FakeMembers(folder.resolve("semi-sync"), 2, "semi-sync")) {
+    try (var members = new FakeMembers(directory.resolve("semi-sync"), 2, "semi-sync")) {
       members.get(1).up = false;
-      assertSays(
+      assertContains(
           "Writes will wait for 1 member instead of 2 until n1 is back",
           members.get(2).promote("n2", false).getMessage());
     }
   }
 
   @Test
-  void aPromotionThroughAnotherNodeIsRefusedWhileOneIsUnderWay() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+  void rejectsAConcurrentPromotionThroughAnotherNode() {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       var second = new CompletableFuture<PromotionReply>();
       members.afterSeal =
           () -> {
@@ -271,18 +289,18 @@ class PromotionCoordinatorTest {
       assertEquals(2, members.get(2).promote("n2", false).getEpoch());
       assertEquals(List.of("n2"), members.serving());
       assertFalse(members.isAnySealed());
-      var refusal = (RequestException) second.exceptionNow();
-      assertEquals(ErrorCode.REFUSED, refusal.error().getCode());
-      assertSays("another promotion is under way", refusal.error().getMessage());
+      var rejection = (RequestException) second.exceptionNow();
+      assertEquals(ErrorCode.REFUSED, rejection.error().getCode());
+      assertContains("another promotion is in progress", rejection.error().getMessage());
     }
   }
 
   @Test
-  void aTargetThatCannotWriteItsPromiseIsNotTriedAgainAndAgain() throws IOException {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
-      Files.createDirectory(folder.resolve("n2/node.json.new"));
+  void doesNotRetryATargetThatCannotPersistTheBallot() throws IOException {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
+      Files.createDirectory(directory.resolve("n2/node.json.new"));
       var n1 = members.get(1);
-      fails(ErrorCode.ABANDONED, "n2 could not be sealed", () -> n1.promote("n2", false));
+      assertFails(ErrorCode.ABANDONED, "n2 could not be sealed", () -> n1.promote("n2", false));
       assertEquals(List.of("n1"), members.serving());
       assertEquals(3, n1.group.epoch());
     }
@@ -290,14 +308,14 @@ class PromotionCoordinatorTest {
 
   @Test
   void aWipedReplicaThatIsReplacedJustBeforeTheSealDoesNotComeBack() {
-    try (var members = new FakeMembers(folder, 3, "semi-sync")) {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       var n1 = members.get(1);
       var n2 = members.get(2);
       var wiped = members.get(3).address;
       members.get(3).up = false;
-      var anew = new PeerAddress("anew", "anew", wiped.grpc(), wiped.raft(), wiped.http());
+      var replacement = new PeerAddress("anew", "anew", wiped.grpc(), wiped.raft(), wiped.http());
       var others = n1.group.peers().stream().filter(peer -> !peer.id().equals(wiped.id())).toList();
-      var replaced = n1.group.with(others).withLearner(anew);
+      var replaced = n1.group.with(others).withLearner(replacement);
       n1.onSeal = () -> n1.group = replaced;
 
       assertEquals("n2", n1.promote("n2", false).getTo());

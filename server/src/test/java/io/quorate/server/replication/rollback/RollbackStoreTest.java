@@ -13,25 +13,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RollbackStoreTest {
-  /** A node may have written it down before there were documents. */
+  /** Older versions, which did not support documents, wrote rollbacks in this format. */
   @Test
-  void oneOfKeysAloneIsRead(@TempDir Path folder) throws IOException {
+  void readsARollbackThatContainsOnlyKeys(@TempDir Path directory) throws IOException {
     var lost = LostRecord.newBuilder().setKey(ByteString.copyFromUtf8("k")).setLeaseId(7).build();
-    Files.writeString(folder.resolve("epoch-1-a.txt"), "name: \"epoch-1-a\" node: \"n1\" keys: 1");
-    try (var keys = Files.newOutputStream(folder.resolve("epoch-1-a.keys"))) {
+    Files.writeString(
+        directory.resolve("epoch-1-a.txt"), "name: \"epoch-1-a\" node: \"n1\" keys: 1");
+    try (var keys = Files.newOutputStream(directory.resolve("epoch-1-a.keys"))) {
       lost.writeDelimitedTo(keys);
     }
-    var rollbacks = new RollbackStore(folder, "n1");
-    assertEquals(1, rollbacks.answer(RollbackRequest.getDefaultInstance()).getRollbacksCount());
+    var rollbacks = new RollbackStore(directory, "n1");
+    assertEquals(1, rollbacks.handle(RollbackRequest.getDefaultInstance()).getRollbacksCount());
     var request = RollbackRequest.newBuilder().setName("epoch-1-a").build();
-    assertEquals(List.of(lost), rollbacks.answer(request).getRecordsList());
+    assertEquals(List.of(lost), rollbacks.handle(request).getRecordsList());
   }
 
   @Test
   void aDamagedRollbackDoesNotHideTheOthers(@TempDir Path directory) throws IOException {
     Files.writeString(directory.resolve("epoch-1-a.txt"), "name: \"epoch-");
     Files.writeString(directory.resolve("epoch-2-b.txt"), "name: \"epoch-2-b\"");
-    var listed = new RollbackStore(directory, "n1").answer(RollbackRequest.getDefaultInstance());
+    var listed = new RollbackStore(directory, "n1").handle(RollbackRequest.getDefaultInstance());
     assertEquals(1, listed.getRollbacksCount());
   }
 }

@@ -32,8 +32,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * From a real state over gRPC into another node's state directory, with a crash at every step of
- * the installation.
+ * Transfers a real state over gRPC and installs it in another node's state directory, simulating a
+ * crash at every step of the installation.
  */
 class CheckpointInstallerTest {
   private static final Bytes KEY = Bytes.utf8("who");
@@ -50,17 +50,17 @@ class CheckpointInstallerTest {
 
   @BeforeEach
   void fetchANewStateBesideAnOldOne() throws Exception {
-    senderStore = filled(new StateDirectory(temp.resolve("sender/state")), "new", NEW);
+    senderStore = createStore(new StateDirectory(temp.resolve("sender/state")), "new", NEW);
     sender =
         new SendingNode(
             temp.resolve("sender"),
             new StateCheckpoints(
-                (directory, member) -> Checkpoint.take(senderStore, directory),
+                (directory, member) -> Checkpoint.create(senderStore, directory),
                 (directory, member) -> List.of()),
             TransferConfig.DEFAULT);
     stateDir = temp.resolve("receiver/state");
     state = new StateDirectory(stateDir);
-    filled(state, "old", OLD).close();
+    createStore(state, "old", OLD).close();
     fetcher =
         new CheckpointFetcher(temp.resolve("receiver"), sender.client("b"), TransferConfig.DEFAULT);
     staged =
@@ -76,17 +76,21 @@ class CheckpointInstallerTest {
     senderStore.close();
   }
 
-  private static RocksStore filled(StateDirectory directory, String who, TermIndex position) {
+  private static RocksStore createStore(
+      StateDirectory directory, String label, TermIndex position) {
     RocksStore store = directory.open(StoreOptions.SMALL);
     Batch batch = new Batch(store, position.term(), position.index(), 0, 0, new RecordHasher());
-    batch.put(ColumnFamily.CLUSTER, KEY, Bytes.utf8(who));
+    batch.put(ColumnFamily.CLUSTER, KEY, Bytes.utf8(label));
     batch.put(ColumnFamily.META, Keyspace.APPLIED_KEY, new Position(position, 0).write());
     store.write(batch);
     store.flush();
     return store;
   }
 
-  /** Opens the state as a start does and looks whose it is; there must be one generation then. */
+  /**
+   * Opens the state as startup would, asserts that exactly one generation remains, and returns its
+   * label ("old" or "new").
+   */
   private String recover() throws IOException {
     try (RocksStore store = state.open(StoreOptions.SMALL);
         var snapshot = store.snapshot()) {
@@ -95,26 +99,26 @@ class CheckpointInstallerTest {
         assertEquals(
             1, entries.filter(entry -> entry.getFileName().toString().startsWith("gen-")).count());
       }
-      Bytes who = snapshot.get(ColumnFamily.CLUSTER, KEY);
-      return String.valueOf(who);
+      Bytes label = snapshot.get(ColumnFamily.CLUSTER, KEY);
+      return String.valueOf(label);
     }
   }
 
   @Test
-  void anIndexThatCannotBeReadIsLeftOut() throws IOException {
+  void omitsAnUnreadableIndex() throws IOException {
     Path good = Files.writeString(temp.resolve("words-7-_0.cfs"), "index");
     Path lost = temp.resolve("vectors-7-_0.cfs");
-    var maker =
+    var factory =
         new StateCheckpoints(
-            (directory, member) -> Checkpoint.take(senderStore, directory),
+            (directory, member) -> Checkpoint.create(senderStore, directory),
             (into, member) -> List.of(List.of(good, lost), List.of(good)));
     assertEquals(
         List.of("words-7-_0.cfs"),
-        maker.addIndexes(temp, "b").stream().map(ManifestFile::name).toList());
+        factory.addIndexes(temp, "b").stream().map(ManifestFile::name).toList());
   }
 
   @Test
-  void theNewStateIsThereAfterTheNextOpenAndTheStagingIsGone() throws IOException {
+  void installsTheNewStateAndDeletesTheStagingDirectory() throws IOException {
     assertEquals(NEW, staged.manifest().position());
     assertEquals(NEW, new CheckpointInstaller(state).install(staged));
     assertTrue(fetcher.staged().isEmpty());
@@ -122,25 +126,25 @@ class CheckpointInstallerTest {
     assertEquals("new", recover());
   }
 
-  /** The steps of an installation, in order; a crash comes right after each. */
+  /** The steps of an installation, in order. The test simulates a crash right after each step. */
   enum Crash {
-    DIRECTORY_MADE,
+    DIRECTORY_CREATED,
     FIRST_FILE_HALF_WRITTEN,
     ALL_FILES_WRITTEN,
     GENERATION_RENAMED,
     POINTER_HALF_WRITTEN,
-    POINTER_WRITTEN_BESIDE,
+    TEMPORARY_POINTER_WRITTEN,
     POINTER_RENAMED
   }
 
   @ParameterizedTest
   @EnumSource
-  void aCrashAtAnyStepLeavesTheOldStateWholeOrTheNew(Crash crash) throws IOException {
+  void aCrashAtAnyStepLeavesTheOldOrTheNewStateIntact(Crash crash) throws IOException {
     Path finished = installElsewhere();
     Path unfinished = stateDir.resolve("gen-2.new");
     Path renamed = stateDir.resolve("gen-2");
     switch (crash) {
-      case DIRECTORY_MADE -> Files.createDirectory(unfinished);
+      case DIRECTORY_CREATED -> Files.createDirectory(unfinished);
       case FIRST_FILE_HALF_WRITTEN -> {
         Files.createDirectory(unfinished);
         Files.writeString(unfinished.resolve("000009.sst"), "half");
@@ -151,7 +155,7 @@ class CheckpointInstallerTest {
         copy(finished, renamed);
         Files.writeString(stateDir.resolve("CURRENT.new"), "gen");
       }
-      case POINTER_WRITTEN_BESIDE -> {
+      case TEMPORARY_POINTER_WRITTEN -> {
         copy(finished, renamed);
         Files.writeString(stateDir.resolve("CURRENT.new"), "gen-2\n");
       }
@@ -166,17 +170,19 @@ class CheckpointInstallerTest {
     CheckpointInstaller.discardObsolete(fetcher, switched ? NEW : OLD);
     assertEquals(switched, fetcher.staged().isEmpty());
     if (!switched) {
-      // The checkpoint is still here: nothing has to be fetched again.
+      // The checkpoint is still staged, so it does not have to be downloaded again.
       new CheckpointInstaller(state).install(fetcher.staged().orElseThrow());
       assertEquals("new", recover());
     }
   }
 
-  /** What an installation that comes to its end makes of the staged files. */
+  /**
+   * Installs the staged files in a separate state directory, and returns the resulting generation.
+   */
   private Path installElsewhere() throws IOException {
     Path elsewhere = temp.resolve("elsewhere");
     StateDirectory other = new StateDirectory(elsewhere);
-    filled(other, "old", OLD).close();
+    createStore(other, "old", OLD).close();
     other.install(Checkpoint.read(staged.directory()));
     assertEquals("gen-2", Files.readString(elsewhere.resolve("CURRENT")).strip());
     return elsewhere.resolve("gen-2");
@@ -192,7 +198,7 @@ class CheckpointInstallerTest {
   }
 
   @Test
-  void aStagingThatWasDamagedSinceItArrivedIsThrownAwayAndTheStateStays() throws IOException {
+  void discardsACorruptStagedCheckpointAndKeepsTheOldState() throws IOException {
     ManifestFile table =
         staged.manifest().files().stream()
             .filter(file -> file.name().endsWith(".sst"))
@@ -211,7 +217,7 @@ class CheckpointInstallerTest {
   }
 
   @Test
-  void aCheckpointAtAnotherPositionThanAnnouncedIsNotInstalled() throws IOException {
+  void rejectsACheckpointWhosePositionDiffersFromItsManifest() throws IOException {
     Manifest other =
         new Manifest(staged.manifest().id(), 1, new TermIndex(2, 499), staged.manifest().files());
     CheckpointInstaller installer = new CheckpointInstaller(state);

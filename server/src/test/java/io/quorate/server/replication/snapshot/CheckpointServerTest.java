@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is kept on the sender's disk, and for how long. */
+/** Tests which checkpoints the sender retains on disk, and for how long. */
 class CheckpointServerTest {
   private static final String GROUP = "group-1";
 
@@ -56,9 +56,9 @@ class CheckpointServerTest {
         now::get);
   }
 
-  private Optional<CheckpointServer.Origin> origin(String group, CheckpointFactory maker) {
+  private Optional<CheckpointServer.Origin> origin(String group, CheckpointFactory factory) {
     return group.equals(GROUP)
-        ? Optional.of(new CheckpointServer.Origin(maker, minimumIndex::get))
+        ? Optional.of(new CheckpointServer.Origin(factory, minimumIndex::get))
         : Optional.empty();
   }
 
@@ -73,7 +73,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void theSameNodeGetsTheSameCheckpointWhileTheLogCarriesOnFromIt() throws IOException {
+  void reusesACheckpointWhileTheLogContinuesFromIt() throws IOException {
     Manifest first = server.open(GROUP, "b");
     minimumIndex.set(100);
     assertEquals(first, server.open(GROUP, "b"));
@@ -86,9 +86,9 @@ class CheckpointServerTest {
     assertEquals(ErrorCode.NOT_FOUND, code(e));
   }
 
-  /** It may have given up what this checkpoint has. */
+  /** A reopened group may have rolled back entries that the old checkpoint includes. */
   @Test
-  void aGroupThatWasOpenedAgainGivesANewOne() throws IOException {
+  void createsANewCheckpointAfterTheGroupIsReopened() throws IOException {
     Manifest first = server.open(GROUP, "b");
     opened = new CheckpointServer.Origin(state, () -> minimumIndex.get());
     assertNotEquals(first.id(), server.open(GROUP, "b").id());
@@ -96,7 +96,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void aThirdNodeIsToldToWait() throws IOException {
+  void rejectsAThirdTransferAsOverloaded() throws IOException {
     Manifest first = server.open(GROUP, "b");
     server.open(GROUP, "c");
     RequestException e = assertThrows(RequestException.class, () -> server.open(GROUP, "d"));
@@ -108,7 +108,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void aBackupStandsInNobodysWay() throws IOException {
+  void aBackupDoesNotCountTowardTheMemberLimit() throws IOException {
     Manifest backup = server.open(GROUP, CheckpointServer.idForBackup());
     server.open(GROUP, "b");
     server.open(GROUP, "c");
@@ -116,19 +116,19 @@ class CheckpointServerTest {
     assertEquals(
         ErrorCode.OVERLOADED,
         code(assertThrows(RequestException.class, () -> server.open(GROUP, next))));
-    now.addAndGet(Duration.ofSeconds(30).toNanos()); // whoever copied it is gone
+    now.addAndGet(Duration.ofSeconds(30).toNanos()); // the first backup is abandoned
     assertNotEquals(backup.id(), server.open(GROUP, next).id());
     assertEquals(3, directories());
   }
 
   @Test
-  void indexesGoToMembersAndIntoNoBackup() throws IOException {
+  void includesIndexesForMembersButNotForBackups() throws IOException {
     var index = new ManifestFile("vectors-7-_0.cfs", 1, 2);
-    var maker =
+    var factory =
         new CheckpointFactory() {
           @Override
-          public Contents make(Path directory, String member) throws IOException {
-            return state.make(directory, member);
+          public Contents create(Path directory, String member) throws IOException {
+            return state.create(directory, member);
           }
 
           @Override
@@ -139,7 +139,7 @@ class CheckpointServerTest {
     try (var other =
         new CheckpointServer(
             data.resolve("other"),
-            group -> origin(group, maker),
+            group -> origin(group, factory),
             TransferConfig.DEFAULT,
             now::get)) {
       assertTrue(other.open(GROUP, "b").files().contains(index));
@@ -148,14 +148,14 @@ class CheckpointServerTest {
   }
 
   @Test
-  void aMemberDoesNotWaitWhileABackupsCheckpointIsMade() throws Exception {
-    var begun = new CountDownLatch(1);
+  void creatingABackupCheckpointDoesNotBlockMembers() throws Exception {
+    var started = new CountDownLatch(1);
     var served = new CompletableFuture<Void>();
     CheckpointFactory slow =
         (directory, member) -> {
-          begun.countDown();
+          started.countDown();
           var _ = served.join();
-          return state.make(directory, member);
+          return state.create(directory, member);
         };
     try (var both =
             new CheckpointServer(
@@ -164,7 +164,7 @@ class CheckpointServerTest {
                 TransferConfig.DEFAULT);
         var threads = Executors.newSingleThreadExecutor()) {
       var backup = threads.submit(() -> both.open(GROUP, CheckpointServer.idForBackup()));
-      begun.await();
+      started.await();
       assertTimeoutPreemptively(Duration.ofSeconds(20), () -> both.open(GROUP, "b"));
       served.complete(null);
       backup.get();
@@ -173,14 +173,14 @@ class CheckpointServerTest {
   }
 
   @Test
-  void anotherGroupIsRefused() {
+  void rejectsAnUnknownGroup() {
     RequestException e = assertThrows(RequestException.class, () -> server.open("other", "b"));
     assertEquals(ErrorCode.REFUSED, code(e));
-    assertEquals(0, state.made.get());
+    assertEquals(0, state.created.get());
   }
 
   @Test
-  void whatNobodyReadsIsDeletedAfterTenMinutesAndReadingKeepsIt() throws IOException {
+  void deletesACheckpointTenMinutesAfterItsLastRead() throws IOException {
     Manifest manifest = server.open(GROUP, "b");
     Duration almost = Duration.ofMinutes(10).minusNanos(1);
     try (ChunkStream stream = server.read(manifest.id(), "000001.sst", 0)) {
@@ -189,24 +189,24 @@ class CheckpointServerTest {
     }
     now.addAndGet(almost.toNanos());
     server.expire();
-    assertEquals(1, server.kept());
+    assertEquals(1, server.retainedCount());
     now.addAndGet(1);
     server.expire();
-    assertEquals(0, server.kept());
+    assertEquals(0, server.retainedCount());
     assertEquals(0, directories());
   }
 
   @Test
-  void whatAnEarlierProcessLeftIsDeletedAtTheStart() throws IOException {
+  void deletesLeftoverCheckpointsAtStartup() throws IOException {
     server.open(GROUP, "b");
     try (CheckpointServer next = newServer()) {
       assertEquals(0, directories());
-      assertEquals(0, next.kept());
+      assertEquals(0, next.retainedCount());
     }
   }
 
   @Test
-  void aCheckpointThatCouldNotBeMadeLeavesNothing() throws IOException {
+  void aFailedCheckpointLeavesNoFiles() throws IOException {
     try (CheckpointServer failing =
         new CheckpointServer(
             data,
@@ -225,7 +225,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void afterCloseNothingIsMadeAnyMore() throws IOException {
+  void createsNoCheckpointsAfterClose() throws IOException {
     server.open(GROUP, "b");
     server.close();
     assertEquals(0, directories());
@@ -250,7 +250,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void underALowRateChunksAreSmall() {
+  void usesSmallChunksUnderALowRateLimit() {
     TransferConfig slow =
         new TransferConfig(
             1 << 20, 64_000, 2, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO, 0, 8 << 20);
@@ -260,16 +260,16 @@ class CheckpointServerTest {
   }
 
   @Test
-  void theRateIsSharedAndUnusedTimeIsNotSavedUp() {
-    RateLimiter limit = new RateLimiter(1000);
+  void theRateLimitIsSharedAndAllowsNoBursts() {
+    RateLimiter limiter = new RateLimiter(1000);
     long later = System.nanoTime() + Duration.ofHours(1).toNanos();
-    assertEquals(0, limit.reserve(500, later));
-    assertEquals(Duration.ofMillis(500).toNanos(), limit.reserve(1000, later));
-    assertEquals(Duration.ofMillis(1500).toNanos(), limit.reserve(1, later));
+    assertEquals(0, limiter.reserve(500, later));
+    assertEquals(Duration.ofMillis(500).toNanos(), limiter.reserve(1000, later));
+    assertEquals(Duration.ofMillis(1500).toNanos(), limiter.reserve(1, later));
   }
 
   @Test
-  void waitsDoubleUpToTheMaximumWithJitter() {
+  void backoffDoublesUpToTheMaximumWithJitter() {
     Backoff backoff = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
     for (int failures = 1; failures < 100; failures++) {
       long ceiling = Math.min(1000, 100L << Math.min(failures - 1, 10));

@@ -30,7 +30,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole transfers over gRPC on loopback, with the faults of networks, disks and processes. */
+/**
+ * Tests complete transfers over gRPC on loopback, with injected network, disk and process faults.
+ */
 class CheckpointTransferTest {
   private static final int CHUNK_BYTES = 16 << 10;
   private static final TransferConfig CONFIG =
@@ -79,10 +81,10 @@ class CheckpointTransferTest {
     return fetch(fetcher).get(30, TimeUnit.SECONDS);
   }
 
-  private void assertWhole(StagedCheckpoint staged) throws IOException {
+  private void assertComplete(StagedCheckpoint staged) throws IOException {
     Path expected = temp.resolve("expected");
     state.damaged = "";
-    List<ManifestFile> files = state.make(expected, "a").files();
+    List<ManifestFile> files = state.create(expected, "a").files();
     assertEquals(files, staged.manifest().files());
     for (ManifestFile file : files) {
       assertEquals(
@@ -101,13 +103,13 @@ class CheckpointTransferTest {
     return assertInstanceOf(RequestException.class, e.getCause());
   }
 
-  /** The cluster has given up what it has beyond some entry. */
+  /** Simulates a cluster that has rolled back its log past the staged checkpoint. */
   @Test
-  void aCheckpointOfAnotherHistoryIsNeitherTakenNorKept() throws Exception {
+  void rejectsAndDiscardsACheckpointFromADivergedHistory() throws Exception {
     fetched(fetcher());
     CheckpointFetcher.discard(temp.resolve("receiver"), end -> end.term() == 2);
     assertTrue(fetcher().staged().isPresent());
-    var later = new CheckpointFetcher.Wanted(end -> end.term() > 3, "one of term 4");
+    var later = new CheckpointFetcher.Requirement(end -> end.term() > 3, "term 4");
     assertThrows(
         ExecutionException.class,
         () ->
@@ -119,12 +121,12 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void aCheckpointArrivesWholeAndTheSenderForgetsIt() throws Exception {
+  void transfersACheckpointAndDeletesItOnTheSender() throws Exception {
     CheckpointFetcher fetcher = fetcher();
     StagedCheckpoint staged = fetched(fetcher);
-    assertWhole(staged);
+    assertComplete(staged);
     assertEquals(new TermIndex(3, 100), staged.manifest().position());
-    assertEquals(0, sender.checkpoints().kept());
+    assertEquals(0, sender.checkpoints().retainedCount());
     long total = staged.manifest().totalBytes();
     assertEquals(new TransferStats(total, total, 1, 0, Optional.empty()), fetcher.stats());
     assertEquals(total, sender.checkpoints().bytesSent());
@@ -140,17 +142,18 @@ class CheckpointTransferTest {
         });
     CheckpointFetcher fetcher = fetcher();
     StagedCheckpoint staged = fetched(fetcher);
-    assertWhole(staged);
+    assertComplete(staged);
     assertTrue(fetcher.stats().retries() >= 1);
     assertEquals(2, reads("000001.sst"), source.reads.toString());
     // Nothing is delivered twice, and only what was in flight is sent twice.
     assertEquals(staged.manifest().totalBytes(), source.bytes());
     long sentTwice = sender.checkpoints().bytesSent() - staged.manifest().totalBytes();
     assertTrue(sentTwice < SampleState.LARGE_BYTES, "sent twice: " + sentTwice);
-    assertEquals(2, state.made.get(), "one checkpoint, and the expected one");
+    assertEquals(
+        2, state.created.get(), "one checkpoint for the transfer and one for the comparison");
   }
 
-  /** Until the fetching thread is interrupted. */
+  /** Blocks until the fetch thread is interrupted, and then throws. */
   private static Chunk hang(CountDownLatch reached) throws IOException {
     reached.countDown();
     try {
@@ -170,25 +173,25 @@ class CheckpointTransferTest {
     source.after(SampleState.LARGE_BYTES / 2, FaultySource::flipped);
     CheckpointFetcher fetcher = fetcher();
     StagedCheckpoint staged = fetched(fetcher);
-    assertWhole(staged);
+    assertComplete(staged);
     assertTrue(fetcher.stats().lastError().orElseThrow().contains("CRC32C"));
     assertTrue(source.bytes() <= staged.manifest().totalBytes() + CHUNK_BYTES);
   }
 
   @Test
-  void aFileThatIsNotWhatTheManifestSaysMakesTheSenderMakeANewCheckpoint() throws Exception {
+  void requestsANewCheckpointAfterAFileChecksumMismatch() throws Exception {
     state.damaged = "000002.sst";
     state.timesDamaged = 1;
     source.after(SampleState.LARGE_BYTES / 2, chunk -> chunk);
     CheckpointFetcher fetcher = fetcher();
-    assertWhole(fetched(fetcher));
+    assertComplete(fetched(fetcher));
     assertTrue(fetcher.stats().retries() >= 1);
-    assertTrue(state.made.get() >= 2, "made: " + state.made);
+    assertTrue(state.created.get() >= 2, "made: " + state.created);
     assertEquals(1, reads("000001.sst"), "the good files were kept: " + source.reads);
   }
 
   @Test
-  void aSenderThatAlwaysSendsDamagedFilesIsGivenUp() throws Exception {
+  void failsIfTheSenderAlwaysSendsCorruptFiles() throws Exception {
     state.damaged = "CURRENT";
     CompletableFuture<StagedCheckpoint> future = fetch(fetcher());
     ExecutionException e =
@@ -197,7 +200,7 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void afterARestartOfTheSenderTheFilesThatAreHereAreKept() throws Exception {
+  void reusesReceivedFilesAfterTheSenderRestarts() throws Exception {
     source.after(
         SampleState.LARGE_BYTES + 50_000,
         chunk -> {
@@ -205,7 +208,7 @@ class CheckpointTransferTest {
           return chunk;
         });
     StagedCheckpoint staged = fetched(fetcher());
-    assertWhole(staged);
+    assertComplete(staged);
     assertEquals(1, reads("000001.sst"), source.reads.toString());
     assertEquals(staged.manifest().totalBytes(), source.bytes());
     try (Stream<Path> stagings = Files.list(temp.resolve("receiver/transfer"))) {
@@ -214,7 +217,7 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void aRestartOfTheReceiverGoesOnWhereItStopped() throws Exception {
+  void resumesAfterTheReceiverRestarts() throws Exception {
     CountDownLatch halfway = new CountDownLatch(1);
     source.after(SampleState.LARGE_BYTES / 2, chunk -> hang(halfway));
     CheckpointFetcher first = fetcher();
@@ -223,7 +226,7 @@ class CheckpointTransferTest {
     first.close();
     assertTrue(abandoned.isCompletedExceptionally());
     StagedCheckpoint staged = fetched(fetcher());
-    assertWhole(staged);
+    assertComplete(staged);
     assertTrue(source.bytes() <= staged.manifest().totalBytes() + CHUNK_BYTES);
     assertTrue(source.reads.stream().anyMatch(read -> read.matches("000001.sst@[1-9].*")));
   }
@@ -237,12 +240,12 @@ class CheckpointTransferTest {
     byte[] content = Files.readAllBytes(part);
     content[10] ^= 1;
     Files.write(part, content);
-    // The sender closed that checkpoint: its successor has the same files.
-    assertWhole(fetched(fetcher()));
+    // The sender has deleted that checkpoint, but its next one has the same files.
+    assertComplete(fetched(fetcher()));
   }
 
   @Test
-  void aCompleteCheckpointIsTakenWithoutAskingAgainUnlessItIsTooOld() throws Exception {
+  void reusesAStagedCheckpointUnlessItIsTooOld() throws Exception {
     StagedCheckpoint staged = fetched(fetcher());
     assertEquals(Optional.of(staged), fetcher().staged());
     assertEquals(staged, fetched(fetcher()));
@@ -256,7 +259,7 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void aCompleteCheckpointOfAnotherGroupIsNotTaken() throws Exception {
+  void doesNotReuseAStagedCheckpointOfAnotherGroup() throws Exception {
     fetched(fetcher());
     RequestException e = failure(fetcher().fetch(List.of(sender.address()), "another-group", 0));
     assertEquals(ErrorCode.REFUSED, e.error().getCode());
@@ -272,15 +275,15 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void anUnreadableStagingIsThrownAway() throws Exception {
+  void deletesAnUnreadableStagingDirectory() throws Exception {
     Path broken = Files.createDirectories(temp.resolve("receiver/transfer/broken"));
     Files.writeString(broken.resolve("manifest.json"), "{");
-    assertWhole(fetched(fetcher()));
+    assertComplete(fetched(fetcher()));
     assertFalse(Files.exists(broken));
   }
 
   @Test
-  void repeatedCallsShareTheFetchUnderWay() throws Exception {
+  void repeatedCallsShareTheFetchInProgress() throws Exception {
     CountDownLatch second = new CountDownLatch(1);
     source.after(
         1000,
@@ -301,28 +304,28 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void theNextNodeIsTriedWhenOneDoesNotAnswer() throws Exception {
+  void triesTheNextNodeIfOneIsUnreachable() throws Exception {
     StagedCheckpoint staged =
         fetcher()
             .fetch(List.of("127.0.0.1:1", sender.address()), SendingNode.GROUP, 0)
             .get(30, TimeUnit.SECONDS);
-    assertWhole(staged);
+    assertComplete(staged);
   }
 
   @Test
-  void eachAttemptAsksWhoSendsNow() throws Exception {
+  void looksUpTheSenderBeforeEachAttempt() throws Exception {
     var leaders = List.of("127.0.0.1:1", sender.address()).iterator();
-    assertWhole(fetcher().fetch(leaders::next, SendingNode.GROUP, 0).get(30, TimeUnit.SECONDS));
+    assertComplete(fetcher().fetch(leaders::next, SendingNode.GROUP, 0).get(30, TimeUnit.SECONDS));
   }
 
   @Test
-  void aRefusalReachesTheCallerAfterTheLastAttempt() throws Exception {
+  void reportsARejectionAfterTheLastAttempt() throws Exception {
     RequestException e = failure(fetcher().fetch(List.of(sender.address()), "another-group", 0));
     assertEquals(ErrorCode.REFUSED, e.error().getCode());
   }
 
   @Test
-  void withoutSpaceNothingIsFetched() throws Exception {
+  void downloadsNothingWithoutEnoughSpace() throws Exception {
     CheckpointFetcher fetcher =
         new CheckpointFetcher(
             temp.resolve("receiver"),
@@ -339,7 +342,7 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void withSpaceForTheStateAloneItComesWithoutIndexes() throws Exception {
+  void skipsIndexesIfOnlyTheStateFits() throws Exception {
     state.indexBytes = 200_000;
     source.after(
         SampleState.LARGE_BYTES / 2,
@@ -357,12 +360,15 @@ class CheckpointTransferTest {
             new LongAdder());
     fetchers.add(fetcher);
     StagedCheckpoint staged = fetched(fetcher);
-    assertWhole(staged);
-    assertEquals(staged.manifest().totalBytes(), source.bytes(), "what was here was kept");
+    assertComplete(staged);
+    assertEquals(
+        staged.manifest().totalBytes(),
+        source.bytes(),
+        "data already received must not be downloaded again");
   }
 
   @Test
-  void closingStopsAFetchUnderWay() throws Exception {
+  void closeStopsAFetchInProgress() throws Exception {
     CountDownLatch reading = new CountDownLatch(1);
     source.after(1000, chunk -> hang(reading));
     CheckpointFetcher fetcher = fetcher();
@@ -374,7 +380,7 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void aReaderThatDoesNotReadHoldsTheSenderBack() throws Exception {
+  void aStalledReaderAppliesBackpressure() throws Exception {
     CheckpointFactory huge =
         (directory, member) -> {
           Files.createDirectories(directory);
@@ -390,7 +396,7 @@ class CheckpointTransferTest {
       try (ChunkStream stream = client.read(node.address(), manifest.id(), "huge", 0)) {
         assertTrue(stream.next().isPresent());
         long window = 4 << 20;
-        // What it sent when it has stopped sending.
+        // The sender must stop once the flow-control window is full.
         Awaitility.await()
             .during(Duration.ofMillis(300))
             .atMost(Duration.ofSeconds(20))
@@ -401,7 +407,7 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void namesFromTheWireDoNotBecomePaths() throws Exception {
+  void rejectsPathTraversalInFileNames() throws Exception {
     CheckpointSource client = sender.client("b");
     Manifest manifest = client.open(sender.address(), SendingNode.GROUP);
     Files.writeString(temp.resolve("sender/secret"), "secret");

@@ -9,22 +9,24 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Passes on what a source says and does something once a number of bytes went through; records
- * where reading began.
+ * Wraps a checkpoint source to inject a fault after a given number of bytes. Also records the
+ * offset at which each read started.
  */
 final class FaultySource implements CheckpointSource {
-  /** Sees the chunk that passes the mark; what it returns is delivered instead. */
+  /**
+   * Intercepts the chunk that crosses the byte threshold, and returns the chunk to deliver instead.
+   */
   @FunctionalInterface
   interface Fault {
-    Chunk at(Chunk chunk) throws IOException;
+    Chunk apply(Chunk chunk) throws IOException;
   }
 
   private final CheckpointSource source;
   private final AtomicLong bytes = new AtomicLong();
-  private volatile long mark = Long.MAX_VALUE;
+  private volatile long threshold = Long.MAX_VALUE;
   private volatile Fault fault = chunk -> chunk;
 
-  /** file@offset of every read. */
+  /** All reads so far, each formatted as {@code file@offset}. */
   final List<String> reads = Collections.synchronizedList(new ArrayList<>());
 
   FaultySource(CheckpointSource source) {
@@ -33,7 +35,7 @@ final class FaultySource implements CheckpointSource {
 
   FaultySource after(long bytes, Fault fault) {
     this.fault = fault;
-    this.mark = bytes;
+    this.threshold = bytes;
     return this;
   }
 
@@ -62,9 +64,9 @@ final class FaultySource implements CheckpointSource {
       public Optional<Chunk> next() throws IOException {
         Optional<Chunk> chunk = stream.next();
         if (chunk.isPresent()) {
-          if (bytes.addAndGet(chunk.get().data().remaining()) >= mark) {
-            mark = Long.MAX_VALUE;
-            return Optional.of(fault.at(chunk.get()));
+          if (bytes.addAndGet(chunk.get().data().remaining()) >= threshold) {
+            threshold = Long.MAX_VALUE;
+            return Optional.of(fault.apply(chunk.get()));
           }
         }
         return chunk;

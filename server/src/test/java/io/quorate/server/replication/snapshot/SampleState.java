@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 
 /**
- * A state of three files with random content; the same for every checkpoint, as tables of RocksDB
- * are.
+ * A fake state with three files of random content and one empty file. Like RocksDB's SST files,
+ * they are identical in every checkpoint.
  */
 final class SampleState implements CheckpointFactory {
   static final int LARGE_BYTES = 3_000_000;
@@ -21,30 +21,30 @@ final class SampleState implements CheckpointFactory {
   private final long seed;
   volatile TermIndex position = new TermIndex(3, 100);
 
-  /** The next manifests announce another checksum for this file than it has. */
+  /** The name of a file for which manifests list a wrong checksum, or empty for none. */
   volatile String damaged = "";
 
-  /** So many of the next manifests. */
+  /** The number of checkpoints, counted from the first, whose manifest has the wrong checksum. */
   volatile int timesDamaged = Integer.MAX_VALUE;
 
-  /** Bytes of the one index; 0 = there is none. */
+  /** The size of the only search index file; 0 means no index. */
   volatile int indexBytes;
 
-  final AtomicInteger made = new AtomicInteger();
+  final AtomicInteger created = new AtomicInteger();
 
   SampleState(long seed) {
     this.seed = seed;
   }
 
   @Override
-  public Contents make(Path directory, String member) throws IOException {
+  public Contents create(Path directory, String member) throws IOException {
     Files.createDirectories(directory);
     List<ManifestFile> files = new ArrayList<>();
     files.add(write(directory, "CURRENT", 16));
     files.add(write(directory, "000001.sst", LARGE_BYTES));
     files.add(write(directory, "000002.sst", 100_000));
     files.add(write(directory, "empty", 0));
-    made.incrementAndGet();
+    created.incrementAndGet();
     return new Contents(1, position, files);
   }
 
@@ -65,7 +65,7 @@ final class SampleState implements CheckpointFactory {
     Files.write(directory.resolve(name), content);
     CRC32C crc = new CRC32C();
     crc.update(content);
-    int wrong = name.equals(damaged) && made.get() < timesDamaged ? 1 : 0;
+    int wrong = name.equals(damaged) && created.get() < timesDamaged ? 1 : 0;
     return new ManifestFile(name, size, (int) crc.getValue() + wrong);
   }
 }

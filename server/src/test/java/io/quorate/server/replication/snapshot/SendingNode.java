@@ -26,33 +26,33 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A node that gives checkpoints away over real gRPC on loopback; its connections can be cut and it
- * can be restarted.
+ * A test node that serves checkpoints over gRPC on loopback. Tests can break its connections and
+ * restart it.
  */
 final class SendingNode implements AutoCloseable {
   static final String GROUP = "group-1";
 
   private final Path data;
-  private final CheckpointFactory maker;
+  private final CheckpointFactory factory;
   private final TransferConfig config;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   final AtomicLong minimumIndex = new AtomicLong();
   private CheckpointServer checkpoints;
-  private CheckpointEndpoints calls;
+  private CheckpointEndpoints endpoints;
   private Server server;
   private int port;
 
-  SendingNode(Path data, CheckpointFactory maker, TransferConfig config) throws IOException {
+  SendingNode(Path data, CheckpointFactory factory, TransferConfig config) throws IOException {
     this.data = data;
-    this.maker = maker;
+    this.factory = factory;
     this.config = config;
     this.checkpoints = newCheckpoints();
-    this.calls = new CheckpointEndpoints(checkpoints);
+    this.endpoints = new CheckpointEndpoints(checkpoints);
     this.server = listen();
   }
 
   private CheckpointServer newCheckpoints() throws IOException {
-    var origin = new CheckpointServer.Origin(maker, minimumIndex::get);
+    var origin = new CheckpointServer.Origin(factory, minimumIndex::get);
     return new CheckpointServer(
         data, group -> Optional.of(origin).filter(own -> group.equals(GROUP)), config);
   }
@@ -60,7 +60,7 @@ final class SendingNode implements AutoCloseable {
   private Server listen() throws IOException {
     Server listening =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
-            .addService(new Service(calls))
+            .addService(new Service(endpoints))
             .build()
             .start();
     port = listening.getPort();
@@ -85,28 +85,28 @@ final class SendingNode implements AutoCloseable {
         Duration.ofSeconds(10));
   }
 
-  /** Resets every connection; new ones are accepted again at the same address. */
+  /** Resets all connections, and then accepts new ones at the same address. */
   void breakConnections() throws IOException {
     server.shutdownNow();
     await();
     server = listen();
   }
 
-  /** As a new process would: what was kept is gone. */
+  /** Simulates a process restart, which discards all retained checkpoints. */
   void restart() throws IOException {
     server.shutdownNow();
     await();
-    calls.close();
+    endpoints.close();
     checkpoints.close();
     checkpoints = newCheckpoints();
-    calls = new CheckpointEndpoints(checkpoints);
+    endpoints = new CheckpointEndpoints(checkpoints);
     server = listen();
   }
 
   private void await() {
     try {
       if (!server.awaitTermination(10, TimeUnit.SECONDS)) {
-        throw new IllegalStateException("the server does not stop");
+        throw new IllegalStateException("the server did not stop within 10 seconds");
       }
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
@@ -118,33 +118,33 @@ final class SendingNode implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
     server.shutdownNow();
     await();
-    calls.close();
+    endpoints.close();
     checkpoints.close();
   }
 
   private static final class Service extends NodeGrpc.NodeImplBase {
-    private final CheckpointEndpoints calls;
+    private final CheckpointEndpoints endpoints;
 
-    Service(CheckpointEndpoints calls) {
-      this.calls = calls;
+    Service(CheckpointEndpoints endpoints) {
+      this.endpoints = endpoints;
     }
 
     @Override
     public void checkpointOpen(
         CheckpointOpenRequest request, StreamObserver<CheckpointManifest> reply) {
-      calls.open(request, reply);
+      endpoints.open(request, reply);
     }
 
     @Override
     public void checkpointRead(
         CheckpointReadRequest request, StreamObserver<CheckpointChunk> reply) {
-      calls.read(request, reply);
+      endpoints.read(request, reply);
     }
 
     @Override
     public void checkpointClose(
         CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
-      calls.close(request, reply);
+      endpoints.close(request, reply);
     }
   }
 }

@@ -16,22 +16,25 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** A real engine to which the test applies entries. */
+/** A {@link StateAccess} backed by a real engine, to which the test applies entries directly. */
 public final class EngineReplica implements StateAccess, AutoCloseable {
   volatile long generation = 1;
 
-  /** Runs before each view is taken. */
+  /** A hook that runs before each view is opened. */
   volatile Runnable onView = () -> {};
 
-  /** What {@link #applied} claims beyond the engine, as after a reopening that fell back. */
-  volatile long claimed;
+  /**
+   * An index that {@link #applied} reports even though the engine is behind it, to simulate a state
+   * that was reopened at an earlier index.
+   */
+  volatile long reportedIndex;
 
   private final Engine engine;
   private final ConcurrentSkipListMap<Long, CompletableFuture<Void>> waiters =
       new ConcurrentSkipListMap<>();
 
-  EngineReplica(Path folder) {
-    this(Engine.open(folder, StoreOptions.SMALL));
+  EngineReplica(Path directory) {
+    this(Engine.open(directory, StoreOptions.SMALL));
   }
 
   public EngineReplica(Engine engine) {
@@ -62,7 +65,7 @@ public final class EngineReplica implements StateAccess, AutoCloseable {
   @Override
   public TermIndex applied() {
     TermIndex applied = engine.applied();
-    return claimed > applied.index() ? new TermIndex(applied.term(), claimed) : applied;
+    return reportedIndex > applied.index() ? new TermIndex(applied.term(), reportedIndex) : applied;
   }
 
   @Override

@@ -11,11 +11,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** How futures fail. */
+/** Assertions for futures that are expected to fail. */
 final class Failures {
   private Failures() {}
 
-  /** The error that the future fails with; it must, within 10 s. */
+  /**
+   * Asserts that the future fails with a {@link RequestException} within 10 seconds, and returns
+   * its error.
+   */
   static Error of(CompletableFuture<?> future) {
     ExecutionException failure =
         assertThrows(ExecutionException.class, () -> future.get(10, TimeUnit.SECONDS));

@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Timeout;
 class ReadIndexTest {
   private static final long LEASE_NANOS = FakeGroup.ELECTION_TIMEOUT.toNanos() / 10 * 9;
 
-  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").leads(5);
-  private final FakePeerTransport links = new FakePeerTransport();
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(5);
+  private final FakePeerTransport transport = new FakePeerTransport();
   private final AtomicLong nanos = new AtomicLong(1_000_000_000);
-  private final ReadIndex readIndex = new ReadIndex(group, links, nanos::get);
+  private final ReadIndex readIndex = new ReadIndex(group, transport, nanos::get);
 
   @AfterEach
   void close() {
@@ -37,18 +37,18 @@ class ReadIndexTest {
   }
 
   @Test
-  void oneVoterOfThreeConfirmsTheLeader() {
+  void oneOtherVoterOfThreeConfirmsLeadership() {
     var point = readIndex.confirm();
     assertFalse(point.isDone());
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     assertEquals(new ReadPoint(5, 10, nanos.get(), true), point.join());
   }
 
   @Test
-  void theIndexIsTakenBeforeTheVotersAreAsked() {
-    links.onAsk = _ -> group.commitIndex = 99;
+  void recordsTheIndexBeforeQueryingVoters() {
+    transport.onRequest = _ -> group.commitIndex = 99;
     var point = readIndex.confirm();
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     assertEquals(10, point.join().index());
   }
 
@@ -57,67 +57,67 @@ class ReadIndexTest {
     var early = readIndex.confirm();
     group.commitIndex = 11;
     var late = readIndex.confirm();
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     assertEquals(10, early.join().index());
-    assertFalse(late.isDone(), "the answers to the first round must not confirm the second");
-    links.await(2).term(5);
+    assertFalse(late.isDone(), "the responses to the first round must not confirm the second");
+    transport.await(2).respondWithTerm(5);
     assertEquals(11, late.join().index());
   }
 
   @Test
-  void anAnswerOfAHigherTermRefusesAtOnce() {
+  void failsImmediatelyOnAHigherTerm() {
     var point = readIndex.confirm();
-    links.await(0).term(6);
+    transport.await(0).respondWithTerm(6);
     assertEquals(ErrorCode.NOT_LEADER, Failures.of(point).getCode());
   }
 
   @Test
-  void anAnswerOfALowerTermDoesNotCount() {
+  void doesNotCountAResponseWithALowerTerm() {
     var point = readIndex.confirm();
-    links.await(0).term(4);
+    transport.await(0).respondWithTerm(4);
     assertFalse(point.isDone());
-    links.await(1).term(4);
+    transport.await(1).respondWithTerm(4);
     assertEquals(ErrorCode.UNAVAILABLE, Failures.of(point).getCode());
   }
 
   @Test
-  void withoutAMajorityInReachItFailsAtOnce() {
+  void failsImmediatelyWithoutAReachableMajority() {
     var point = readIndex.confirm();
-    links.await(0).breaks(false);
+    transport.await(0).failConnection(false);
     assertFalse(point.isDone());
-    links.await(1).breaks(true);
+    transport.await(1).failConnection(true);
     assertEquals(ErrorCode.UNAVAILABLE, Failures.of(point).getCode());
   }
 
   @Test
-  void aTermThatChangesDuringTheRoundRefuses() {
+  void failsIfTheTermChangesDuringTheRound() {
     var point = readIndex.confirm();
-    group.leads(6);
-    links.await(0).term(5);
+    group.becomeLeader(6);
+    transport.await(0).respondWithTerm(5);
     assertEquals(ErrorCode.NOT_LEADER, Failures.of(point).getCode());
   }
 
   @Test
-  void leadershipLostDuringTheRoundRefuses() {
+  void failsIfLeadershipIsLostDuringTheRound() {
     var point = readIndex.confirm();
-    group.follows("b", 5);
-    links.await(0).term(5);
+    group.becomeFollower("b", 5);
+    transport.await(0).respondWithTerm(5);
     assertEquals(ErrorCode.NOT_LEADER, Failures.of(point).getCode());
     assertEquals("localhost:1", Failures.of(point).getLeader());
   }
 
   @Test
-  void aLeaderThatIsNotReadyRefusesAndAsksNobody() {
+  void failsWithoutSendingRequestsIfTheLeaderIsNotReady() {
     group.become(new Leadership(Role.LEADER, 5, "a", false));
     assertEquals(ErrorCode.UNAVAILABLE, Failures.of(readIndex.confirm()).getCode());
-    assertTrue(links.asked.isEmpty());
+    assertTrue(transport.requests.isEmpty());
   }
 
   @Test
-  void aSingleVoterNeedsNobodyButMustBeReady() {
+  void aSingleVoterNeedsNoConfirmationButMustBeReady() {
     group.membership = FakeGroup.voters(Set.of("a"), Set.of());
     assertEquals(10, readIndex.confirm().join().index());
-    assertTrue(links.asked.isEmpty());
+    assertTrue(transport.requests.isEmpty());
     group.become(new Leadership(Role.LEADER, 5, "a", false));
     assertEquals(ErrorCode.UNAVAILABLE, Failures.of(readIndex.confirm()).getCode());
   }
@@ -126,63 +126,64 @@ class ReadIndexTest {
   void aJointConfigurationNeedsBothMajorities() {
     group.membership = FakeGroup.voters(Set.of("a", "d", "e"), Set.of("a", "b", "c"));
     var point = readIndex.confirm();
-    answer("b", 5);
-    answer("c", 5);
-    assertFalse(point.isDone(), "the old majority alone");
-    answer("e", 5);
+    respond("b", 5);
+    respond("c", 5);
+    assertFalse(point.isDone(), "a majority of the old configuration is not sufficient");
+    respond("e", 5);
     assertEquals(10, point.join().index());
   }
 
   @Test
-  void aJointConfigurationIsHopelessWithoutOneOfTheMajorities() {
+  void aJointConfigurationFailsIfEitherMajorityIsUnreachable() {
     group.membership = FakeGroup.voters(Set.of("a", "d", "e"), Set.of("a", "b", "c"));
     var point = readIndex.confirm();
-    answer("b", 5);
-    answer("d", 4);
-    answer("e", 4);
+    respond("b", 5);
+    respond("d", 4);
+    respond("e", 4);
     assertEquals(ErrorCode.UNAVAILABLE, Failures.of(point).getCode());
   }
 
   @Test
-  void theMembershipIsTheOneAtTheBeginningOfTheRound() {
+  void usesTheMembershipFromTheStartOfTheRound() {
     var point = readIndex.confirm();
     group.membership = FakeGroup.voters(Set.of("a"), Set.of());
-    links.await(0).term(4);
+    transport.await(0).respondWithTerm(4);
     assertFalse(point.isDone());
-    links.await(1).term(5);
+    transport.await(1).respondWithTerm(5);
     assertEquals(10, point.join().index());
   }
 
-  private void answer(String voter, long term) {
-    links.asked.stream()
-        .filter(asked -> asked.peer().equals(voter))
-        .forEach(asked -> asked.term(term));
+  private void respond(String voter, long term) {
+    transport.requests.stream()
+        .filter(sentRequest -> sentRequest.peer().equals(voter))
+        .forEach(sentRequest -> sentRequest.respondWithTerm(term));
   }
 
   @Test
-  void theLeaseRunsFromTheSendingOfTheRound() {
+  void theLeaseStartsWhenTheRoundIsSent() {
     var point = readIndex.confirm();
     nanos.addAndGet(LEASE_NANOS - 1);
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     point.join();
     assertTrue(readIndex.lease().held(5).isPresent());
     nanos.addAndGet(1);
     assertTrue(
-        readIndex.lease().held(5).isEmpty(), "it took 0.9 election time-outs since the sending");
+        readIndex.lease().held(5).isEmpty(),
+        "the lease expires 0.9 election timeouts after the round was sent");
   }
 
   @Test
-  void theLeaseIsOfOneTermOnly() {
+  void theLeaseIsValidForOneTermOnly() {
     var point = readIndex.confirm();
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     point.join();
     assertTrue(readIndex.lease().held(6).isEmpty());
   }
 
   @Test
-  void thereIsNoLeaseWhileLeadershipIsHandedOverNorFromARoundBefore() {
+  void aLeadershipTransferInvalidatesTheLeaseUntilTheNextRound() {
     var point = readIndex.confirm();
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     point.join();
     readIndex.lease().suspend();
     assertTrue(readIndex.lease().held(5).isEmpty());
@@ -190,15 +191,15 @@ class ReadIndexTest {
     readIndex.lease().resume();
     assertTrue(readIndex.lease().held(5).isEmpty());
     var next = readIndex.confirm();
-    links.await(2).term(5);
+    transport.await(2).respondWithTerm(5);
     next.join();
     assertTrue(readIndex.lease().held(5).isPresent());
   }
 
   @Test
-  void underTheLeaseNobodyIsAskedAndTheIndexIsTheOneOfNow() {
+  void aLeaseReadUsesTheCurrentIndexWithoutARound() {
     var point = readIndex.confirm();
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     long sent = point.join().asOfNanos();
     group.commitIndex = 12;
     nanos.addAndGet(LEASE_NANOS - 1);
@@ -208,25 +209,27 @@ class ReadIndexTest {
   }
 
   @Test
-  void theAnswerToAFollowerTellsTheAgeOfTheRound() {
+  void reportsTheAgeOfTheRoundToFollowers() {
     var point = readIndex.confirm();
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     point.join();
     nanos.addAndGet(Duration.ofMillis(30).toNanos() + 1);
-    ReadIndexReply reply = readIndex.answer(request(Consistency.BOUNDED)).join();
+    ReadIndexReply reply = readIndex.handle(request(Consistency.BOUNDED)).join();
     assertEquals(31, reply.getConfirmedAgeMs(), "rounded up");
     assertEquals(10, reply.getIndex());
     assertEquals(5, reply.getTerm());
     nanos.addAndGet(FakeGroup.ELECTION_TIMEOUT.toNanos());
-    assertFalse(readIndex.answer(request(Consistency.BOUNDED)).isDone(), "too old: asks anew");
+    assertFalse(
+        readIndex.handle(request(Consistency.BOUNDED)).isDone(),
+        "an old round must trigger a new one");
   }
 
   @Test
-  void aNodeThatDoesNotLeadAnswersNoFollower() {
-    group.follows("b", 6);
+  void aFollowerRejectsReadIndexRequests() {
+    group.becomeFollower("b", 6);
     for (Consistency level :
         Set.of(Consistency.LINEARIZABLE, Consistency.LEASE, Consistency.BOUNDED)) {
-      assertEquals(ErrorCode.NOT_LEADER, Failures.of(readIndex.answer(request(level))).getCode());
+      assertEquals(ErrorCode.NOT_LEADER, Failures.of(readIndex.handle(request(level))).getCode());
     }
   }
 
@@ -235,17 +238,17 @@ class ReadIndexTest {
   }
 
   @Test
-  void theLeaseIsRenewedWhileItIsAskedForAndThenNoLonger() {
-    links.onAsk = asked -> asked.term(5);
-    try (ReadIndex renewing = new ReadIndex(group, links)) {
+  void renewsTheLeaseOnlyWhileItIsUsed() {
+    transport.onRequest = sentRequest -> sentRequest.respondWithTerm(5);
+    try (ReadIndex renewing = new ReadIndex(group, transport)) {
       renewing.leased().join();
-      await().atMost(3, SECONDS).until(() -> links.asked.size() >= 6);
-      // A second after the last question nobody renews any more.
+      await().atMost(3, SECONDS).until(() -> transport.requests.size() >= 6);
+      // Renewal stops one second after the last lease read.
       AtomicInteger before = new AtomicInteger();
       await()
           .during(FakeGroup.ELECTION_TIMEOUT.multipliedBy(2))
           .atMost(8, SECONDS)
-          .until(() -> before.getAndSet(links.asked.size()) == links.asked.size());
+          .until(() -> before.getAndSet(transport.requests.size()) == transport.requests.size());
     }
   }
 }

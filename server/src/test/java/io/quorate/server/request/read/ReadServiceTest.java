@@ -47,32 +47,32 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class ReadServiceTest {
   private static final long MS = 1_000_000;
-  private final RequestContext soon = RequestContext.own(Duration.ofMinutes(1));
+  private final RequestContext context = RequestContext.internal(Duration.ofMinutes(1));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
-  private final FakePeerTransport links = new FakePeerTransport();
+  private final FakePeerTransport transport = new FakePeerTransport();
   private final AtomicLong nanos = new AtomicLong(1_000_000_000);
-  private final List<CorruptStateException> corrupt =
+  private final List<CorruptStateException> corruptions =
       Collections.synchronizedList(new ArrayList<>());
   private EngineReplica replica;
   private ReadIndex readIndex;
-  private ReadService reader;
+  private ReadService service;
 
   @BeforeEach
   void open() {
-    replica = new EngineReplica(folder);
-    readIndex = new ReadIndex(group, links, nanos::get);
-    reader =
+    replica = new EngineReplica(directory);
+    readIndex = new ReadIndex(group, transport, nanos::get);
+    service =
         new ReadService(
             group,
             replica,
-            links,
+            transport,
             readIndex,
             new LeaderChangeNotifier(group),
             "n1",
             new CursorLimits(64, Duration.ofMinutes(1)),
-            corrupt::add,
+            corruptions::add,
             Runnable::run,
             nanos::get);
     replica.put(3, 9, "k", "old");
@@ -81,19 +81,19 @@ class ReadServiceTest {
 
   @AfterEach
   void close() {
-    reader.close();
+    service.close();
     readIndex.close();
     replica.close();
   }
 
   private CompletableFuture<ReadReply> get(ReadOptions.Builder options) {
-    return get(options, soon);
+    return get(options, context);
   }
 
   private CompletableFuture<ReadReply> get(ReadOptions.Builder options, RequestContext call) {
     var request =
         ReadRequest.newBuilder().setOptions(options).setGet(Get.newBuilder().setKey(utf8("k")));
-    return reader.read(request.build(), call);
+    return service.read(request.build(), call);
   }
 
   private static ReadOptions.Builder at(Consistency level) {
@@ -112,35 +112,35 @@ class ReadServiceTest {
 
   @Test
   void aLinearizableReadOnTheLeaderWaitsForTheRoundAndForTheIndex() {
-    group.leads(5).commitIndex = 11;
+    group.becomeLeader(5).commitIndex = 11;
     var reply = get(at(Consistency.LINEARIZABLE));
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     await().until(() -> replica.waiting() == 1);
     assertFalse(reply.isDone());
     replica.put(5, 11, "k", "newer");
     assertEquals("newer", value(reply));
-    Evidence evidence = reply.join().getEvidence();
-    assertEquals("n1", evidence.getNode());
-    assertEquals("leader", evidence.getRole());
-    assertEquals("read_index", evidence.getMethod());
-    assertEquals(5, evidence.getTerm());
-    assertEquals(11, evidence.getReadIndex());
-    assertEquals(11, evidence.getAppliedIndex());
-    assertEquals(0, evidence.getStalenessMs());
-    assertEquals(11, evidence.getToken().getIndex());
-    assertEquals(5, evidence.getToken().getTerm());
-    assertEquals(GroupIdCodec.bytes(FakeGroup.GROUP), evidence.getToken().getGroup());
-    assertEquals(evidence.getEpoch(), evidence.getToken().getEpoch());
+    Evidence header = reply.join().getEvidence();
+    assertEquals("n1", header.getNode());
+    assertEquals("leader", header.getRole());
+    assertEquals("read_index", header.getMethod());
+    assertEquals(5, header.getTerm());
+    assertEquals(11, header.getReadIndex());
+    assertEquals(11, header.getAppliedIndex());
+    assertEquals(0, header.getStalenessMs());
+    assertEquals(11, header.getToken().getIndex());
+    assertEquals(5, header.getToken().getTerm());
+    assertEquals(GroupIdCodec.bytes(FakeGroup.GROUP), header.getToken().getGroup());
+    assertEquals(header.getEpoch(), header.getToken().getEpoch());
   }
 
   @Test
-  void aLinearizableReadOnAFollowerAsksTheLeader() {
-    group.follows("b", 5);
+  void aLinearizableReadOnAFollowerQueriesTheLeader() {
+    group.becomeFollower("b", 5);
     var reply = get(at(Consistency.LINEARIZABLE));
-    FakePeerTransport.Asked asked = links.await(0);
+    FakePeerTransport.SentRequest asked = transport.await(0);
     assertEquals("b", asked.peer());
     assertEquals(Consistency.LINEARIZABLE, asked.frame().getReadIndexRequest().getConsistency());
-    asked.readIndex(5, 11, 3);
+    asked.respondWithReadIndex(5, 11, 3);
     await().until(() -> replica.waiting() == 1);
     assertFalse(reply.isDone());
     replica.put(5, 11, "k", "newer");
@@ -150,55 +150,56 @@ class ReadServiceTest {
   }
 
   @Test
-  void aStaleLeaderThatLearnsOfAHigherTermServesNothingAndTheReadFindsTheNewLeader() {
-    group.leads(5);
+  void aStaleLeaderGetsTheReadIndexFromTheNewLeader() {
+    group.becomeLeader(5);
     var reply = get(at(Consistency.LINEARIZABLE));
-    links.onAsk =
+    transport.onRequest =
         asked -> {
           if (asked.frame().hasTermRequest()) {
-            asked.term(6);
+            asked.respondWithTerm(6);
           }
         };
-    links.await(0).term(6);
-    group.follows("b", 6);
-    await().until(() -> links.asked.getLast().frame().hasReadIndexRequest());
+    transport.await(0).respondWithTerm(6);
+    group.becomeFollower("b", 6);
+    await().until(() -> transport.requests.getLast().frame().hasReadIndexRequest());
     assertFalse(reply.isDone());
-    links.asked.getLast().readIndex(6, 10, 0);
+    transport.requests.getLast().respondWithReadIndex(6, 10, 0);
     assertEquals("v", value(reply));
   }
 
   @Test
   void aReadWaitsForALeaderToAppear() {
     var reply = get(at(Consistency.LINEARIZABLE));
-    group.follows("c", 7);
-    links.await(0).readIndex(7, 10, 0);
+    group.becomeFollower("c", 7);
+    transport.await(0).respondWithReadIndex(7, 10, 0);
     assertEquals("v", value(reply));
   }
 
   @Test
-  void withoutALeaderUntilTheDeadlineItIsUnavailable() {
+  void failsAsUnavailableIfNoLeaderAppearsBeforeTheDeadline() {
     var error =
-        Failures.of(get(at(Consistency.LINEARIZABLE), RequestContext.own(Duration.ofMillis(100))));
+        Failures.of(
+            get(at(Consistency.LINEARIZABLE), RequestContext.internal(Duration.ofMillis(100))));
     assertEquals(ErrorCode.UNAVAILABLE, error.getCode());
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
   }
 
   @Test
-  void aLeaderThatIsReplacedIsNotWaitedFor() {
-    group.follows("b", 5);
+  void doesNotWaitForAFormerLeader() {
+    group.becomeFollower("b", 5);
     var reply = get(at(Consistency.LINEARIZABLE));
-    links.await(0);
-    group.follows("c", 6);
-    assertEquals("c", links.await(1).peer());
-    links.await(1).readIndex(6, 10, 0);
+    transport.await(0);
+    group.becomeFollower("c", 6);
+    assertEquals("c", transport.await(1).peer());
+    transport.await(1).respondWithReadIndex(6, 10, 0);
     assertEquals("v", value(reply));
   }
 
   @Test
-  void aStateThatFellBackIsNotServedBeforeItIsThereAgain() {
-    group.leads(5).commitIndex = 11;
-    links.onAsk = asked -> asked.term(5);
-    replica.claimed = 11; // reached once, and reopened at 10
+  void waitsForAReopenedStateToCatchUp() {
+    group.becomeLeader(5).commitIndex = 11;
+    transport.onRequest = asked -> asked.respondWithTerm(5);
+    replica.reportedIndex = 11; // reached 11, then reopened at 10
     var reply = get(at(Consistency.LINEARIZABLE));
     AtomicInteger views = new AtomicInteger();
     replica.onView = views::incrementAndGet;
@@ -210,7 +211,7 @@ class ReadServiceTest {
 
   // ---- LEASE ----
 
-  private void passWhileTheFirstViewIsRead(long duration) {
+  private void advanceClockDuringFirstRead(long duration) {
     AtomicBoolean passed = new AtomicBoolean();
     replica.onView =
         () -> {
@@ -221,74 +222,74 @@ class ReadServiceTest {
   }
 
   private void confirmOnce() {
-    group.leads(5);
-    links.onAsk =
+    group.becomeLeader(5);
+    transport.onRequest =
         asked -> {
           if (asked.frame().hasTermRequest()) {
-            asked.term(5);
+            asked.respondWithTerm(5);
           }
         };
     readIndex.confirm().join();
   }
 
   @Test
-  void aLeaseReadAsksNobodyAndTellsTheAgeOfTheLease() {
+  void aLeaseReadSendsNoRequestsAndReportsTheLeaseAge() {
     confirmOnce();
-    int asked = links.asked.size();
+    int asked = transport.requests.size();
     nanos.addAndGet(50 * MS);
-    Evidence evidence = get(at(Consistency.LEASE)).join().getEvidence();
-    assertEquals("lease", evidence.getMethod());
-    assertEquals(50, evidence.getStalenessMs());
-    assertEquals(asked, links.asked.size());
+    Evidence header = get(at(Consistency.LEASE)).join().getEvidence();
+    assertEquals("lease", header.getMethod());
+    assertEquals(50, header.getStalenessMs());
+    assertEquals(asked, transport.requests.size());
   }
 
   @Test
-  void aLeaseThatEndsWhileTheViewIsReadIsNotRelied() {
+  void fallsBackToReadIndexIfTheLeaseExpiresDuringTheRead() {
     confirmOnce();
     nanos.addAndGet(100 * MS);
-    // 180 ms since the sending: exactly 0.9 of the election time-out
-    passWhileTheFirstViewIsRead(80 * MS);
-    Evidence evidence = get(at(Consistency.LEASE)).join().getEvidence();
-    assertEquals("read_index", evidence.getMethod());
-    assertEquals(0, evidence.getStalenessMs());
+    // Advance to 180 ms after the round was sent, exactly 0.9 times the election timeout.
+    advanceClockDuringFirstRead(80 * MS);
+    Evidence header = get(at(Consistency.LEASE)).join().getEvidence();
+    assertEquals("read_index", header.getMethod());
+    assertEquals(0, header.getStalenessMs());
   }
 
   @Test
-  void aLeaseOneNanosecondLongerIsReliedOn() {
+  void usesALeaseWithOneNanosecondLeft() {
     confirmOnce();
     nanos.addAndGet(100 * MS);
-    passWhileTheFirstViewIsRead(80 * MS - 1);
+    advanceClockDuringFirstRead(80 * MS - 1);
     assertEquals("lease", get(at(Consistency.LEASE)).join().getEvidence().getMethod());
   }
 
   @Test
-  void leadershipLostWhileTheViewIsReadEndsTheLease() {
+  void losingLeadershipDuringTheReadInvalidatesTheLease() {
     confirmOnce();
-    replica.onView = () -> group.follows("b", 6);
+    replica.onView = () -> group.becomeFollower("b", 6);
     var reply = get(at(Consistency.LEASE));
-    await().until(() -> links.asked.getLast().frame().hasReadIndexRequest());
+    await().until(() -> transport.requests.getLast().frame().hasReadIndexRequest());
     assertFalse(reply.isDone());
-    links.asked.getLast().readIndex(6, 10, 0);
+    transport.requests.getLast().respondWithReadIndex(6, 10, 0);
     assertEquals("read_index", reply.join().getEvidence().getMethod());
   }
 
   @Test
-  void aHandOverSuspendsTheLease() {
+  void aLeadershipTransferSuspendsTheLease() {
     confirmOnce();
     readIndex.lease().suspend();
-    int asked = links.asked.size();
+    int asked = transport.requests.size();
     get(at(Consistency.LEASE)).join();
-    assertTrue(links.asked.size() > asked);
+    assertTrue(transport.requests.size() > asked);
   }
 
   @Test
-  void aFollowerAsksTheLeaderForItsLease() {
-    group.follows("b", 5);
+  void aLeaseReadOnAFollowerUsesTheLeadersLease() {
+    group.becomeFollower("b", 5);
     var reply = get(at(Consistency.LEASE));
-    FakePeerTransport.Asked asked = links.await(0);
+    FakePeerTransport.SentRequest asked = transport.await(0);
     assertEquals(Consistency.LEASE, asked.frame().getReadIndexRequest().getConsistency());
     nanos.addAndGet(4 * MS);
-    asked.readIndex(5, 10, 60);
+    asked.respondWithReadIndex(5, 10, 60);
     assertEquals(64, reply.join().getEvidence().getStalenessMs());
     assertEquals("lease", reply.join().getEvidence().getMethod());
   }
@@ -300,89 +301,92 @@ class ReadServiceTest {
   }
 
   @Test
-  void theBoundIsTheTimeSinceTheQuestionPlusTheAgeOfTheLeadersRound() {
-    group.follows("b", 5);
+  void stalenessIsTheTimeSinceTheRequestPlusTheAgeOfTheLeadersRound() {
+    group.becomeFollower("b", 5);
     var reply = get(bounded(100));
-    FakePeerTransport.Asked asked = links.await(0);
+    FakePeerTransport.SentRequest asked = transport.await(0);
     nanos.addAndGet(20 * MS);
-    asked.readIndex(5, 10, 30);
-    Evidence evidence = reply.join().getEvidence();
-    assertEquals(50, evidence.getStalenessMs());
-    assertEquals("bounded", evidence.getMethod());
-    assertEquals(10, evidence.getReadIndex());
+    asked.respondWithReadIndex(5, 10, 30);
+    Evidence header = reply.join().getEvidence();
+    assertEquals(50, header.getStalenessMs());
+    assertEquals("bounded", header.getMethod());
+    assertEquals(10, header.getReadIndex());
   }
 
   @Test
-  void aBoundThatIsExceededIsTriedOnceMoreWithAFreshRound() {
-    group.follows("b", 5);
+  void retriesWithANewRoundIfTheBoundIsExceeded() {
+    group.becomeFollower("b", 5);
     var reply = get(bounded(100));
-    links.await(0).readIndex(5, 10, 101);
-    FakePeerTransport.Asked fresh = links.await(1);
+    transport.await(0).respondWithReadIndex(5, 10, 101);
+    FakePeerTransport.SentRequest fresh = transport.await(1);
     assertEquals(Consistency.LINEARIZABLE, fresh.frame().getReadIndexRequest().getConsistency());
     nanos.addAndGet(7 * MS);
-    fresh.readIndex(5, 10, 0);
-    assertEquals(0, reply.join().getEvidence().getStalenessMs(), "as a linearizable read");
+    fresh.respondWithReadIndex(5, 10, 0);
+    assertEquals(0, reply.join().getEvidence().getStalenessMs(), "the retry is linearizable");
   }
 
   @Test
-  void theSmallestBoundIsMetWhereALinearizableReadIs() {
-    group.follows("b", 5);
+  void meetsTheSmallestBoundIfALinearizableReadSucceeds() {
+    group.becomeFollower("b", 5);
     var reply = get(bounded(1));
-    links.await(0).readIndex(5, 10, 4);
-    FakePeerTransport.Asked fresh = links.await(1);
+    transport.await(0).respondWithReadIndex(5, 10, 4);
+    FakePeerTransport.SentRequest fresh = transport.await(1);
     nanos.addAndGet(11 * MS);
-    fresh.readIndex(5, 10, 4);
+    fresh.respondWithReadIndex(5, 10, 4);
     assertEquals("v", value(reply));
     assertEquals(0, reply.join().getEvidence().getStalenessMs());
   }
 
   @Test
   void aBoundIsMeasuredAfterTheStateHasReachedTheIndex() {
-    group.follows("b", 5);
+    group.becomeFollower("b", 5);
     var reply = get(bounded(100));
-    links.await(0).readIndex(5, 11, 0);
+    transport.await(0).respondWithReadIndex(5, 11, 0);
     await().until(() -> replica.waiting() == 1);
     nanos.addAndGet(101 * MS);
     replica.put(5, 11, "k", "late");
-    links.await(1).readIndex(5, 11, 0);
+    transport.await(1).respondWithReadIndex(5, 11, 0);
     assertEquals("late", value(reply));
     assertEquals(0, reply.join().getEvidence().getStalenessMs());
   }
 
   @Test
-  void aProofAtHandServesUntilItIsTooOld() {
-    group.follows("b", 5);
+  void usesTheCachedReadPointUntilItIsTooOld() {
+    group.becomeFollower("b", 5);
     var first = get(bounded(100));
-    links.await(0).readIndex(5, 10, 10);
+    transport.await(0).respondWithReadIndex(5, 10, 10);
     first.join();
     nanos.addAndGet(90 * MS);
     assertEquals(100, get(bounded(100)).join().getEvidence().getStalenessMs());
-    assertEquals(1, links.asked.size());
+    assertEquals(1, transport.requests.size());
     nanos.addAndGet(1);
     assertFalse(get(bounded(100)).isDone());
-    links.await(1);
+    transport.await(1);
   }
 
   @Test
-  void withoutALeaderNoBoundIsProven() {
-    var error = Failures.of(get(bounded(100), RequestContext.own(Duration.ofMillis(60))));
+  void aBoundedReadFailsWithoutALeader() {
+    var error = Failures.of(get(bounded(100), RequestContext.internal(Duration.ofMillis(60))));
     assertEquals(ErrorCode.STALENESS_NOT_MET, error.getCode());
   }
 
   @Test
-  void aSilentLeaderProvesNoBound() {
-    group.follows("b", 5);
-    var error = Failures.of(get(bounded(100), RequestContext.own(Duration.ofMillis(60))));
+  void aBoundedReadFailsIfTheLeaderIsUnresponsive() {
+    group.becomeFollower("b", 5);
+    var error = Failures.of(get(bounded(100), RequestContext.internal(Duration.ofMillis(60))));
     assertEquals(ErrorCode.STALENESS_NOT_MET, error.getCode());
     assertFalse(error.getMessage().contains("null"), error::getMessage);
   }
 
   @Test
-  void theLeaderProvesABoundByItsLastRound() {
+  void aBoundedReadOnTheLeaderUsesItsLastRound() {
     confirmOnce();
     nanos.addAndGet(30 * MS);
     assertEquals(30, get(bounded(100)).join().getEvidence().getStalenessMs());
-    assertEquals(0, get(bounded(29)).join().getEvidence().getStalenessMs(), "by a new round");
+    assertEquals(
+        0,
+        get(bounded(29)).join().getEvidence().getStalenessMs(),
+        "a tighter bound triggers a new round");
   }
 
   // ---- AT_LEAST and SESSION ----
@@ -401,7 +405,7 @@ class ReadServiceTest {
   }
 
   @Test
-  void aTokenIsWaitedForOnAnyNodeWithoutALeader() {
+  void aTokenReadWaitsForTheIndexWithoutALeader() {
     var reply = atLeast(token(1, 5, 11));
     assertEquals(1, replica.waiting());
     replica.put(5, 11, "k", "mine");
@@ -412,49 +416,49 @@ class ReadServiceTest {
   }
 
   @Test
-  void aTokenThatDoesNotComeInTimeIsATimeout() {
+  void timesOutIfTheTokenIsNotReached() {
     var error =
         Failures.of(
             get(
                 at(Consistency.AT_LEAST).setToken(token(1, 5, 11)),
-                RequestContext.own(Duration.ofMillis(50))));
+                RequestContext.internal(Duration.ofMillis(50))));
     assertEquals(ErrorCode.TIMEOUT, error.getCode());
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
   }
 
   @Test
-  void aTokenOnTheHistoryIsServed() {
+  void acceptsATokenInTheLocalHistory() {
     assertEquals("v", value(atLeast(token(1, 3, 9))));
     assertEquals("v", value(atLeast(token(1, 5, 10))));
   }
 
   @Test
-  void aTokenThatIsNotOnTheHistoryIsALostWrite() {
+  void reportsALostWriteForATokenOutsideTheHistory() {
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(atLeast(token(1, 3, 10))).getCode());
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(atLeast(token(1, 4, 9))).getCode());
   }
 
   @Test
-  void aTokenOfAnOldTermThatCanNeverComeIsNotWaitedFor() {
+  void doesNotWaitForAnUnreachableTokenFromAnOldTerm() {
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(atLeast(token(1, 4, 11))).getCode());
     assertEquals(0, replica.waiting());
   }
 
   @Test
-  void aTokenThatTurnsOutToBeLostWhileWaitingIsALostWrite() {
+  void detectsALostWriteWhileWaitingForItsToken() {
     var reply = atLeast(token(1, 5, 11));
     replica.put(6, 11, "k", "another leader's");
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(reply).getCode());
   }
 
   @Test
-  void aTokenOfAnEarlierEpochOffThisHistoryIsALostWrite() {
+  void reportsALostWriteForADivergedTokenFromAnEarlierEpoch() {
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(atLeast(token(0, 5, 10))).getCode());
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(atLeast(token(0, 5, 11))).getCode());
   }
 
   @Test
-  void aTokenOfAnotherClusterSaysNothingHere() {
+  void rejectsATokenFromAnotherCluster() {
     Token foreign =
         token(1, 5, 10).toBuilder()
             .setGroup(GroupIdCodec.bytes("00000000-0000-0000-0000-000000000001"))
@@ -476,7 +480,7 @@ class ReadServiceTest {
     assertEquals("mine", value(reply));
   }
 
-  // ---- several at a time ----
+  // ---- batched reads ----
 
   private List<CompletableFuture<ReadReply>> getAll(Consistency level, String... keys) {
     var requests =
@@ -484,46 +488,46 @@ class ReadServiceTest {
             .map(key -> Get.newBuilder().setKey(utf8(key)))
             .map(get -> ReadRequest.newBuilder().setOptions(at(level)).setGet(get).build())
             .toList();
-    return reader.readAll(requests, soon, Runnable::run);
+    return service.readAll(requests, context, Runnable::run);
   }
 
   @Test
-  void readsThatCameTogetherShareARoundAndAView() {
-    group.leads(5).commitIndex = 10;
+  void batchedReadsShareARoundAndAView() {
+    group.becomeLeader(5).commitIndex = 10;
     AtomicInteger views = new AtomicInteger();
     replica.onView = views::incrementAndGet;
     var replies = getAll(Consistency.LINEARIZABLE, "k", "", "absent");
-    links.await(0).term(5);
+    transport.await(0).respondWithTerm(5);
     assertEquals("v", value(replies.getFirst()));
     assertFalse(replies.getLast().join().getGet().getFound());
     assertEquals(replies.getFirst().join().getEvidence(), replies.getLast().join().getEvidence());
     assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(replies.get(1)).getCode());
     assertEquals(1, views.get());
     assertEquals(
-        1, links.asked.stream().filter(asked -> asked.peer().equals("b")).count(), "rounds");
+        1, transport.requests.stream().filter(asked -> asked.peer().equals("b")).count(), "rounds");
   }
 
   @Test
-  void nothingIsAskedForReadsNoneOfWhichCanBeAnswered() {
-    group.leads(5).commitIndex = 10;
+  void aBatchOfInvalidReadsStartsNoRound() {
+    group.becomeLeader(5).commitIndex = 10;
     var replies = getAll(Consistency.LINEARIZABLE, "", "");
     replies.forEach(
         reply -> assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(reply).getCode()));
-    assertTrue(links.asked.isEmpty());
+    assertTrue(transport.requests.isEmpty());
   }
 
   @Test
-  void aLeaseThatEndsWhileTheyAreReadIsReliedOnByNoneOfThem() {
+  void aWholeBatchFallsBackToReadIndexIfTheLeaseExpires() {
     confirmOnce();
     nanos.addAndGet(100 * MS);
-    passWhileTheFirstViewIsRead(80 * MS);
+    advanceClockDuringFirstRead(80 * MS);
     for (var reply : getAll(Consistency.LEASE, "k", "k")) {
       assertEquals("read_index", reply.join().getEvidence().getMethod());
     }
   }
 
   @Test
-  void allOfThemFailWhenTheBasisDoes() {
+  void aWholeBatchFailsIfItsReadConditionFails() {
     for (var reply : getAll(Consistency.AT_LEAST, "k", "k")) {
       assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(reply).getCode());
     }
@@ -532,21 +536,21 @@ class ReadServiceTest {
   // ---- EVENTUAL ----
 
   @Test
-  void aNodeThatHasAppliedNothingAnswersLocalReads() throws Exception {
-    try (EngineReplica fresh = new EngineReplica(folder.resolve("fresh"));
-        ReadService onFresh =
+  void aNodeThatHasAppliedNothingServesLocalReads() throws Exception {
+    try (EngineReplica fresh = new EngineReplica(directory.resolve("fresh"));
+        ReadService freshService =
             new ReadService(
                 group,
                 fresh,
-                links,
+                transport,
                 readIndex,
                 new LeaderChangeNotifier(group),
                 "n1",
                 new CursorLimits(64, Duration.ofMinutes(1)),
-                corrupt::add,
+                corruptions::add,
                 Runnable::run,
                 nanos::get)) {
-      fresh.claimed = -1;
+      fresh.reportedIndex = -1;
       assertEquals(-1, fresh.applied().index());
       for (Consistency level : List.of(Consistency.EVENTUAL, Consistency.SESSION)) {
         ReadRequest request =
@@ -555,41 +559,43 @@ class ReadServiceTest {
                 .setGet(Get.newBuilder().setKey(utf8("k")))
                 .build();
         var reply =
-            onFresh.read(request, RequestContext.own(Duration.ofSeconds(5))).get(20, SECONDS);
+            freshService
+                .read(request, RequestContext.internal(Duration.ofSeconds(5)))
+                .get(20, SECONDS);
         assertFalse(reply.getGet().hasKv());
       }
     }
   }
 
   @Test
-  void aNodeThatBeganWithoutAStateAnswersOnceItHasCaughtUp() {
-    reader.withhold();
+  void aNodeThatStartedEmptyServesReadsAfterCatchingUp() {
+    service.blockReads();
     assertEquals(ErrorCode.UNAVAILABLE, Failures.of(get(at(Consistency.EVENTUAL))).getCode());
-    group.leads(5).commitIndex = 11;
-    reader.catchUp();
-    links.await(0).term(5);
+    group.becomeLeader(5).commitIndex = 11;
+    service.catchUp();
+    transport.await(0).respondWithTerm(5);
     await().until(() -> replica.waiting() == 1);
-    assertTrue(reader.isWithheld());
+    assertTrue(service.areReadsBlocked());
     replica.put(5, 11, "k", "all");
-    await().until(() -> !reader.isWithheld());
+    await().until(() -> !service.areReadsBlocked());
     assertEquals("all", value(get(at(Consistency.EVENTUAL))));
   }
 
   @Test
-  void anEventualReadIsServedAtOnceByAnyNode() {
+  void anyNodeServesAnEventualReadImmediately() {
     group.become(new Leadership(Role.CANDIDATE, 6, "", false));
     var reply = get(at(Consistency.EVENTUAL));
     assertTrue(reply.isDone());
-    Evidence evidence = reply.join().getEvidence();
-    assertEquals("local", evidence.getMethod());
-    assertEquals("candidate", evidence.getRole());
-    assertEquals(-1, evidence.getStalenessMs());
-    assertEquals(10, evidence.getAppliedIndex());
-    assertEquals(0, evidence.getReadIndex());
+    Evidence header = reply.join().getEvidence();
+    assertEquals("local", header.getMethod());
+    assertEquals("candidate", header.getRole());
+    assertEquals(-1, header.getStalenessMs());
+    assertEquals(10, header.getAppliedIndex());
+    assertEquals(0, header.getReadIndex());
   }
 
   @Test
-  void anEventualReadTellsWhatIsKnownOfItsAge() {
+  void anEventualReadReportsItsStalenessIfKnown() {
     confirmOnce();
     get(at(Consistency.LINEARIZABLE)).join();
     nanos.addAndGet(12 * MS);
@@ -598,14 +604,14 @@ class ReadServiceTest {
     assertEquals(-1, get(at(Consistency.EVENTUAL)).join().getEvidence().getStalenessMs());
   }
 
-  // ---- what is read ----
+  // ---- query types ----
 
   private CompletableFuture<ReadReply> eventual(ReadRequest.Builder request) {
-    return reader.read(request.setOptions(at(Consistency.EVENTUAL)).build(), soon);
+    return service.read(request.setOptions(at(Consistency.EVENTUAL)).build(), context);
   }
 
   @Test
-  void manyKeysComeInTheOrderAskedFor() {
+  void multiGetReturnsResultsInRequestOrder() {
     var keys = MultiGet.newBuilder().addKeys(utf8("absent")).addKeys(utf8("k"));
     var results =
         eventual(ReadRequest.newBuilder().setMultiGet(keys)).join().getMultiGet().getResultsList();
@@ -614,7 +620,7 @@ class ReadServiceTest {
   }
 
   @Test
-  void moreKeysThanAreLookedUpAtOnceComeInOrderToo() {
+  void multiGetKeepsTheOrderAcrossLookupBatches() {
     var keys = MultiGet.newBuilder();
     for (int i = 0; i < 100; i++) {
       replica.put(5, 11 + i, "k" + i, "v" + i);
@@ -630,7 +636,7 @@ class ReadServiceTest {
   }
 
   @Test
-  void tooManyKeysOrBytesAreRefused() {
+  void rejectsTooManyKeysOrBytes() {
     var keys = MultiGet.newBuilder().addAllKeys(Collections.nCopies(1001, utf8("k")));
     assertEquals(
         ErrorCode.TOO_LARGE,
@@ -643,7 +649,7 @@ class ReadServiceTest {
   }
 
   @Test
-  void anEmptyKeyOrRequestIsRefused() {
+  void rejectsAnEmptyKeyOrRequest() {
     assertEquals(
         ErrorCode.INVALID_ARGUMENT,
         Failures.of(eventual(ReadRequest.newBuilder().setGet(Get.getDefaultInstance()))).getCode());
@@ -652,7 +658,7 @@ class ReadServiceTest {
   }
 
   @Test
-  void leasesAreRead() {
+  void getsAndListsLeases() {
     replica.apply(5, 11, new LeaseOperation.Grant(7, 60_000));
     replica.apply(5, 12, new LeaseOperation.Grant(8, 60_000));
     var one =
@@ -682,18 +688,18 @@ class ReadServiceTest {
   }
 
   @Test
-  void damageFoundByAReadIsReportedAndNotServed() {
+  void reportsCorruptionAndFailsTheRead() {
     replica.onView =
         () -> {
           throw new CorruptStateException("block checksum mismatch");
         };
     assertEquals(ErrorCode.DATA_CORRUPT, Failures.of(get(at(Consistency.EVENTUAL))).getCode());
-    assertEquals(1, corrupt.size());
+    assertEquals(1, corruptions.size());
   }
 
   @Test
-  void closingEndsItsThreads() {
-    reader.close();
+  void closeStopsItsThreads() {
+    service.close();
     await()
         .atMost(5, SECONDS)
         .until(

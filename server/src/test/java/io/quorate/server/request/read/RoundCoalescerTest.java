@@ -17,37 +17,37 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class RoundCoalescerTest {
-  private final List<CompletableFuture<String>> begun = new ArrayList<>();
+  private final List<CompletableFuture<String>> started = new ArrayList<>();
   private final RoundCoalescer<String> rounds =
       new RoundCoalescer<>(
           () -> {
-            begun.add(new CompletableFuture<>());
-            return begun.getLast();
+            started.add(new CompletableFuture<>());
+            return started.getLast();
           });
 
   @Test
-  void aCallerNeverJoinsARoundThatBeganBeforeItCame() {
+  void aCallerNeverJoinsARoundAlreadyInFlight() {
     CompletableFuture<String> early = rounds.join();
     CompletableFuture<String> late = rounds.join();
     assertNotSame(early, late);
 
-    begun.getFirst().complete("first");
+    started.getFirst().complete("first");
     assertEquals("first", early.join());
     assertFalse(late.isDone());
 
-    begun.get(1).complete("second");
+    started.get(1).complete("second");
     assertEquals("second", late.join());
   }
 
   @Test
-  void whoComesDuringARoundSharesTheNextOne() {
+  void callersDuringARoundShareTheNextRound() {
     var first = rounds.join();
     var second = rounds.join();
     assertSame(second, rounds.join());
-    assertEquals(1, begun.size());
-    begun.getFirst().complete("first");
+    assertEquals(1, started.size());
+    started.getFirst().complete("first");
     assertTrue(first.isDone());
-    assertEquals(2, begun.size());
+    assertEquals(2, started.size());
     assertNotSame(second, rounds.join());
   }
 
@@ -55,9 +55,9 @@ class RoundCoalescerTest {
   void aFailedRoundFailsItsCallersAndNotTheNextRound() {
     var first = rounds.join();
     var second = rounds.join();
-    begun.getFirst().completeExceptionally(new IllegalStateException("lost"));
+    started.getFirst().completeExceptionally(new IllegalStateException("lost"));
     assertThrows(CompletionException.class, first::join);
-    begun.get(1).complete("second");
+    started.get(1).complete("second");
     assertEquals("second", second.join());
   }
 
@@ -73,26 +73,26 @@ class RoundCoalescerTest {
   }
 
   @Test
-  void roundsThatCompleteAtOnceDoNotRecurse() {
-    AtomicInteger left = new AtomicInteger(100_000);
+  void synchronousRoundsDoNotRecurse() {
+    AtomicInteger remaining = new AtomicInteger(100_000);
     CompletableFuture<Integer> slow = new CompletableFuture<>();
     var rounds =
         new RoundCoalescer<>(
             () ->
-                left.get() == 100_000 && left.decrementAndGet() > 0
+                remaining.get() == 100_000 && remaining.decrementAndGet() > 0
                     ? slow
-                    : CompletableFuture.completedFuture(left.decrementAndGet()));
+                    : CompletableFuture.completedFuture(remaining.decrementAndGet()));
     CompletableFuture<Integer> last = new CompletableFuture<>();
-    // Each completion asks for the next round.
-    var _ = rounds.join().thenAccept(new Again(rounds, last)::accept);
+    // Each completion requests the next round.
+    var _ = rounds.join().thenAccept(new Rejoiner(rounds, last)::accept);
     slow.complete(1);
     assertEquals(0, last.getNow(-1));
   }
 
-  private record Again(RoundCoalescer<Integer> rounds, CompletableFuture<Integer> last) {
-    void accept(int left) {
-      if (left == 0) {
-        last.complete(left);
+  private record Rejoiner(RoundCoalescer<Integer> rounds, CompletableFuture<Integer> last) {
+    void accept(int remaining) {
+      if (remaining == 0) {
+        last.complete(remaining);
       } else {
         var _ = rounds.join().thenAccept(this::accept);
       }

@@ -35,38 +35,38 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class ScanTest {
-  private static final int MOST_PINNED = 5;
-  private static final CursorLimits PINS = new CursorLimits(MOST_PINNED, Duration.ofSeconds(60));
+  private static final int MAX_PINNED = 5;
+  private static final CursorLimits LIMITS = new CursorLimits(MAX_PINNED, Duration.ofSeconds(60));
 
-  private final RequestContext soon = RequestContext.own(Duration.ofMinutes(1));
+  private final RequestContext context = RequestContext.internal(Duration.ofMinutes(1));
   private static final ReadOptions EVENTUAL =
       ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL).build();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
   private final AtomicLong nanos = new AtomicLong(1_000_000_000);
   private EngineReplica replica;
-  private ReadService reader;
+  private ReadService service;
 
   @BeforeEach
   void open() {
-    replica = new EngineReplica(folder);
-    reader = readerOf(group);
+    replica = new EngineReplica(directory);
+    service = newService(group);
     for (int i = 0; i < 10; i++) {
       replica.put(1, 1 + i, "k" + i, "v" + i);
     }
   }
 
-  private ReadService readerOf(FakeGroup node) {
-    var links = new FakePeerTransport();
+  private ReadService newService(FakeGroup node) {
+    var transport = new FakePeerTransport();
     return new ReadService(
         node,
         replica,
-        links,
-        new ReadIndex(node, links, nanos::get),
+        transport,
+        new ReadIndex(node, transport, nanos::get),
         new LeaderChangeNotifier(node),
         "n1",
-        PINS,
+        LIMITS,
         _ -> {},
         Runnable::run,
         nanos::get);
@@ -74,8 +74,8 @@ class ScanTest {
 
   @AfterEach
   void close() {
-    reader.close();
-    assertEquals(0, reader.pinnedScans());
+    service.close();
+    assertEquals(0, service.pinnedScans());
     replica.close();
   }
 
@@ -87,7 +87,8 @@ class ScanTest {
   }
 
   private CompletableFuture<ReadReply> read(ScanRequest.Builder scan) {
-    return reader.read(ReadRequest.newBuilder().setOptions(EVENTUAL).setScan(scan).build(), soon);
+    return service.read(
+        ReadRequest.newBuilder().setOptions(EVENTUAL).setScan(scan).build(), context);
   }
 
   private static List<String> keys(Iterable<KeyValue> records) {
@@ -103,32 +104,32 @@ class ScanTest {
   }
 
   @Test
-  void pagesOfAPinnedScanAreOfOneState() {
+  void aPinnedScanReadsAllPagesFromOneSnapshot() {
     var scan = range("k1", "k6").setLimit(3).setPin(true);
     ReadReply first = read(scan).join();
     assertEquals(List.of("k1", "k2", "k3"), keys(first.getScan().getKvsList()));
-    assertEquals(1, reader.pinnedScans());
+    assertEquals(1, service.pinnedScans());
     replica.put(1, 11, "k4", "changed");
     ReadReply second = read(scan.setPage(first.getScan().getNextPage())).join();
     assertEquals(List.of("v4", "v5"), values(second.getScan().getKvsList()));
     assertEquals(first.getEvidence(), second.getEvidence());
     assertTrue(second.getScan().getNextPage().isEmpty());
-    assertEquals(second, read(scan).join(), "the last page can be asked for again");
+    assertEquals(second, read(scan).join(), "the last page can be retried");
     nanos.addAndGet(Duration.ofSeconds(5).toNanos());
     assertEquals(ErrorCode.PAGE_EXPIRED, Failures.of(read(scan)).getCode());
-    assertEquals(0, reader.pinnedScans());
+    assertEquals(0, service.pinnedScans());
   }
 
   @Test
-  void aScanThatGoesNoFurtherIsReleased() {
+  void releasesAnAbandonedScan() {
     ByteString page = pinnedPage();
     assertTrue(read(range("", "").setPage(page).setRelease(true)).join().hasScan());
-    assertEquals(0, reader.pinnedScans());
+    assertEquals(0, service.pinnedScans());
     read(range("", "").setPage(page).setRelease(true)).join();
   }
 
   @Test
-  void aPageCanBeAskedForTwice() {
+  void aPageCanBeRequestedTwice() {
     var scan = range("", "").setLimit(3).setPin(true);
     ByteString next = read(scan).join().getScan().getNextPage();
     ReadReply second = read(scan.setPage(next)).join();
@@ -136,32 +137,32 @@ class ScanTest {
   }
 
   @Test
-  void aPageTokenOfAnOlderVersionSaysSo() {
+  void treatsAPageTokenFromAnOlderVersionAsExpired() {
     var scan = range("", "").setLimit(3);
     byte[] old = read(scan).join().getScan().getNextPage().toByteArray();
     old[0] = 1;
-    old[20] ^= 1; // the hash of the range was another one
+    old[20] ^= 1; // version 1 used a different range hash
     var error = Failures.of(read(scan.setPage(ByteString.copyFrom(old))));
     assertEquals(ErrorCode.PAGE_EXPIRED, error.getCode(), error::getMessage);
   }
 
   @Test
-  void retriedPagesOfASlowScanLeaveThreadsToOthers() throws InterruptedException {
+  void retriesOfASlowScanDoNotBlockOtherScans() throws InterruptedException {
     var scan = range("", "").setLimit(3).setPin(true);
     scan.setPage(read(scan).join().getScan().getNextPage());
     CursorTable.Pin pin =
-        reader.pages.find(
+        service.cursors.find(
             PageToken.decode(scan.getPage(), ScanRange.of(group.groupId, scan.build())));
     var slow = new CompletableFuture<Void>();
-    var begun = new CountDownLatch(1);
+    var started = new CountDownLatch(1);
     Thread.startVirtualThread(
         () ->
             pin.read(
                 _ -> {
-                  begun.countDown();
+                  started.countDown();
                   return slow.join();
                 }));
-    begun.await();
+    started.await();
     var retried = new ArrayList<CompletableFuture<ReadReply>>();
     for (int i = 0; i < 100; i++) {
       retried.add(read(scan));
@@ -175,7 +176,7 @@ class ScanTest {
   }
 
   @Test
-  void aPageOfAnotherClusterIsRefused() {
+  void rejectsAPageTokenFromAnotherCluster() {
     var scan = range("", "").setLimit(3);
     ByteString next = read(scan).join().getScan().getNextPage();
     group.groupId = "00000000-0000-0000-0000-000000000001";
@@ -183,10 +184,10 @@ class ScanTest {
   }
 
   @Test
-  void pagesOfAnUnpinnedScanAreOfTheStateOfTheirTime() {
+  void anUnpinnedScanReadsEachPageFromTheCurrentState() {
     var scan = range("k1", "k6").setLimit(3);
     ReadReply first = read(scan).join();
-    assertEquals(0, reader.pinnedScans());
+    assertEquals(0, service.pinnedScans());
     replica.put(1, 11, "k4", "changed");
     ReadReply second = read(scan.setPage(first.getScan().getNextPage())).join();
     assertEquals(List.of("changed", "v5"), values(second.getScan().getKvsList()));
@@ -209,7 +210,7 @@ class ScanTest {
     ScanPage page = read(range("k5", "k5").setPin(true)).join().getScan();
     assertEquals(0, page.getKvsCount());
     assertTrue(page.getNextPage().isEmpty());
-    assertEquals(0, reader.pinnedScans());
+    assertEquals(0, service.pinnedScans());
   }
 
   private ByteString pinnedPage() {
@@ -221,7 +222,7 @@ class ScanTest {
   }
 
   @Test
-  void aPageExpiresAMinuteAfterTheLastOne() {
+  void aPinnedScanExpiresAfterAnIdleMinute() {
     ByteString page = pinnedPage();
     nanos.addAndGet(Duration.ofSeconds(60).toNanos() - 1);
     read(range("", "").setLimit(3).setPage(page)).join();
@@ -229,31 +230,31 @@ class ScanTest {
     read(range("", "").setLimit(3).setPage(page)).join();
     nanos.addAndGet(Duration.ofSeconds(60).toNanos());
     assertEquals(ErrorCode.PAGE_EXPIRED, pageError(page));
-    assertEquals(0, reader.pinnedScans());
+    assertEquals(0, service.pinnedScans());
   }
 
   @Test
-  void aReplacedStateVoidsEveryPage() {
+  void replacingTheStateExpiresPinnedScans() {
     ByteString page = pinnedPage();
     replica.generation = 2;
     assertEquals(ErrorCode.PAGE_EXPIRED, pageError(page));
   }
 
   @Test
-  void aPageOfAnotherNodeIsRefused() {
+  void rejectsAPageTokenPinnedOnAnotherNode() {
     ByteString page = pinnedPage();
-    try (ReadService other = readerOf(new FakeGroup("b", "a", "b", "c"))) {
+    try (ReadService other = newService(new FakeGroup("b", "a", "b", "c"))) {
       var request =
           ReadRequest.newBuilder()
               .setOptions(EVENTUAL)
               .setScan(range("", "").setPage(page))
               .build();
-      assertEquals(ErrorCode.PAGE_EXPIRED, Failures.of(other.read(request, soon)).getCode());
+      assertEquals(ErrorCode.PAGE_EXPIRED, Failures.of(other.read(request, context)).getCode());
     }
   }
 
   @Test
-  void aPageOfAnotherRangeOrNoTokenAtAllIsRefused() {
+  void rejectsAMalformedTokenOrOneForAnotherRange() {
     ByteString page = pinnedPage();
     assertEquals(
         ErrorCode.INVALID_ARGUMENT, Failures.of(read(range("k1", "").setPage(page))).getCode());
@@ -264,26 +265,26 @@ class ScanTest {
   }
 
   @Test
-  void scansOfWhichNoSecondPageIsAskedForGiveWayToOneAnother() {
+  void firstEvictsScansThatNeverRequestedASecondPage() {
     ByteString used = pinnedPage();
     var scan = range("", "").setLimit(3);
     read(scan.setPage(used)).join();
     nanos.addAndGet(1);
     ByteString first = pinnedPage();
-    for (int i = 0; i < 3 * MOST_PINNED; i++) {
+    for (int i = 0; i < 3 * MAX_PINNED; i++) {
       nanos.addAndGet(1);
       pinnedPage();
     }
-    assertEquals(MOST_PINNED, reader.pinnedScans());
+    assertEquals(MAX_PINNED, service.pinnedScans());
     assertEquals(ErrorCode.PAGE_EXPIRED, pageError(first));
     read(scan.setPage(used)).join();
   }
 
   @Test
-  void ofScansThatAreReadOnTheOneThatRestedLongestGivesWay() {
+  void evictsTheLeastRecentlyUsedActiveScan() {
     var pages = new ArrayList<ByteString>();
     var scan = range("", "").setLimit(3);
-    for (int i = 0; i < MOST_PINNED; i++) {
+    for (int i = 0; i < MAX_PINNED; i++) {
       pages.add(pinnedPage());
       read(scan.setPage(pages.getLast())).join();
       nanos.addAndGet(1);
@@ -296,8 +297,8 @@ class ScanTest {
   }
 
   @Test
-  void aStreamedScanIsOfOneStateAndEndsAtItsLimit() {
-    var scan = reader.scan(range("", "").setPageBytes(5).setLimit(5).build(), soon).join();
+  void aStreamedScanReadsOneSnapshotAndStopsAtItsLimit() {
+    var scan = service.scan(range("", "").setPageBytes(5).setLimit(5).build(), context).join();
     replica.put(1, 11, "k3", "changed");
     ScanPage first = scan.next();
     assertEquals(List.of("k0", "k1"), keys(first.getKvsList()));
@@ -306,18 +307,18 @@ class ScanTest {
     ScanPage last = scan.next();
     assertEquals(List.of("k4"), keys(last.getKvsList()));
     assertTrue(last.getNextPage().isEmpty());
-    assertEquals(0, reader.pinnedScans());
+    assertEquals(0, service.pinnedScans());
     assertThrows(IllegalStateException.class, scan::next);
   }
 
   @Test
-  void aStreamThatBrokeGoesOnByItsLastToken() {
+  void aBrokenStreamResumesFromItsLastToken() {
     ByteString next;
-    try (var scan = reader.scan(range("", "").setPageBytes(5).build(), soon).join()) {
+    try (var scan = service.scan(range("", "").setPageBytes(5).build(), context).join()) {
       next = scan.next().getNextPage();
-      assertEquals(1, reader.pinnedScans());
+      assertEquals(1, service.pinnedScans());
     }
-    assertEquals(0, reader.pinnedScans());
+    assertEquals(0, service.pinnedScans());
     assertEquals(
         "k2",
         keys(read(range("", "").setLimit(1).setPage(next)).join().getScan().getKvsList())
@@ -325,18 +326,18 @@ class ScanTest {
   }
 
   @Test
-  void aStreamedScanThatRestsTooLongExpires() {
-    try (var scan = reader.scan(range("", "").setPageBytes(5).build(), soon).join()) {
+  void anIdleStreamedScanExpires() {
+    try (var scan = service.scan(range("", "").setPageBytes(5).build(), context).join()) {
       scan.next();
-      nanos.addAndGet(PINS.rest().toNanos());
+      nanos.addAndGet(LIMITS.idleTimeout().toNanos());
       RequestException expired = assertThrows(RequestException.class, scan::next);
       assertEquals(ErrorCode.PAGE_EXPIRED, expired.error().getCode());
     }
   }
 
   @Test
-  void aStreamedScanDoesNotContinueAPage() {
+  void aStreamedScanRejectsAPageToken() {
     var request = range("", "").setPage(pinnedPage()).build();
-    assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(reader.scan(request, soon)).getCode());
+    assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(service.scan(request, context)).getCode());
   }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ClusterClockTest {
   private static final long START_MS = 1_800_000_000_000L;
 
-  /** Real time since the start. */
+  /** The simulated real time since the start of the test. */
   private long nowMs;
 
   private ClusterClock clock(long wallAheadMs) {
@@ -21,22 +21,22 @@ class ClusterClockTest {
   }
 
   @Test
-  void aLeaseLastsItsTimeAfterAnIdleMinuteAndAChangeOfLeader() {
+  void aLeaseLastsItsTtlAfterAnIdleMinuteAndALeaderChange() {
     ClusterClock first = clock(0);
-    first.lead(START_MS);
+    first.startFrom(START_MS);
     long lastLogged = first.now();
     nowMs += 60_000;
     ClusterClock second = clock(0);
-    second.lead(lastLogged);
+    second.startFrom(lastLogged);
     long granted = second.now();
     nowMs += 19_999;
-    assertTrue(second.now() < granted + 20_000, "it ended early");
+    assertTrue(second.now() < granted + 20_000, "the lease expired early");
     nowMs += 1;
     assertEquals(granted + 20_000, second.now());
   }
 
   @Test
-  void noLeaseIsEverShorterThanItsTime() {
+  void aLeaseNeverExpiresBeforeItsTtl() {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int run = 0; run < 200; run++) {
@@ -46,22 +46,23 @@ class ClusterClockTest {
         nodes.add(clock(random.nextLong(-172_800_000, 172_800_000)));
       }
       ClusterClock leader = nodes.getFirst();
-      leader.lead(START_MS);
+      leader.startFrom(START_MS);
       long logged = START_MS;
       List<long[]> entries = new ArrayList<>(); // real time, cluster time
       for (int step = 0; step < 100; step++) {
         nowMs += random.nextBoolean() ? random.nextLong(100) : random.nextLong(120_000);
         if (random.nextInt(4) == 0) {
           leader = nodes.get(random.nextInt(nodes.size()));
-          leader.lead(logged);
+          leader.startFrom(logged);
         }
         long time = leader.now();
-        assertTrue(time >= logged, () -> "it went back, seed " + seed);
+        assertTrue(time >= logged, () -> "the clock went backward, seed " + seed);
         logged = time;
         for (long[] earlier : entries) {
-          // Both are rounded down to a millisecond.
+          // Allow 1 ms, because both times are rounded down.
           assertTrue(
-              time - earlier[1] <= nowMs - earlier[0] + 1, () -> "it ran too fast, seed " + seed);
+              time - earlier[1] <= nowMs - earlier[0] + 1,
+              () -> "the clock ran too fast, seed " + seed);
         }
         entries.add(new long[] {nowMs, time});
       }

@@ -30,40 +30,43 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The forecast against the engine, which applies the same entries some time later. */
+/** Checks the policy's predictions against a real engine that applies the same entries later. */
 class EarlyAckPolicyTest {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v".repeat(300)));
 
   private final long seed = Long.getLong("quorate.seed", System.nanoTime());
   private final Random random = new Random(seed);
-  private final Set<Result.Reason> refusals = EnumSet.noneOf(Result.Reason.class);
+  private final Set<Result.Reason> rejections = EnumSet.noneOf(Result.Reason.class);
   private long session = 1;
   private long sequence;
   private long acknowledged;
   private long index;
 
-  private record Logged(Entry entry, BitSet certain, AtomicBoolean applied) {}
+  private record Logged(Entry entry, BitSet eligible, AtomicBoolean applied) {}
 
   @Test
-  void aNewTermMayHaveEntriesThatTheForecastHasNotSeen() {
-    EarlyAckPolicy forecast = new EarlyAckPolicy(() -> true, (_, _) -> new SessionCapacity(0, 100));
-    assertTrue(forecast.beginTerm());
+  void noSessionPutIsEligibleInANewTermUntilAnEntryIsApplied() {
+    EarlyAckPolicy policy = new EarlyAckPolicy(() -> true, (_, _) -> new SessionCapacity(0, 100));
+    assertTrue(policy.beginTerm());
     AtomicBoolean applied = new AtomicBoolean();
-    assertTrue(forecast.certain(put(1, 1), applied::get).isEmpty());
-    assertTrue(forecast.certain(put(2, 1), () -> false).isEmpty());
+    assertTrue(policy.eligibleCommands(put(1, 1), applied::get).isEmpty());
+    assertTrue(policy.eligibleCommands(put(2, 1), () -> false).isEmpty());
     applied.set(true);
-    assertTrue(forecast.certain(put(3, 1), () -> false).get(0));
+    assertTrue(policy.eligibleCommands(put(3, 1), () -> false).get(0));
   }
 
-  /** A leader that is not ready stamps the time of the last applied entry. */
+  /**
+   * Timestamps can go backward, because a leader that is not ready reuses the time of the last
+   * applied entry.
+   */
   @Test
-  void aSessionThatAnEntryAheadEndsStaysEnded() {
-    EarlyAckPolicy forecast =
+  void aSessionExpiredByAnInFlightEntryStaysExpired() {
+    EarlyAckPolicy policy =
         new EarlyAckPolicy(
             () -> true, (_, timeMs) -> new SessionCapacity(0, timeMs < 10 ? 100 : 0));
-    assertTrue(forecast.certain(put(1, 10), () -> false).isEmpty());
-    assertTrue(forecast.certain(put(2, 9), () -> false).isEmpty());
+    assertTrue(policy.eligibleCommands(put(1, 10), () -> false).isEmpty());
+    assertTrue(policy.eligibleCommands(put(2, 9), () -> false).isEmpty());
   }
 
   private static Entry put(long sequence, long timeMs) {
@@ -71,13 +74,13 @@ class EarlyAckPolicyTest {
   }
 
   @Test
-  void aPutThatIsCalledCertainIsNeitherRefusedNorADuplicate(@TempDir Path folder) {
+  void anEligiblePutIsNeverRejectedOrADuplicate(@TempDir Path directory) {
     System.out.println("seed " + seed);
-    try (Engine engine = Engine.open(folder.resolve("state"), StoreOptions.DEFAULT)) {
-      EarlyAckPolicy forecast = new EarlyAckPolicy(() -> true, engine::sessionRoom);
+    try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.DEFAULT)) {
+      EarlyAckPolicy policy = new EarlyAckPolicy(() -> true, engine::sessionCapacity);
       Queue<Logged> log = new ArrayDeque<>();
       long timeMs = 1;
-      int certain = 0;
+      int eligible = 0;
       for (int i = 0; i < 10_000; i++) {
         timeMs += random.nextInt(100) == 0 ? 2000 : 1;
         List<ProposedCommand> commands = new ArrayList<>();
@@ -86,34 +89,34 @@ class EarlyAckPolicyTest {
         }
         Entry entry = new Entry(Entry.VERSION, timeMs, timeMs, commands);
         AtomicBoolean applied = new AtomicBoolean();
-        log.add(new Logged(entry, forecast.certain(entry, applied::get), applied));
+        log.add(new Logged(entry, policy.eligibleCommands(entry, applied::get), applied));
         while (!log.isEmpty() && random.nextInt(5) < 3) {
-          certain += apply(engine, log.remove());
+          eligible += apply(engine, log.remove());
         }
       }
-      assertTrue(certain > 1000, certain + " were certain, seed " + seed);
+      assertTrue(eligible > 1000, eligible + " were eligible, seed " + seed);
       assertEquals(
           EnumSet.complementOf(
               EnumSet.of(
                   Result.Reason.ALREADY_EXISTS, Result.Reason.INVALID, Result.Reason.TOO_LARGE)),
-          refusals,
+          rejections,
           "seed " + seed);
     }
   }
 
   private int apply(Engine engine, Logged logged) {
     List<AppliedCommand> results = engine.apply(1, ++index, logged.entry());
-    logged.applied().set(random.nextInt(10) > 0); // or its outcome stays unknown
-    for (int place = 0; place < results.size(); place++) {
-      AppliedCommand result = results.get(place);
-      if (logged.certain().get(place)) {
+    logged.applied().set(random.nextInt(10) > 0); // sometimes the outcome stays unknown
+    for (int offset = 0; offset < results.size(); offset++) {
+      AppliedCommand result = results.get(offset);
+      if (logged.eligible().get(offset)) {
         assertInstanceOf(Result.PutDone.class, result.result(), () -> result + ", seed " + seed);
         assertFalse(result.duplicate(), "seed " + seed);
       } else if (result.result() instanceof Result.Rejected rejected) {
-        refusals.add(rejected.reason());
+        rejections.add(rejected.reason());
       }
     }
-    return logged.certain().cardinality();
+    return logged.eligible().cardinality();
   }
 
   private ProposedCommand next() {

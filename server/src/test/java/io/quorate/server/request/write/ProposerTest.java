@@ -26,7 +26,7 @@ import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
-import io.quorate.server.request.write.Proposer.Placed;
+import io.quorate.server.request.write.Proposer.ProposalResult;
 import io.quorate.server.transport.peer.FakeGroup;
 import io.quorate.server.transport.rpc.Futures;
 import java.time.Duration;
@@ -53,7 +53,9 @@ class ProposerTest {
   private static final Command PUT =
       new KvOperation.Put(Bytes.utf8("key"), Bytes.utf8("value"), Precondition.NONE, 0, false);
 
-  /** What was committed: at once, where the node leads and is ready. */
+  /**
+   * The committed entries. By default an entry commits immediately if the node is a ready leader.
+   */
   private final List<Entry> entries = new CopyOnWriteArrayList<>();
 
   private final AtomicLong nanoTime = new AtomicLong();
@@ -76,7 +78,7 @@ class ProposerTest {
           EarlyAckPolicy.none());
 
   @BeforeEach
-  void commitAtOnce() {
+  void commitImmediately() {
     group.proposals =
         entry -> {
           if (!group.leadership().ready()) {
@@ -86,7 +88,7 @@ class ProposerTest {
           return CompletableFuture.completedFuture(
               new CommittedEntry(
                   new TermIndex(group.leadership().term(), entries.size()),
-                  entry.commands().stream().map(each -> APPLIED).toList()));
+                  entry.commands().stream().map(element -> APPLIED).toList()));
         };
   }
 
@@ -97,34 +99,36 @@ class ProposerTest {
   }
 
   @Test
-  void whatArrivesWhileANodeTakesOverWaits() {
+  void writesWaitUntilANewLeaderIsReady() {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
-    CompletableFuture<Placed> first = proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
-    CompletableFuture<Placed> second =
+    CompletableFuture<ProposalResult> first =
+        proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
+    CompletableFuture<ProposalResult> second =
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
     assertThrows(
         java.util.concurrent.TimeoutException.class,
         () -> first.get(50, java.util.concurrent.TimeUnit.MILLISECONDS));
-    group.leads(2);
+    group.becomeLeader(2);
     assertEquals(2, first.join().term());
     assertEquals(2, second.join().term());
   }
 
-  /** A node of an older version would take the entry for damaged. */
+  /** A node that runs an older version would treat the entry as corrupt. */
   @Test
-  void whatNotAllMembersCanReadIsRefused() {
-    group.leads(1);
+  void rejectsACommandThatNotAllMembersSupport() {
+    group.becomeLeader(1);
     entryVersion = Entry.DOCUMENTS - 1;
-    CompletableFuture<Placed> refused =
+    CompletableFuture<ProposalResult> rejected =
         proposer.propose(
             new DocumentOperation.DropCollection("c"), Deadline.after(Duration.ofSeconds(30)));
-    CompletableFuture<Placed> put = proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
+    CompletableFuture<ProposalResult> put =
+        proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
     assertEquals(1, put.join().term());
-    RequestException refusal =
+    RequestException rejection =
         assertInstanceOf(
             RequestException.class,
-            assertThrows(CompletionException.class, refused::join).getCause());
-    assertEquals(Outcome.NOT_APPLIED, refusal.error().getOutcome());
+            assertThrows(CompletionException.class, rejected::join).getCause());
+    assertEquals(Outcome.NOT_APPLIED, rejection.error().getOutcome());
     entryVersion = Entry.DOCUMENTS;
     proposer
         .propose(new DocumentOperation.DropCollection("c"), Deadline.after(Duration.ofSeconds(30)))
@@ -133,7 +137,7 @@ class ProposerTest {
   }
 
   @Test
-  void whoMustHoldWhatFollowsIsSettledFirst() {
+  void commitsAnInSyncSetChangeBeforeOtherWrites() {
     entryVersion = Entry.REPLICA_SETS;
     List<CompletableFuture<CommittedEntry>> submitted = new CopyOnWriteArrayList<>();
     List<Entry> seen = new CopyOnWriteArrayList<>();
@@ -143,12 +147,14 @@ class ProposerTest {
           submitted.add(new CompletableFuture<>());
           return submitted.getLast();
         };
-    group.leads(1);
+    group.becomeLeader(1);
     var replicas = new ReplicaSet("a", Set.of("a"), 1, "async", 1, false);
     Deadline deadline = Deadline.after(Duration.ofSeconds(30));
     proposer.propose(
         Stream.of(PUT, new Command.SetReplicas(replicas), PUT, PUT)
-            .map(each -> new Proposer.Item(ProposedCommand.of(each), 16, deadline, Runnable::run))
+            .map(
+                element ->
+                    new Proposer.Item(ProposedCommand.of(element), 16, deadline, Runnable::run))
             .toList());
     Awaitility.await().until(() -> !seen.isEmpty());
     Awaitility.await().during(Duration.ofMillis(100)).until(() -> seen.size() == 1);
@@ -162,35 +168,36 @@ class ProposerTest {
     return new CommittedEntry(new TermIndex(1, 1), Collections.nCopies(commands, APPLIED));
   }
 
-  private static Proposer.Item put(Executor answering) {
-    return put(answering, Deadline.after(Duration.ofSeconds(30)));
+  private static Proposer.Item put(Executor replyExecutor) {
+    return put(replyExecutor, Deadline.after(Duration.ofSeconds(30)));
   }
 
-  private static Proposer.Item put(Executor answering, Deadline deadline) {
-    return new Proposer.Item(ProposedCommand.of(PUT), 64, deadline, answering);
+  private static Proposer.Item put(Executor replyExecutor, Deadline deadline) {
+    return new Proposer.Item(ProposedCommand.of(PUT), 64, deadline, replyExecutor);
   }
 
   @Test
-  void whatComesTogetherSharesAnEntryAndWakesItsCallerOnce() {
-    group.leads(2);
-    BlockingQueue<Runnable> mine = new LinkedBlockingQueue<>();
-    BlockingQueue<Runnable> others = new LinkedBlockingQueue<>();
-    Executor me = mine::add;
-    List<Proposer.Item> puts = List.of(put(me), put(others::add), put(me));
+  void batchedCommandsShareAnEntryAndOneCallbackPerExecutor() {
+    group.becomeLeader(2);
+    BlockingQueue<Runnable> callerTasks = new LinkedBlockingQueue<>();
+    BlockingQueue<Runnable> otherTasks = new LinkedBlockingQueue<>();
+    Executor callerExecutor = callerTasks::add;
+    List<Proposer.Item> puts =
+        List.of(put(callerExecutor), put(otherTasks::add), put(callerExecutor));
     proposer.propose(puts);
-    Awaitility.await().until(() -> mine.size() + others.size() == 2);
+    Awaitility.await().until(() -> callerTasks.size() + otherTasks.size() == 2);
     assertEquals(List.of(3), entries.stream().map(entry -> entry.commands().size()).toList());
-    assertTrue(puts.stream().noneMatch(each -> each.future.isDone()));
-    mine.remove().run();
+    assertTrue(puts.stream().noneMatch(element -> element.future.isDone()));
+    callerTasks.remove().run();
     assertEquals(
-        List.of(true, false, true), puts.stream().map(each -> each.future.isDone()).toList());
-    others.remove().run();
-    puts.forEach(each -> assertEquals(1, each.future.join().entryIndex()));
+        List.of(true, false, true), puts.stream().map(element -> element.future.isDone()).toList());
+    otherTasks.remove().run();
+    puts.forEach(element -> assertEquals(1, element.future.join().entryIndex()));
   }
 
   @Test
-  void aBusyCallerIsToldOnceWhatWasNotCommittedInTime() {
-    group.leads(2);
+  void notifiesABusyCallerOfATimeoutOnlyOnce() {
+    group.becomeLeader(2);
     group.proposals = entry -> new CompletableFuture<>();
     BlockingQueue<Runnable> busy = new LinkedBlockingQueue<>();
     Deadline soon = Deadline.after(Duration.ofMillis(300));
@@ -199,48 +206,49 @@ class ProposerTest {
     proposer.propose(puts);
     Awaitility.await().until(() -> !busy.isEmpty());
     AtomicInteger ticks = new AtomicInteger();
-    ticker.each(ticks::incrementAndGet);
+    ticker.register(ticks::incrementAndGet);
     Awaitility.await().until(() -> ticks.get() >= 3);
     assertEquals(1, busy.size());
     busy.remove().run();
-    puts.forEach(each -> assertEquals(Outcome.UNKNOWN, refusal(each.future).error().getOutcome()));
+    puts.forEach(
+        element -> assertEquals(Outcome.UNKNOWN, rejection(element.future).error().getOutcome()));
   }
 
   @Test
-  void aCallerWhoseThreadHasEndedKeepsNoAnswerFromOthers() {
-    group.leads(2);
-    Executor ended =
+  void aShutDownExecutorDoesNotBlockOtherReplies() {
+    group.becomeLeader(2);
+    Executor shutDown =
         task -> {
           throw new RejectedExecutionException("ended");
         };
-    List<Proposer.Item> puts = List.of(put(ended), put(Runnable::run));
+    List<Proposer.Item> puts = List.of(put(shutDown), put(Runnable::run));
     proposer.propose(puts);
-    Awaitility.await().until(() -> puts.stream().allMatch(each -> each.future.isDone()));
+    Awaitility.await().until(() -> puts.stream().allMatch(element -> element.future.isDone()));
   }
 
   @Test
-  void otherNodesAndThisOneAreAnsweredWhileReadsWaitForAColdDisk() throws InterruptedException {
-    group.leads(2);
+  void completesForwardedAndLocalWritesWhileReadsWaitForTheDisk() throws InterruptedException {
+    group.becomeLeader(2);
     var reads = new ColdReads();
     Proposer.Item forwarded = put(Futures.eventLoop());
     proposer.propose(List.of(forwarded));
     forwarded.future.join();
     proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
-    assertTrue(reads.goOn());
+    assertTrue(reads.areStillBlocking());
   }
 
   @Test
-  void whatComesAfterItHasClosedIsNotApplied() {
-    group.leads(2);
+  void rejectsCommandsAfterClose() {
+    group.becomeLeader(2);
     proposer.close();
     Proposer.Item put = put(Runnable::run);
     proposer.propose(List.of(put));
-    assertEquals(Outcome.NOT_APPLIED, refusal(put.future).error().getOutcome());
+    assertEquals(Outcome.NOT_APPLIED, rejection(put.future).error().getOutcome());
   }
 
   @Test
-  void anEntryIsOfTheVersionThatEveryMemberKnows() {
-    group.leads(2);
+  void usesTheEntryVersionThatAllMembersSupport() {
+    group.becomeLeader(2);
     proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
     entryVersion = Entry.VERSION;
     proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
@@ -248,36 +256,38 @@ class ProposerTest {
   }
 
   @Test
-  void itEndsAtItsDeadlineAndIsNotSubmittedAfterwards() {
+  void neverSubmitsACommandThatHasTimedOut() {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
-    CompletableFuture<Placed> late = proposer.propose(PUT, Deadline.after(Duration.ofMillis(30)));
-    RequestException failure = refusal(late);
+    CompletableFuture<ProposalResult> late =
+        proposer.propose(PUT, Deadline.after(Duration.ofMillis(30)));
+    RequestException failure = rejection(late);
     assertEquals(ErrorCode.TIMEOUT, failure.error().getCode());
     assertEquals(Outcome.NOT_APPLIED, failure.error().getOutcome());
-    group.leads(2);
+    group.becomeLeader(2);
     proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
     assertEquals(1, entries.stream().mapToInt(entry -> entry.commands().size()).sum());
   }
 
   @Test
-  void oneThatTakesTooLongRefusesAllThatWaitAndAllThatComes() {
+  void rejectsAllWritesIfTheLeaderIsNotReadyInTime() {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
-    List<CompletableFuture<Placed>> writes = new ArrayList<>();
+    List<CompletableFuture<ProposalResult>> writes = new ArrayList<>();
     for (int number = 0; number < 25; number++) { // three entries
       writes.add(proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))));
     }
-    Awaitility.await().until(() -> proposer.queued() < 25); // the first one waits
-    nanoTime.addAndGet(Proposer.TAKE_OVER.toNanos());
-    for (CompletableFuture<Placed> write : writes) {
-      assertEquals(ErrorCode.UNAVAILABLE, refusal(write).error().getCode());
+    Awaitility.await().until(() -> proposer.queued() < 25); // the first is dequeued
+    nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos());
+    for (CompletableFuture<ProposalResult> write : writes) {
+      assertEquals(ErrorCode.UNAVAILABLE, rejection(write).error().getCode());
     }
-    CompletableFuture<Placed> next = proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
-    assertEquals(ErrorCode.UNAVAILABLE, refusal(next).error().getCode());
+    CompletableFuture<ProposalResult> next =
+        proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
+    assertEquals(ErrorCode.UNAVAILABLE, rejection(next).error().getCode());
   }
 
   @Test
   void aLeaderThatIsNotReadyDoesNotStampTheTimeOfItsLastTerm() {
-    group.leads(1);
+    group.becomeLeader(1);
     var _ = proposer.propose(PUT, Deadline.after(Duration.ofMinutes(1))).join();
     List<Entry> early = new CopyOnWriteArrayList<>();
     group.proposals =
@@ -286,34 +296,36 @@ class ProposerTest {
           return CompletableFuture.failedFuture(RequestException.unavailable("not ready"));
         };
     group.become(new Leadership(Role.CANDIDATE, 2, "", false));
-    var refused = proposer.propose(PUT, Deadline.after(Duration.ofMinutes(1)));
-    assertThrows(CompletionException.class, refused::join);
+    var rejected = proposer.propose(PUT, Deadline.after(Duration.ofMinutes(1)));
+    assertThrows(CompletionException.class, rejected::join);
     assertEquals(0, early.getFirst().timeMs(), "the last logged time");
   }
 
   @Test
-  void whatWaitsWhenItClosesIsNotApplied() {
+  void closeRejectsWaitingCommands() {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
-    CompletableFuture<Placed> first = proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
-    Awaitility.await().until(() -> proposer.queued() == 0); // it is held
-    CompletableFuture<Placed> second =
+    CompletableFuture<ProposalResult> first =
+        proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
+    Awaitility.await().until(() -> proposer.queued() == 0); // dequeued, not submitted
+    CompletableFuture<ProposalResult> second =
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
     proposer.close();
-    assertEquals(Outcome.NOT_APPLIED, refusal(first).error().getOutcome());
-    assertEquals(Outcome.NOT_APPLIED, refusal(second).error().getOutcome());
+    assertEquals(Outcome.NOT_APPLIED, rejection(first).error().getOutcome());
+    assertEquals(Outcome.NOT_APPLIED, rejection(second).error().getOutcome());
   }
 
   @Test
-  void aNodeThatLosesBeforeItHasTakenOverRefuses() {
+  void rejectsWritesIfLeadershipIsLostBeforeBecomingReady() {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
-    CompletableFuture<Placed> write = proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
-    group.follows("b", 3);
-    assertEquals(Outcome.NOT_APPLIED, refusal(write).error().getOutcome());
+    CompletableFuture<ProposalResult> write =
+        proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
+    group.becomeFollower("b", 3);
+    assertEquals(Outcome.NOT_APPLIED, rejection(write).error().getOutcome());
     assertTrue(entries.isEmpty());
-    assertFalse(group.leadership().leads());
+    assertFalse(group.leadership().isLeader());
   }
 
-  private static RequestException refusal(CompletableFuture<Placed> write) {
+  private static RequestException rejection(CompletableFuture<ProposalResult> write) {
     CompletionException failure = assertThrows(CompletionException.class, write::join);
     return assertInstanceOf(RequestException.class, failure.getCause());
   }
@@ -337,8 +349,8 @@ class ProposerTest {
         Stream.generate(() -> proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))))
             .limit(8)
             .toList();
-    group.leads(2);
-    placed.forEach(each -> assertEquals(APPLIED, each.join().applied()));
+    group.becomeLeader(2);
+    placed.forEach(element -> assertEquals(APPLIED, element.join().applied()));
     assertEquals(
         List.of(8, 2, 2, 2, 2, 2, 2, 1),
         entries.stream().map(entry -> entry.commands().size()).toList());

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class SpaceGrowthTest {
   @Test
-  void whatOnlyDeletesIsTakenByFullDisks() {
+  void deletesDoNotNeedSpace() {
     var put = TransactionOperation.newBuilder().setPut(Put.getDefaultInstance());
     var delete = TransactionOperation.newBuilder().setDelete(Delete.getDefaultInstance());
     assertGrows(true, Operation.newBuilder().setPut(Put.getDefaultInstance()));
@@ -29,6 +29,6 @@ class SpaceGrowthTest {
   }
 
   private static void assertGrows(boolean expected, Operation.Builder operation) {
-    assertEquals(expected, SpaceGrowth.isIn(operation.build()), operation::toString);
+    assertEquals(expected, SpaceGrowth.needsSpace(operation.build()), operation::toString);
   }
 }

@@ -38,7 +38,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a writer is told where no other member ever acknowledges anything. */
+/** Tests the replies to writes when no other member ever acknowledges an entry. */
 class WriteConcernsTest {
   private static final Concern ALL = concern(Concern.Kind.ALL, 0, false);
   private static final List<Concern> UNMET =
@@ -48,7 +48,7 @@ class WriteConcernsTest {
           concern(Concern.Kind.ALL, 0, true),
           concern(Concern.Kind.MAJORITY, 0, true));
 
-  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").leads(1);
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(1);
   private final Set<String> joining = new HashSet<>();
   private final Ticker ticker = new Ticker();
   private final Proposer proposer =
@@ -72,10 +72,10 @@ class WriteConcernsTest {
           () -> CompletableFuture.completedFuture(null));
 
   @Test
-  void aWitnessCountsForTheCommitAlone() {
+  void aWitnessDoesNotCountTowardWriteConcerns() {
     var tracker = new ReplicationTracker(Runnable::run);
-    tracker.followerAdded(1, "b");
-    tracker.followerAdded(1, "c");
+    tracker.onFollowerAdded(1, "b");
+    tracker.onFollowerAdded(1, "c");
     var concerns =
         new WriteConcerns(group, tracker, joining::contains, "c"::equals, SyncQuorum.NONE);
     assertThrows(
@@ -86,10 +86,10 @@ class WriteConcernsTest {
             concern(Concern.Kind.MAJORITY, 0, true),
             concern(Concern.Kind.MEMBERS, 2, true))) {
       long index = tracker.appliedIndex("b") + 2;
-      tracker.applied("c", index);
+      tracker.onApplied("c", index);
       var met = concerns.await(concern, index, Deadline.after(Duration.ofMinutes(1)));
       assertFalse(met.isDone(), concern::toString);
-      tracker.applied("b", index);
+      tracker.onApplied("b", index);
       assertTrue(met.isDone(), concern::toString);
     }
   }
@@ -104,7 +104,7 @@ class WriteConcernsTest {
     return Concern.newBuilder().setKind(kind).setMembers(members).setApplied(applied).build();
   }
 
-  private CompletableFuture<WriteReply> write(Result result, Concern concern, Duration patience) {
+  private CompletableFuture<WriteReply> write(Result result, Concern concern, Duration timeout) {
     group.proposals =
         entry ->
             CompletableFuture.completedFuture(
@@ -117,21 +117,22 @@ class WriteConcernsTest {
             .setConcern(concern)
             .build();
     return service
-        .writeAll(List.of(request), RequestContext.own(patience), Runnable::run)
+        .writeAll(List.of(request), RequestContext.internal(timeout), Runnable::run)
         .getFirst();
   }
 
   @Test
-  void aRefusalIsAnsweredAtOnceWhateverTheConcern() throws Exception {
-    for (Result refusal :
+  void aRejectedWriteDoesNotWaitForItsConcern() throws Exception {
+    for (Result rejection :
         List.of(
             new Result.Rejected(Result.Reason.PRECONDITION_FAILED, "exists", 3),
             new Result.Rejected(Result.Reason.ABANDONED, "resolved", 0),
             new Result.TransactionDone(false, List.of()),
             new Result.TransactionDone(false, List.of(new Result.Found(null))))) {
       for (Concern concern : UNMET) {
-        WriteReply reply = write(refusal, concern, Duration.ofMinutes(5)).get(1, TimeUnit.MINUTES);
-        assertEquals(ResultCodec.encode(refusal), reply.getResult(), concern::toString);
+        WriteReply reply =
+            write(rejection, concern, Duration.ofMinutes(5)).get(1, TimeUnit.MINUTES);
+        assertEquals(ResultCodec.encode(rejection), reply.getResult(), concern::toString);
         assertEquals(7, reply.getToken().getIndex());
       }
     }
@@ -149,7 +150,7 @@ class WriteConcernsTest {
   }
 
   @Test
-  void aConcernThatIsNotMetComesWithWhatTheWriteDid() {
+  void aWriteConcernErrorIncludesTheWriteResult() {
     for (Result done :
         List.of(
             new Result.PutDone(4, 2, null),
@@ -163,7 +164,7 @@ class WriteConcernsTest {
       assertEquals(ResultCodec.encode(done), error.getWrite().getResult());
       assertEquals(7, error.getWrite().getToken().getIndex());
       assertEquals(error.getAcknowledgedByList(), error.getWrite().getAcknowledgedByList());
-      assertTrue(error.getMessage().contains("wanted 3"), error::getMessage);
+      assertTrue(error.getMessage().contains("required 3"), error::getMessage);
     }
   }
 }

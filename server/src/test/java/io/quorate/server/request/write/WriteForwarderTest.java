@@ -45,10 +45,10 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class WriteForwarderTest {
-  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").follows("b", 5);
-  private final FakePeerTransport links = new FakePeerTransport();
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeFollower("b", 5);
+  private final FakePeerTransport transport = new FakePeerTransport();
   private final WriteForwarder forwarder =
-      new WriteForwarder(group, links, new LeaderChangeNotifier(group));
+      new WriteForwarder(group, transport, new LeaderChangeNotifier(group));
 
   private CompletableFuture<WriteReply> forward(long sequence) {
     return forward(
@@ -56,13 +56,13 @@ class WriteForwarderTest {
         Duration.ofSeconds(20));
   }
 
-  private CompletableFuture<WriteReply> forward(WriteRequest write, Duration patience) {
-    return forwardAll(List.of(write), patience).getFirst();
+  private CompletableFuture<WriteReply> forward(WriteRequest write, Duration timeout) {
+    return forwardAll(List.of(write), timeout).getFirst();
   }
 
   private List<CompletableFuture<WriteReply>> forwardAll(
-      List<WriteRequest> writes, Duration patience) {
-    return forwarder.writeAll(writes, RequestContext.own(patience), Runnable::run);
+      List<WriteRequest> writes, Duration timeout) {
+    return forwarder.writeAll(writes, RequestContext.internal(timeout), Runnable::run);
   }
 
   private static Error error(CompletableFuture<?> future) {
@@ -73,47 +73,48 @@ class WriteForwarderTest {
         .error();
   }
 
-  private static void reply(FakePeerTransport.Asked asked) {
+  private static void reply(FakePeerTransport.SentRequest asked) {
     var reply = ForwardReply.newBuilder();
     for (WriteRequest write : asked.frame().getForward().getWritesList()) {
       reply.addResults(
           ForwardResult.newBuilder()
               .setReply(WriteReply.newBuilder().setNode("did " + write.getSequence())));
     }
-    asked.answer().complete(LinkFrame.newBuilder().setForwarded(reply).build());
+    asked.response().complete(LinkFrame.newBuilder().setForwarded(reply).build());
   }
 
-  private static void refuse(FakePeerTransport.Asked asked, RequestException refusal) {
+  private static void reject(FakePeerTransport.SentRequest asked, RequestException rejection) {
     var reply =
-        ForwardReply.newBuilder().addResults(ForwardResult.newBuilder().setError(refusal.error()));
-    asked.answer().complete(LinkFrame.newBuilder().setForwarded(reply).build());
+        ForwardReply.newBuilder()
+            .addResults(ForwardResult.newBuilder().setError(rejection.error()));
+    asked.response().complete(LinkFrame.newBuilder().setForwarded(reply).build());
   }
 
   @Test
-  void theLeadersReplyIsPassedOn() {
+  void returnsTheLeadersReply() {
     var reply = forward(7);
-    assertEquals("b", links.await(0).peer());
-    reply(links.await(0));
+    assertEquals("b", transport.await(0).peer());
+    reply(transport.await(0));
     assertEquals("did 7", reply.join().getNode());
   }
 
   @Test
-  void writesGoOutWhileReadsWaitForAColdDisk() throws InterruptedException {
+  void forwardsWritesWhileReadsWaitForTheDisk() throws InterruptedException {
     var reads = new ColdReads();
     var _ = forward(7);
-    links.await(0);
-    assertTrue(reads.goOn());
+    transport.await(0);
+    assertTrue(reads.areStillBlocking());
   }
 
   @Test
-  void theLeaderIsToldHowLongItMayWork() {
+  void sendsTheRemainingTimeoutToTheLeader() {
     var _ = forward(WriteRequest.newBuilder().setTimeoutMs(60_000).build(), Duration.ofMillis(700));
-    int timeoutMs = links.await(0).frame().getForward().getWrites(0).getTimeoutMs();
+    int timeoutMs = transport.await(0).frame().getForward().getWrites(0).getTimeoutMs();
     assertTrue(timeoutMs > 0 && timeoutMs <= 700, "was " + timeoutMs);
   }
 
   @Test
-  void whatCameTogetherGoesTogetherAndWhatTakesItsOwnTimeAlone() {
+  void batchesWritesButSendsSlowOnesSeparately() {
     var all = Concern.newBuilder().setKind(Concern.Kind.ALL);
     WriteRequest put = WriteRequest.getDefaultInstance();
     WriteRequest toAll = WriteRequest.newBuilder().setConcern(all).build();
@@ -124,20 +125,22 @@ class WriteForwarderTest {
     var _ = forwardAll(List.of(put, put, toAll, put, put, put, open, put), Duration.ofSeconds(20));
     assertEquals(
         List.of(2, 1, 3, 1, 1),
-        links.asked.stream().map(asked -> asked.frame().getForward().getWritesCount()).toList());
+        transport.requests.stream()
+            .map(asked -> asked.frame().getForward().getWritesCount())
+            .toList());
   }
 
   @Test
-  void whatWasRefusedTogetherIsTriedAgainTogether() {
+  void retriesAFailedBatchAsOneBatch() {
     WriteRequest put = WriteRequest.getDefaultInstance();
     var replies = forwardAll(List.of(put, put), Duration.ofSeconds(20));
-    links.await(0).breaks(false);
-    reply(links.await(1));
+    transport.await(0).failConnection(false);
+    reply(transport.await(1));
     replies.forEach(reply -> assertEquals("did 0", reply.join().getNode()));
   }
 
   @Test
-  void whatAnotherNodeForwardedGoesNoFurther() {
+  void doesNotForwardAWriteTwice() {
     RequestContext forwarded =
         new RequestContext(
             Deadline.after(Duration.ofSeconds(20)), new Caller(Caller.Origin.NODE, "c"));
@@ -146,7 +149,7 @@ class WriteForwarderTest {
             .writeAll(List.of(WriteRequest.getDefaultInstance()), forwarded, Runnable::run)
             .getFirst();
     assertEquals(ErrorCode.NOT_LEADER, error(reply).getCode());
-    assertTrue(links.asked.isEmpty());
+    assertTrue(transport.requests.isEmpty());
   }
 
   private static void awaitLatch(CountDownLatch latch) {
@@ -158,83 +161,87 @@ class WriteForwarderTest {
   }
 
   @Test
-  void whatWasNotSentIsSentToTheNextLeader() {
+  void retriesAnUnsentWriteOnTheNextLeader() {
     var reply = forward(7);
-    links.await(0).breaks(false);
-    group.follows("c", 6);
-    await().until(() -> links.asked.getLast().peer().equals("c") || unsent());
-    reply(links.asked.getLast());
+    transport.await(0).failConnection(false);
+    group.becomeFollower("c", 6);
+    await().until(() -> transport.requests.getLast().peer().equals("c") || failRetryToOldLeader());
+    reply(transport.requests.getLast());
     assertEquals("did 7", reply.join().getNode());
   }
 
-  /** Meanwhile the old leader may be tried again. */
-  private boolean unsent() {
-    FakePeerTransport.Asked last = links.asked.getLast();
-    if (last.peer().equals("b") && !last.answer().isDone()) {
-      last.breaks(false);
+  /**
+   * Fails any retry to the old leader as not sent. Always returns false, so that the caller keeps
+   * polling.
+   */
+  private boolean failRetryToOldLeader() {
+    FakePeerTransport.SentRequest last = transport.requests.getLast();
+    if (last.peer().equals("b") && !last.response().isDone()) {
+      last.failConnection(false);
     }
     return false;
   }
 
   @Test
-  void aTargetThatDoesNotLeadSendsTheWriteOn() {
+  void retriesOnTheNewLeaderAfterNotLeader() {
     var reply = forward(7);
-    FakePeerTransport.Asked first = links.await(0);
-    group.follows("c", 6);
-    refuse(first, RequestException.notLeader("", "no"));
-    assertEquals("c", links.await(1).peer());
-    reply(links.await(1));
+    FakePeerTransport.SentRequest first = transport.await(0);
+    group.becomeFollower("c", 6);
+    reject(first, RequestException.notLeader("", "no"));
+    assertEquals("c", transport.await(1).peer());
+    reply(transport.await(1));
     assertEquals("did 7", reply.join().getNode());
   }
 
   @Test
-  void whatWasSentAndNotAnsweredIsUnknownAndNeverSentAgain() {
+  void reportsAnUnansweredWriteAsUnknownAndNeverResendsIt() {
     var reply = forward(7);
-    links.await(0).breaks(true);
+    transport.await(0).failConnection(true);
     Error error = error(reply);
     assertEquals(ErrorCode.LEADERSHIP_LOST, error.getCode());
     assertEquals(Outcome.UNKNOWN, error.getOutcome());
     assertTrue(error.getMessage().contains("name-b"), error.getMessage());
-    group.follows("c", 6);
-    assertEquals(1, links.asked.size());
+    group.becomeFollower("c", 6);
+    assertEquals(1, transport.requests.size());
   }
 
   @Test
-  void aRefusalWhoseOutcomeIsNotCertainIsNotRetried() {
+  void doesNotRetryAnErrorWithAnUnknownOutcome() {
     var reply = forward(7);
-    refuse(
-        links.await(0), RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, "who knows"));
+    reject(
+        transport.await(0),
+        RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, "who knows"));
     assertEquals(Outcome.UNKNOWN, error(reply).getOutcome());
-    assertEquals(1, links.asked.size());
+    assertEquals(1, transport.requests.size());
   }
 
   @Test
-  void aFinalRefusalIsPassedOn() {
+  void returnsANonRetryableError() {
     var reply = forward(7);
-    refuse(links.await(0), RequestException.tooLarge("much"));
+    reject(transport.await(0), RequestException.tooLarge("much"));
     assertEquals(ErrorCode.TOO_LARGE, error(reply).getCode());
   }
 
   @Test
-  void anAnswerWithoutAResultIsUnknown() {
+  void reportsAResponseWithoutAResultAsUnknown() {
     var reply = forward(7);
-    links.await(0).answer().complete(LinkFrame.getDefaultInstance());
+    transport.await(0).response().complete(LinkFrame.getDefaultInstance());
     assertEquals(Outcome.UNKNOWN, error(reply).getOutcome());
   }
 
   @Test
-  void aSilentLeaderLeavesTheOutcomeUnknownAtTheDeadline() {
+  void timesOutWithAnUnknownOutcomeIfTheLeaderIsUnresponsive() {
     Error error = error(forward(WriteRequest.getDefaultInstance(), Duration.ofMillis(50)));
     assertEquals(ErrorCode.TIMEOUT, error.getCode());
     assertEquals(Outcome.UNKNOWN, error.getOutcome());
   }
 
   @RepeatedTest(3)
-  void whatExpiresWhileItIsPackedIsNotSaidToHaveHadNoEffect() {
+  void neverReportsASentWriteAsNotAppliedWhenItExpiresDuringBatching() {
     CountDownLatch go = new CountDownLatch(1);
-    links.onAsk = asked -> awaitLatch(go);
+    transport.onRequest = asked -> awaitLatch(go);
     List<WriteRequest> writes =
-        IntStream.range(0, WriteForwarder.MOST_WRITES)
+        IntStream.range(0, WriteForwarder.MAX_WRITES)
             .mapToObj(
                 i ->
                     WriteRequest.newBuilder().setSequence(i).setTimeoutMs(1 + i * 31 % 200).build())
@@ -248,7 +255,7 @@ class WriteForwarderTest {
             .collect(Collectors.toSet());
     assertEquals(
         List.of(),
-        links.asked.stream()
+        transport.requests.stream()
             .flatMap(asked -> asked.frame().getForward().getWritesList().stream())
             .map(WriteRequest::getSequence)
             .filter(withoutEffect::contains)
@@ -256,48 +263,48 @@ class WriteForwarderTest {
   }
 
   @Test
-  void aLeaderIsWaitedFor() {
-    group.follows("", 5);
+  void waitsForALeader() {
+    group.becomeFollower("", 5);
     var reply = forward(7);
-    assertTrue(links.asked.isEmpty());
-    group.follows("c", 6);
-    assertEquals("c", links.await(0).peer());
-    reply(links.await(0));
+    assertTrue(transport.requests.isEmpty());
+    group.becomeFollower("c", 6);
+    assertEquals("c", transport.await(0).peer());
+    reply(transport.await(0));
     assertEquals("did 7", reply.join().getNode());
   }
 
   @Test
-  void withoutALeaderItIsUnavailableAndNotApplied() {
-    group.follows("", 5);
+  void failsAsUnavailableAndNotAppliedWithoutALeader() {
+    group.becomeFollower("", 5);
     Error error = error(forward(WriteRequest.getDefaultInstance(), Duration.ofMillis(100)));
     assertEquals(ErrorCode.UNAVAILABLE, error.getCode());
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
   }
 
   @Test
-  void nobodyIsWaitedForLongerThanTwoSeconds() {
-    group.follows("", 5);
-    long began = System.nanoTime();
+  void waitsAtMostTwoSecondsForALeader() {
+    group.becomeFollower("", 5);
+    long startNanos = System.nanoTime();
     assertEquals(ErrorCode.UNAVAILABLE, error(forward(7)).getCode());
-    assertTrue(System.nanoTime() - began < Duration.ofSeconds(6).toNanos());
+    assertTrue(System.nanoTime() - startNanos < Duration.ofSeconds(6).toNanos());
   }
 
   @Test
-  void aNodeThatHasBecomeTheLeaderSaysSo() {
-    group.leads(6);
+  void rejectsWritesOnceThisNodeIsTheLeader() {
+    group.becomeLeader(6);
     assertEquals(ErrorCode.NOT_LEADER, error(forward(7)).getCode());
   }
 
   @Test
-  void howMuchIsOnItsWayIsBounded() {
-    group.follows("", 5);
+  void limitsTheNumberOfWritesInFlight() {
+    group.becomeFollower("", 5);
     List<CompletableFuture<WriteReply>> waiting = new ArrayList<>();
-    for (int i = 0; i < WriteForwarder.MOST_WRITES; i++) {
+    for (int i = 0; i < WriteForwarder.MAX_WRITES; i++) {
       waiting.add(forward(i));
     }
     assertEquals(ErrorCode.OVERLOADED, error(forward(0)).getCode());
-    links.onAsk = WriteForwarderTest::reply;
-    group.follows("c", 6);
+    transport.onRequest = WriteForwarderTest::reply;
+    group.becomeFollower("c", 6);
     waiting.forEach(CompletableFuture::join);
     assertFalse(forward(0).isCompletedExceptionally());
   }

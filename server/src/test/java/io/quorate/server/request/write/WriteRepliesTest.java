@@ -18,7 +18,7 @@ class WriteRepliesTest {
   private final WriteReplies replies = new WriteReplies(GROUP, "n1");
 
   @Test
-  void whatRepliesShareIsOfTheirOwnEntryAndConcern() {
+  void doesNotReuseACachedReplyForAnotherEntryOrConcern() {
     var all = Concern.newBuilder().setKind(Concern.Kind.ALL).build();
     var none = Concern.getDefaultInstance();
     check(1, 7, none, List.of("n1", "n2"), 1, false);
@@ -27,7 +27,7 @@ class WriteRepliesTest {
     check(1, 7, all, List.of("n1", "n2", "n3"), 4, false);
     check(1, 8, all, List.of("n1", "n2", "n3"), 5, false);
     check(2, 8, all, List.of("n1", "n2", "n3"), 6, false);
-    check(TermHistory.TERMS_OF_AN_EPOCH + 1, 9, all, List.of("n1", "n2", "n3"), 7, false);
+    check(TermHistory.TERMS_PER_EPOCH + 1, 9, all, List.of("n1", "n2", "n3"), 7, false);
   }
 
   private void check(
@@ -55,7 +55,7 @@ class WriteRepliesTest {
     assertEquals(
         expected,
         replies.of(
-            new Proposer.Placed(term, index, new AppliedCommand(result, index, duplicate)),
+            new Proposer.ProposalResult(term, index, new AppliedCommand(result, index, duplicate)),
             concern,
             holders));
   }

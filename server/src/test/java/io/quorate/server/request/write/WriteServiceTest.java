@@ -46,8 +46,8 @@ class WriteServiceTest {
   private final List<Command> logged = new CopyOnWriteArrayList<>();
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
   private final Ticker ticker = new Ticker();
-  private final CompletableFuture<Void> membersAsked = new CompletableFuture<>();
-  private Supplier<CompletableFuture<Void>> asking = () -> membersAsked;
+  private final CompletableFuture<Void> memberVersionsKnown = new CompletableFuture<>();
+  private Supplier<CompletableFuture<Void>> memberVersions = () -> memberVersionsKnown;
   private final Proposer proposer =
       new Proposer(
           group,
@@ -66,19 +66,19 @@ class WriteServiceTest {
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
           new WriteReplies(group.groupId(), "a"),
-          () -> asking.get());
+          () -> memberVersions.get());
 
   @BeforeEach
-  void commitAtOnce() {
-    group.leads(2);
+  void commitImmediately() {
+    group.becomeLeader(2);
     group.proposals =
         entry -> {
-          entry.commands().forEach(each -> logged.add(each.command()));
+          entry.commands().forEach(proposed -> logged.add(proposed.command()));
           return CompletableFuture.completedFuture(
               new CommittedEntry(
                   new TermIndex(2, logged.size()),
                   entry.commands().stream()
-                      .map(each -> new AppliedCommand(new Result.Done(), logged.size(), false))
+                      .map(proposed -> new AppliedCommand(new Result.Done(), logged.size(), false))
                       .toList()));
         };
   }
@@ -95,7 +95,7 @@ class WriteServiceTest {
 
   private CompletableFuture<WriteReply> write(WriteRequest request) {
     return service
-        .writeAll(List.of(request), RequestContext.own(Duration.ofSeconds(30)), Runnable::run)
+        .writeAll(List.of(request), RequestContext.internal(Duration.ofSeconds(30)), Runnable::run)
         .getFirst();
   }
 
@@ -107,14 +107,14 @@ class WriteServiceTest {
   }
 
   @Test
-  void aWriteThatCannotSucceedFailsAlone() {
+  void anInvalidWriteDoesNotFailItsBatch() {
     WriteRequest put =
         write(
             Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("key"))));
     List<CompletableFuture<WriteReply>> replies =
         service.writeAll(
             List.of(put, WriteRequest.getDefaultInstance(), put),
-            RequestContext.own(Duration.ofSeconds(30)),
+            RequestContext.internal(Duration.ofSeconds(30)),
             Runnable::run);
     assertEquals(
         replies.get(0).join().getToken(), replies.get(2).join().getToken(), "one entry for both");
@@ -122,45 +122,47 @@ class WriteServiceTest {
   }
 
   @Test
-  void aBugInOneWriteKeepsNoneOfTheOthersBack() {
-    asking =
+  void anUnexpectedExceptionInOneWriteDoesNotFailItsBatch() {
+    memberVersions =
         () -> {
-          throw new IllegalStateException("a test's bug");
+          throw new IllegalStateException("injected bug");
         };
     WriteRequest grant =
         write(Operation.newBuilder().setLeaseGrant(LeaseGrant.newBuilder().setTtlMs(5_000)));
     List<CompletableFuture<WriteReply>> replies =
         service.writeAll(
-            List.of(grant, OPEN, grant), RequestContext.own(Duration.ofSeconds(30)), Runnable::run);
+            List.of(grant, OPEN, grant),
+            RequestContext.internal(Duration.ofSeconds(30)),
+            Runnable::run);
     assertInstanceOf(IllegalStateException.class, replies.get(1).exceptionNow());
     replies.getFirst().join();
     replies.getLast().join();
   }
 
   @Test
-  void sessionsOfTwoClustersHaveTwoIds() {
-    membersAsked.complete(null);
+  void assignsRandomSessionIds() {
+    memberVersionsKnown.complete(null);
     write(OPEN).join();
     write(OPEN).join();
     long first = ((SessionOperation.Open) logged.get(0)).sessionId();
     long second = ((SessionOperation.Open) logged.get(1)).sessionId();
     assertNotEquals(first, second);
-    // Counted ids stay below this for as long as anybody lives.
+    // IDs derived from the log would not reach this value in practice.
     assertTrue(Math.min(first, second) > 1L << 32, first + " and " + second);
   }
 
   @Test
-  void aSessionWaitsUntilItIsKnownWhatTheMembersApply() throws Exception {
+  void openingASessionWaitsUntilMemberVersionsAreKnown() throws Exception {
     CompletableFuture<WriteReply> opened = write(OPEN);
     assertThrows(TimeoutException.class, () -> opened.get(50, TimeUnit.MILLISECONDS));
     grant(0).join();
-    membersAsked.complete(null);
+    memberVersionsKnown.complete(null);
     opened.get(30, TimeUnit.SECONDS);
     assertEquals(2, logged.size());
   }
 
   @Test
-  void aLeaseHasTheIdThatWasAskedForOrOneThatIsNowhereElse() {
+  void aLeaseGetsTheRequestedIdOrARandomOne() {
     grant(5).join();
     grant(0).join();
     assertEquals(new LeaseOperation.Grant(5, 5_000), logged.get(0));

@@ -49,8 +49,8 @@ class DataDirectoryTest {
         List.of(new GroupSpec.Member(directory.nodeId(), "n1", "h:0", "h:1", "h:2", true)));
   }
 
-  /** A directory whose node has entered the group; its id. */
-  private String formed() {
+  /** Creates a data directory whose node has entered the group, and returns the node ID. */
+  private String createInGroup() {
     try (DataDirectory directory = open()) {
       directory.enter(groupOf(directory));
       return directory.nodeId();
@@ -61,7 +61,7 @@ class DataDirectoryTest {
     return Files.createDirectories(data.resolve("groups").resolve(GROUP).resolve("state"));
   }
 
-  private static String refusal(Executable opening) {
+  private static String startupError(Executable opening) {
     return String.valueOf(assertThrows(StartupException.class, opening).getMessage());
   }
 
@@ -74,12 +74,12 @@ class DataDirectoryTest {
   }
 
   @Test
-  void anEmptyDirectoryGetsAnIdentityThatStays() {
+  void createsAStableIdentityInAnEmptyDirectory() {
     String id;
     try (DataDirectory directory = open()) {
       id = directory.nodeId();
-      assertEquals(Optional.empty(), directory.formed());
-      assertFalse(directory.rejoins());
+      assertEquals(Optional.empty(), directory.enteredGroup());
+      assertFalse(directory.isRejoining());
       assertTrue(Files.isDirectory(directory.groups()));
     }
     try (DataDirectory directory = open()) {
@@ -88,44 +88,44 @@ class DataDirectoryTest {
   }
 
   @Test
-  void theGroupIsRememberedAndRaftFindsADirectoryThatNeverVoted() throws IOException {
-    String id = formed();
+  void persistsTheGroupAndAnInitialRaftMeta() throws IOException {
+    String id = createInGroup();
     try (DataDirectory directory = open()) {
       assertEquals(id, directory.nodeId());
-      assertEquals(groupOf(directory), directory.formed().orElseThrow());
+      assertEquals(groupOf(directory), directory.enteredGroup().orElseThrow());
       assertEquals(
           "term=0\nvotedFor=\n",
-          Files.readString(directory.folder(GROUP).log().resolve("raft-meta")));
+          Files.readString(directory.groupDirectory(GROUP).log().resolve("raft-meta")));
     }
   }
 
   @Test
-  void anIdentityEntersOneGroupOnly() {
-    formed();
+  void rejectsEnteringASecondGroup() {
+    createInGroup();
     try (DataDirectory directory = open()) {
       GroupSpec other = new GroupSpec(UUID.randomUUID().toString(), 1, groupOf(directory).peers());
       assertThrows(IllegalStateException.class, () -> directory.enter(other));
       GroupSpec withoutUs = new GroupSpec(GROUP, 1, List.of());
       assertThrows(IllegalArgumentException.class, () -> directory.enter(withoutUs));
-      assertEquals(GROUP, directory.formed().orElseThrow().groupId());
+      assertEquals(GROUP, directory.enteredGroup().orElseThrow().groupId());
     }
   }
 
   @Test
-  void ownAddressesFollowTheConfiguration() {
-    String id = formed();
+  void updatesItsOwnAddressesFromTheConfiguration() {
+    String id = createInGroup();
     try (DataDirectory directory = open()) {
-      directory.refresh(new PeerAddress(id, "n1", "new:0", "new:1", "new:2"));
+      directory.updateOwnAddress(new PeerAddress(id, "n1", "new:0", "new:1", "new:2"));
     }
     try (DataDirectory directory = open()) {
-      assertEquals("new:1", directory.formed().orElseThrow().peer(id).orElseThrow().raft());
-      assertTrue(directory.formed().orElseThrow().peer(id).orElseThrow().voter());
+      assertEquals("new:1", directory.enteredGroup().orElseThrow().peer(id).orElseThrow().raft());
+      assertTrue(directory.enteredGroup().orElseThrow().peer(id).orElseThrow().voter());
     }
   }
 
   @Test
-  void aWipedLogEndsTheIdentityAndKeepsWhatIsLeft() throws IOException {
-    String id = formed();
+  void retiresTheIdentityAndKeepsItsDataWhenTheLogIsWiped() throws IOException {
+    String id = createInGroup();
     Path data = temp.resolve("data");
     Files.writeString(state(data).resolve("file"), "kept");
     delete(data.resolve("groups").resolve(GROUP).resolve("current"));
@@ -133,21 +133,21 @@ class DataDirectoryTest {
     try (DataDirectory directory = open()) {
       renewed = directory.nodeId();
       assertNotEquals(id, renewed);
-      assertEquals(Optional.empty(), directory.formed());
-      assertTrue(directory.rejoins());
-      assertFalse(Files.exists(directory.folder(GROUP).root()));
+      assertEquals(Optional.empty(), directory.enteredGroup());
+      assertTrue(directory.isRejoining());
+      assertFalse(Files.exists(directory.groupDirectory(GROUP).root()));
       assertEquals("kept", Files.readString(state(data.resolve("old-" + id)).resolve("file")));
       assertTrue(Files.readString(data.resolve("old-" + id).resolve("node.json")).contains(id));
     }
     try (DataDirectory directory = open()) {
-      assertEquals(renewed, directory.nodeId(), "renewed once, not at every start");
-      assertTrue(directory.rejoins());
+      assertEquals(renewed, directory.nodeId(), "the identity must be replaced only once");
+      assertTrue(directory.isRejoining());
     }
   }
 
   @Test
-  void aMissingRaftMetaAloneEndsTheIdentity() throws IOException {
-    String id = formed();
+  void retiresTheIdentityWhenRaftMetaIsMissing() throws IOException {
+    String id = createInGroup();
     Files.delete(temp.resolve("data/groups").resolve(GROUP).resolve("current/raft-meta"));
     try (DataDirectory directory = open()) {
       assertNotEquals(id, directory.nodeId());
@@ -156,7 +156,7 @@ class DataDirectoryTest {
 
   @Test
   void aLogThatAnEarlierVersionMarkedAsDamagedIsKept() throws IOException {
-    String id = formed();
+    String id = createInGroup();
     Files.writeString(temp.resolve("data/groups").resolve(GROUP).resolve("DAMAGED"), "a reason");
     try (DataDirectory directory = open()) {
       assertEquals(id, directory.nodeId());
@@ -164,8 +164,8 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aLogThatAnEarlierVersionSetAsideIsTakenBack() throws IOException {
-    String id = formed();
+  void restoresALogThatAnEarlierVersionMovedAside() throws IOException {
+    String id = createInGroup();
     Path data = temp.resolve("data");
     Path meta = Path.of("groups", GROUP, "current", "raft-meta");
     Files.delete(data.resolve(meta));
@@ -176,14 +176,14 @@ class DataDirectoryTest {
 
     try (DataDirectory directory = open()) {
       assertEquals(id, directory.nodeId());
-      assertTrue(directory.formed().isPresent());
+      assertTrue(directory.enteredGroup().isPresent());
       assertTrue(Files.exists(data.resolve(meta)));
     }
   }
 
   @Test
   void segmentsWithoutRaftMetaAreNotSetAside() throws IOException {
-    String id = formed();
+    String id = createInGroup();
     Path log = temp.resolve("data/groups").resolve(GROUP).resolve("current");
     Files.move(log.resolve("raft-meta"), log.resolve("log_inprogress_0"));
     try (DataDirectory directory = open()) {
@@ -192,20 +192,20 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aLostStateAloneKeepsTheIdentity() throws IOException {
-    String id = formed();
+  void keepsTheIdentityWhenOnlyTheStateIsLost() throws IOException {
+    String id = createInGroup();
     delete(state(temp.resolve("data")));
     try (DataDirectory directory = open()) {
       assertEquals(id, directory.nodeId());
-      assertTrue(directory.formed().isPresent());
+      assertTrue(directory.enteredGroup().isPresent());
     }
   }
 
   @Test
-  void aRenewalThatWasInterruptedIsCompleted() throws IOException {
-    String id = formed();
+  void completesAnInterruptedIdentityReplacement() throws IOException {
+    String id = createInGroup();
     Path data = temp.resolve("data");
-    // The log is moved, node.json is not yet replaced.
+    // Simulate a crash after the log was moved but before node.json was replaced.
     Files.createDirectories(data.resolve("old-" + id));
     Files.move(data.resolve("groups"), data.resolve("old-" + id).resolve("groups"));
     try (DataDirectory directory = open()) {
@@ -215,23 +215,24 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aGroupThatWasPreparedAndNotEnteredIsNotStarted() throws IOException {
+  void deletesAGroupThatWasNeverEntered() throws IOException {
     String id;
     try (DataDirectory directory = open()) {
       id = directory.nodeId();
-      Files.createDirectories(directory.folder(GROUP).log());
+      Files.createDirectories(directory.groupDirectory(GROUP).log());
     }
     try (DataDirectory directory = open()) {
       assertEquals(id, directory.nodeId());
-      assertFalse(Files.exists(directory.folder(GROUP).root()));
+      assertFalse(Files.exists(directory.groupDirectory(GROUP).root()));
     }
   }
 
   /**
-   * As 0.1.0 left it: what {@link #formed} makes today, with the group's parts beside each other.
+   * Creates a data directory like {@link #createInGroup}, but in the single-group layout of version
+   * 0.1.0.
    */
-  private String formedInFirstLayout() throws IOException {
-    String id = formed();
+  private String createInLegacyLayout() throws IOException {
+    String id = createInGroup();
     Path data = temp.resolve("data");
     Files.writeString(state(data).resolve("file"), "kept");
     Path group = data.resolve("groups").resolve(GROUP);
@@ -249,7 +250,7 @@ class DataDirectoryTest {
   private void assertMoved(String id) throws IOException {
     Path data = temp.resolve("data");
     try (DataDirectory directory = open()) {
-      GroupDirectory group = directory.folder(GROUP);
+      GroupDirectory group = directory.groupDirectory(GROUP);
       assertEquals(id, directory.nodeId());
       assertEquals("kept", Files.readString(group.state().resolve("file")));
       assertEquals("17", Files.readString(group.installedCheckpoint()));
@@ -260,20 +261,20 @@ class DataDirectoryTest {
       }
       assertTrue(
           Files.readString(data.resolve("node.json")).contains("\"format\" : 2"),
-          "an older version would take the log for lost");
+          "the format must be upgraded, or an older version would consider the log lost");
     }
   }
 
   @Test
-  void theFirstLayoutIsLeftAndTheIdentityStays() throws IOException {
-    String id = formedInFirstLayout();
+  void migratesTheLegacyLayoutAndKeepsTheIdentity() throws IOException {
+    String id = createInLegacyLayout();
     assertMoved(id);
     assertMoved(id);
   }
 
   @Test
-  void aMoveOutOfTheFirstLayoutThatWasInterruptedGoesOn() throws IOException {
-    String id = formedInFirstLayout();
+  void resumesAnInterruptedLayoutMigration() throws IOException {
+    String id = createInLegacyLayout();
     Path data = temp.resolve("data");
     Files.createDirectories(data.resolve("groups"));
     Files.move(data.resolve("raft").resolve(GROUP), data.resolve("groups").resolve(GROUP));
@@ -281,8 +282,8 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aLogThatWasWipedInTheFirstLayoutEndsTheIdentity() throws IOException {
-    String id = formedInFirstLayout();
+  void retiresTheIdentityWhenALegacyLogIsWiped() throws IOException {
+    String id = createInLegacyLayout();
     delete(temp.resolve("data/raft"));
     try (DataDirectory directory = open()) {
       assertNotEquals(id, directory.nodeId());
@@ -292,7 +293,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void dataThatWasCopiedBesideANewIdentityIsKept() throws IOException {
+  void keepsDataCopiedIntoANewDirectory() throws IOException {
     String id;
     try (DataDirectory directory = open()) {
       id = directory.nodeId();
@@ -303,11 +304,11 @@ class DataDirectoryTest {
     assertEquals("kept", Files.readString(state(old).resolve("file")));
   }
 
-  /** 0.1.0 made empty folders for a node that had not entered a group yet. */
+  /** Version 0.1.0 created empty directories for a node that had not entered a group yet. */
   @Test
-  void whatAnEndedIdentityLeftOutlivesTheFirstLayout() throws IOException {
+  void keepsRetiredDataWhenRemovingEmptyLegacyDirectories() throws IOException {
     open().close();
-    Path kept = left(UUID.randomUUID().toString(), 10);
+    Path kept = createRetiredDirectory(UUID.randomUUID().toString(), 10);
     Files.createDirectories(temp.resolve("data/raft"));
     Files.createDirectories(temp.resolve("data/state"));
     open().close();
@@ -316,8 +317,8 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aLinkInTheFirstLayoutLeadsToTheSameFolder() throws IOException {
-    String id = formedInFirstLayout();
+  void preservesSymlinkTargetsDuringMigration() throws IOException {
+    String id = createInLegacyLayout();
     Path elsewhere = temp.resolve("elsewhere");
     Files.move(temp.resolve("data/state"), elsewhere);
     Files.createSymbolicLink(temp.resolve("data/state"), Path.of("../elsewhere"));
@@ -325,32 +326,32 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aCopyThatWasNotFinishedIsNotTaken() throws IOException {
-    formedInFirstLayout();
+  void rejectsMigrationWhenTheTargetExists() throws IOException {
+    createInLegacyLayout();
     Files.createDirectories(temp.resolve("data/groups").resolve(GROUP));
-    assertTrue(refusal(this::open).contains("not finished"));
+    assertTrue(startupError(this::open).contains("not finished"));
   }
 
   @Test
-  void dataOfAnotherNodeOrClusterIsRefusedWithBothNames() {
-    formed();
-    String cluster = refusal(() -> DataDirectory.open(temp.resolve("data"), "other", "n1"));
+  void rejectsDataOfAnotherNodeOrCluster() {
+    createInGroup();
+    String cluster = startupError(() -> DataDirectory.open(temp.resolve("data"), "other", "n1"));
     assertTrue(cluster.contains("\"c\"") && cluster.contains("\"other\""), cluster);
-    String node = refusal(() -> DataDirectory.open(temp.resolve("data"), "c", "n2"));
+    String node = startupError(() -> DataDirectory.open(temp.resolve("data"), "c", "n2"));
     assertTrue(node.contains("\"n1\"") && node.contains("\"n2\""), node);
-    open().close(); // A refusal holds no lock.
+    open().close(); // a failed open must release the lock
   }
 
   @Test
-  void aNewerFormatIsRefused() throws IOException {
+  void rejectsANewerFormat() throws IOException {
     Path data = Files.createDirectories(temp.resolve("data"));
     Files.writeString(data.resolve("node.json"), "{\"format\":3,\"something\":\"new\"}");
-    String message = refusal(this::open);
+    String message = startupError(this::open);
     assertTrue(message.contains("format 3") && message.contains("newer"), message);
   }
 
   @Test
-  void anUnreadableRecordIsRefusedAndNotReplaced() throws IOException {
+  void rejectsAnUnreadableRecordWithoutReplacingIt() throws IOException {
     Path data = Files.createDirectories(temp.resolve("data"));
     for (String text : List.of("", "{\"format\":1", "{\"format\":1}", "[]")) {
       Files.writeString(data.resolve("node.json"), text);
@@ -360,16 +361,16 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aLogWithoutARecordIsRefused() throws IOException {
-    formed();
+  void rejectsALogWithoutNodeJson() throws IOException {
+    createInGroup();
     Files.delete(temp.resolve("data/node.json"));
-    assertTrue(refusal(this::open).contains("node.json"));
+    assertTrue(startupError(this::open).contains("node.json"));
   }
 
   @Test
-  void aSecondOpenInTheSameProcessIsRefused() {
+  void rejectsASecondOpenInTheSameProcess() {
     try (DataDirectory first = open()) {
-      String message = refusal(this::open);
+      String message = startupError(this::open);
       assertTrue(message.contains("pid " + ProcessHandle.current().pid()), message);
       assertFalse(first.nodeId().isEmpty());
     }
@@ -377,13 +378,13 @@ class DataDirectoryTest {
   }
 
   @Test
-  void anotherProcessHoldsTheDirectoryUntilItDies() throws Exception {
+  void staysLockedUntilTheOtherProcessExits() throws Exception {
     Process holder =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-cp",
                 System.getProperty("java.class.path"),
-                Holder.class.getName(),
+                LockHolder.class.getName(),
                 temp.resolve("data").toString())
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
@@ -391,9 +392,9 @@ class DataDirectoryTest {
         new BufferedReader(
             new InputStreamReader(holder.getInputStream(), StandardCharsets.UTF_8))) {
       while (!"held".equals(out.readLine())) {
-        assertTrue(holder.isAlive(), "the other process ended before it held the directory");
+        assertTrue(holder.isAlive(), "the other process exited before it locked the directory");
       }
-      String message = refusal(this::open);
+      String message = startupError(this::open);
       assertTrue(
           message.contains("is used by a running process (pid " + holder.pid() + ")"), message);
     } finally {
@@ -403,22 +404,22 @@ class DataDirectoryTest {
     open().close();
   }
 
-  /** Opens a directory and keeps it until it is killed. */
-  static final class Holder {
-    private Holder() {}
+  /** A child process that locks a data directory until it is killed. */
+  static final class LockHolder {
+    private LockHolder() {}
 
     public static void main(String[] args) throws IOException {
       try (DataDirectory directory = DataDirectory.open(Path.of(args[0]), "c", "n1")) {
         System.out.println("held");
         System.out.flush();
         System.in.read();
-        System.out.println("gave up " + directory.nodeId());
+        System.out.println("released " + directory.nodeId());
       }
     }
   }
 
-  /** As an identity that ended this long ago left it. */
-  private Path left(String id, long minutesAgo) throws IOException {
+  /** Creates the directory of an identity that was retired the given number of minutes ago. */
+  private Path createRetiredDirectory(String id, long minutesAgo) throws IOException {
     Path old = Files.createDirectories(temp.resolve("data").resolve("old-" + id));
     Files.writeString(Files.createDirectories(old.resolve("state/gen-1")).resolve("file"), "kept");
     Files.setLastModifiedTime(
@@ -427,33 +428,34 @@ class DataDirectoryTest {
   }
 
   @Test
-  void onlyTheNewestOfTheEndedIdentitiesIsKept() throws IOException {
-    formed();
-    Path oldest = left(UUID.randomUUID().toString(), 30);
-    Path newest = left(UUID.randomUUID().toString(), 10);
-    Path middle = left(UUID.randomUUID().toString(), 20);
-    Path somebodys = left("notes", 40);
+  void keepsOnlyTheNewestRetiredIdentity() throws IOException {
+    createInGroup();
+    Path oldest = createRetiredDirectory(UUID.randomUUID().toString(), 30);
+    Path newest = createRetiredDirectory(UUID.randomUUID().toString(), 10);
+    Path middle = createRetiredDirectory(UUID.randomUUID().toString(), 20);
+    Path unrelated = createRetiredDirectory("notes", 40);
     open().close();
     assertFalse(Files.exists(oldest));
     assertFalse(Files.exists(middle));
     assertTrue(Files.exists(newest.resolve("state/gen-1/file")));
-    assertTrue(Files.exists(somebodys), "no identity's");
+    assertTrue(
+        Files.exists(unrelated), "a directory that does not belong to an identity must be kept");
   }
 
   @Test
-  void anIdentityThatEndsNowIsTheNewest() throws IOException {
-    String ending = formed();
-    Path before = left(UUID.randomUUID().toString(), 10);
+  void keepsTheIdentityThatWasJustRetired() throws IOException {
+    String retiredId = createInGroup();
+    Path before = createRetiredDirectory(UUID.randomUUID().toString(), 10);
     delete(temp.resolve("data/groups"));
     open().close();
     assertFalse(Files.exists(before));
-    assertTrue(Files.exists(temp.resolve("data").resolve("old-" + ending)));
+    assertTrue(Files.exists(temp.resolve("data").resolve("old-" + retiredId)));
   }
 
   @Test
-  void aLineageThatAnOlderVersionWroteCanBeRead() throws IOException {
-    String id = formed();
-    String lineage =
+  void readsAnEpochHistoryWrittenByAnOlderVersion() throws IOException {
+    String id = createInGroup();
+    String epochHistoryJson =
         """
         "lineage": {
           "id": "second",
@@ -467,7 +469,7 @@ class DataDirectoryTest {
             .formatted(id, id);
     String json =
         Files.readString(temp.resolve("data/node.json"))
-            .replace("\"peers\"", lineage + "\"peers\"");
+            .replace("\"peers\"", epochHistoryJson + "\"peers\"");
 
     NodeRecord record = NodeRecord.parse(json.getBytes(StandardCharsets.UTF_8), "node.json");
 
@@ -479,14 +481,16 @@ class DataDirectoryTest {
     assertEquals(mapper.readTree(json), mapper.readTree(record.toJson()));
   }
 
-  /** A crash may come before the log has gone on: then it is still that of the former epoch. */
+  /**
+   * After a crash before the log migration, the log must still be attributed to the previous epoch.
+   */
   @Test
-  void aNodeGoesOnInALaterEpochWithTheLogOfTheFormerOne() throws IOException {
-    formed();
+  void entersALaterEpochBeforeTheLogIsMigrated() throws IOException {
+    createInGroup();
     GroupSpec next;
     try (DataDirectory directory = open()) {
       GroupSpec first = groupOf(directory);
-      assertEquals(Optional.of(Ballot.of(first)), directory.promised());
+      assertEquals(Optional.of(Ballot.of(first)), directory.promisedBallot());
       Ballot ballot = new Ballot(2, UUID.randomUUID().toString());
       directory.promise(ballot);
       next =
@@ -500,19 +504,20 @@ class DataDirectoryTest {
                   new ReplicaSet(
                       directory.nodeId(), Set.of(directory.nodeId()), 1, "async", 1, false, 2),
                   List.of()));
-      directory.succeed(next);
-      assertEquals(Optional.of(first), directory.former());
+      directory.enterEpoch(next);
+      assertEquals(Optional.of(first), directory.formerGroup());
     }
     try (DataDirectory directory = open()) {
-      assertEquals(Optional.of(next), directory.formed());
-      assertEquals(Optional.of(Ballot.of(next)), directory.promised());
-      assertTrue(directory.former().isPresent());
+      assertEquals(Optional.of(next), directory.enteredGroup());
+      assertEquals(Optional.of(Ballot.of(next)), directory.promisedBallot());
+      assertTrue(directory.formerGroup().isPresent());
       Files.writeString(
-          directory.folder(GROUP).log().resolve("raft-meta"), "term=1000000000001\nvotedFor=\n");
-      assertEquals(Optional.empty(), directory.former());
+          directory.groupDirectory(GROUP).log().resolve("raft-meta"),
+          "term=1000000000001\nvotedFor=\n");
+      assertEquals(Optional.empty(), directory.formerGroup());
     }
     try (DataDirectory directory = open()) {
-      assertEquals(Optional.of(next), directory.formed());
+      assertEquals(Optional.of(next), directory.enteredGroup());
     }
   }
 }

@@ -26,7 +26,10 @@ class DiskGuardTest {
   private final List<DiskSpace> changes = new ArrayList<>();
   private DiskGuard guard;
 
-  /** Free bytes as if nothing of ours were on it; the ballast's are taken off when it is there. */
+  /**
+   * Simulates a disk with a given capacity, from which the ballast file's size is subtracted if it
+   * exists.
+   */
   private final class FakeDisk implements UsableSpace {
     volatile long bytes = 10_000;
 
@@ -40,7 +43,7 @@ class DiskGuardTest {
   @BeforeEach
   void open() throws IOException {
     guard = new DiskGuard(data, CONFIG, disk, (space, usable) -> changes.add(space));
-    guard.keepBallast();
+    guard.enableBallast();
   }
 
   @AfterEach
@@ -54,7 +57,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void theBallastTakesRealBlocksAndIsMadeOnce() throws IOException {
+  void createsAnIncompressibleBallast() throws IOException {
     Path ballast = data.resolve("ballast");
     assertEquals(BALLAST, Files.size(ballast));
     byte[] content = Files.readAllBytes(ballast);
@@ -64,16 +67,16 @@ class DiskGuardTest {
   }
 
   @Test
-  void whatTheBallastGaveIsAReserveUntilItIsUsedUp() throws IOException {
+  void hasAReserveUntilTheReleasedSpaceIsUsedUp() throws IOException {
     int ballast = 10 << 20;
     var big = new DiskSpaceConfig(ballast, 500, 100, 50, Duration.ofHours(1));
     Path other = Files.createDirectories(data.resolve("big"));
     long[] free = {ballast + 1000};
     UsableSpace space = () -> free[0] - (Files.exists(other.resolve("ballast")) ? ballast : 0);
     try (DiskGuard reserved = new DiskGuard(other, big, space, (_, _) -> {})) {
-      reserved.keepBallast();
+      reserved.enableBallast();
       assertTrue(reserved.hasReserve());
-      free[0] = ballast; // somebody met "no space left"
+      free[0] = ballast; // a write failed with "no space left"
       reserved.release();
       assertEquals(DiskSpace.FULL, reserved.space());
       assertTrue(reserved.hasReserve());
@@ -88,7 +91,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void aNodeThatStartsHasNoneYetAndIsJudgedAsIfItHad() throws IOException {
+  void accountsForTheBallastBeforeItIsCreated() throws IOException {
     Path other = Files.createDirectories(data.resolve("other"));
     Path leftByAKilledProcess = Files.createFile(other.resolve("ballast.tmp"));
     try (DiskGuard starting = new DiskGuard(other, CONFIG, () -> BALLAST + 499, (_, _) -> {})) {
@@ -99,7 +102,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void statesChangeAtTheLimitsAndGoBackWithAMargin() {
+  void changesStateAtTheThresholdsWithHysteresis() {
     free(500);
     assertEquals(DiskSpace.OK, guard.space());
     free(499);
@@ -118,7 +121,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void givingTheBallastBackIsNotRecovery() {
+  void staysFullAfterReleasingTheBallast() {
     free(50);
     guard.release();
     assertFalse(Files.exists(data.resolve("ballast")));
@@ -129,7 +132,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void theBallastComesBackWithTheSpace() {
+  void recreatesTheBallastWhenSpaceIsFreed() {
     free(50);
     guard.release();
     free(5_000);
@@ -138,36 +141,37 @@ class DiskGuardTest {
   }
 
   @Test
-  void whoeverMeetsNoSpaceFirstDeclaresItFull() {
+  void releaseMarksTheDiskFull() {
     guard.release();
     assertEquals(DiskSpace.FULL, guard.space());
     assertEquals(List.of(DiskSpace.FULL), changes);
   }
 
   @Test
-  void fullLastsWhileTheBallastDoesNotFitWhateverTheFileSystemReports() throws IOException {
+  void staysFullWhileTheBallastCannotBeCreated() throws IOException {
     guard.release();
-    // What cannot be created stands for a quota that the file system's numbers do not show.
-    Path inTheWay = Files.createDirectories(data.resolve("ballast.tmp").resolve("x"));
+    // Block the creation of the ballast, to simulate a quota that the reported free space does not
+    // reflect.
+    Path obstacle = Files.createDirectories(data.resolve("ballast.tmp").resolve("x"));
     guard.poll();
     assertEquals(DiskSpace.FULL, guard.space());
-    Files.delete(inTheWay);
-    Files.delete(inTheWay.getParent());
+    Files.delete(obstacle);
+    Files.delete(obstacle.getParent());
     guard.poll();
     assertEquals(DiskSpace.OK, guard.space());
   }
 
   @Test
-  void itLooksByItself() throws IOException {
-    DiskSpaceConfig often = new DiskSpaceConfig(0, 500, 100, 50, Duration.ofMillis(5));
+  void pollsInTheBackground() throws IOException {
+    DiskSpaceConfig fastPolling = new DiskSpaceConfig(0, 500, 100, 50, Duration.ofMillis(5));
     FakeDisk other = new FakeDisk();
     try (DiskGuard polling =
         new DiskGuard(
             data,
-            often,
+            fastPolling,
             other,
             (space, usable) -> {
-              throw new IllegalStateException("a listener that fails must not end the watch");
+              throw new IllegalStateException("a failing listener must not stop polling");
             })) {
       other.bytes = 0;
       Awaitility.await().until(() -> polling.space() == DiskSpace.FULL);

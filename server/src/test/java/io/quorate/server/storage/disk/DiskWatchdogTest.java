@@ -61,7 +61,7 @@ class DiskWatchdogTest {
   }
 
   @Test
-  void aHangingWriteIsSeenWhileItHangsAndItsEndToo() {
+  void detectsAStalledWriteAndItsRecovery() {
     try (DiskWatchdog watchdog = start()) {
       assertTrue(watchdog.canWrite());
       hangs = true;
@@ -76,21 +76,21 @@ class DiskWatchdogTest {
   }
 
   @Test
-  void aPauseOfTheWholeProcessIsNoStall() {
+  void doesNotReportAProcessPauseAsAStall() {
     AtomicLong pausedNanos = new AtomicLong();
-    AtomicInteger looks = new AtomicInteger();
+    AtomicInteger clockReads = new AtomicInteger();
     try (DiskWatchdog watchdog =
         start(
             Duration.ofMinutes(1),
             () -> {
-              looks.incrementAndGet();
+              clockReads.incrementAndGet();
               return System.nanoTime() + pausedNanos.get();
             })) {
       hangs = true;
       Awaitility.await().until(() -> hanging);
       pausedNanos.addAndGet(Duration.ofHours(1).toNanos());
-      int before = looks.get(); // while the write hangs only the watcher asks for the time
-      Awaitility.await().until(() -> looks.get() > before + 2);
+      int before = clockReads.get(); // only the watcher reads the clock now
+      Awaitility.await().until(() -> clockReads.get() > before + 2);
       assertTrue(watchdog.canWrite());
       hangs = false;
       disk.arrive();
@@ -109,7 +109,7 @@ class DiskWatchdogTest {
   }
 
   @Test
-  void aFailingDiskIsSeenAndItsRecoveryToo() {
+  void detectsAFailingDiskAndItsRecovery() {
     try (DiskWatchdog watchdog = start()) {
       fails = true;
       await(watchdog, DiskHealth.FAILING);
@@ -123,7 +123,7 @@ class DiskWatchdogTest {
   void theRealProbeWritesOneBlockInPlace(@TempDir Path data) throws IOException {
     try (DiskWatchdog watchdog =
         new DiskWatchdog(data, INTERVAL, Duration.ofMinutes(1), (health, reason, since) -> {})) {
-      Awaitility.await().until(() -> !watchdog.lastWrite().isZero());
+      Awaitility.await().until(() -> !watchdog.lastWriteDuration().isZero());
       assertTrue(watchdog.canWrite());
     }
     assertEquals(4096, Files.size(data.resolve("probe")));

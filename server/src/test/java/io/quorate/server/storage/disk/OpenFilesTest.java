@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A process that may have 1024 descriptors, as many systems allow. */
+/** Simulates a process with the common limit of 1,024 file descriptors. */
 class OpenFilesTest {
   private long open = 200;
   private long nanos = -5;
@@ -26,64 +26,64 @@ class OpenFilesTest {
           () -> nanos);
 
   @Test
-  void connectionsThatComeAtOnceLeaveTheRestFree() {
+  void keepsTheReserveDuringABurstOfConnections() {
     for (var i = 0; i < 1024; i++) {
-      speaks(CLIENT, "client");
+      connectAndSend(CLIENT, "client");
     }
     assertEquals(1024 - (768 - 200), closed.size());
     assertEquals(1, counts);
   }
 
   @Test
-  void aCountThatIsOldIsTakenAnew() {
+  void recountsDescriptorsWhenTheCountIsStale() {
     open = 768;
-    speaks(CLIENT, "refused");
+    connectAndSend(CLIENT, "refused");
     open = 767;
     nanos += TimeUnit.MILLISECONDS.toNanos(100);
-    speaks(CLIENT, "admitted");
+    connectAndSend(CLIENT, "admitted");
     assertEquals(List.of("refused"), closed);
   }
 
   @Test
-  void clientsLeaveSomeToOtherNodes() {
+  void reservesDescriptorsForOtherNodes() {
     open = 895;
-    speaks(CLIENT, "client");
-    speaks(NODE, "node");
-    speaks(NODE, "one too many");
+    connectAndSend(CLIENT, "client");
+    connectAndSend(NODE, "node");
+    connectAndSend(NODE, "one too many");
     assertEquals(List.of("client", "one too many"), closed);
   }
 
   @Test
-  void withoutRoomTheOldestSilentOneGivesWayWhateverItsPort() {
-    speaks(CLIENT, "speaks");
-    arrives(NODE, "oldest");
-    arrives(CLIENT, "other");
+  void evictsTheOldestIdleConnectionOfAnyPort() {
+    connectAndSend(CLIENT, "speaks");
+    connect(NODE, "oldest");
+    connect(CLIENT, "other");
     open = 1024;
     nanos += TimeUnit.SECONDS.toNanos(1);
-    speaks(CLIENT, "new");
+    connectAndSend(CLIENT, "new");
     assertEquals(List.of("oldest"), closed);
-    speaks(NODE, "newer");
-    speaks(CLIENT, "last");
+    connectAndSend(NODE, "newer");
+    connectAndSend(CLIENT, "last");
     assertEquals(List.of("oldest", "other", "last"), closed);
   }
 
   @Test
-  void inARushNobodyIsClosedWhoIsAboutToSpeak() {
+  void doesNotEvictDuringTheGracePeriod() {
     open = 767;
-    Runnable first = arrives(CLIENT, "first");
+    Runnable first = connect(CLIENT, "first");
     nanos += TimeUnit.MILLISECONDS.toNanos(99);
-    speaks(CLIENT, "second");
-    files.settled(first);
+    connectAndSend(CLIENT, "second");
+    files.onActiveOrClosed(first);
     assertEquals(List.of("second"), closed);
   }
 
-  private void speaks(OpenFiles.Caller caller, String name) {
-    files.settled(arrives(caller, name));
+  private void connectAndSend(OpenFiles.Caller caller, String name) {
+    files.onActiveOrClosed(connect(caller, name));
   }
 
-  private Runnable arrives(OpenFiles.Caller caller, String name) {
+  private Runnable connect(OpenFiles.Caller caller, String name) {
     Runnable close = () -> assertTrue(closed.add(name));
-    files.arrived(caller, close);
+    files.onAccepted(caller, close);
     return close;
   }
 }

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Full-text search in a collection created before analyzer versions existed, and in a new one. */
+/**
+ * Tests full-text search in a collection created before analyzer versions existed, and in a new
+ * one.
+ */
 class AnalyzerVersionsTest {
   private static final String OLD = "old";
   private static final String NEW = "new";
@@ -42,7 +45,7 @@ class AnalyzerVersionsTest {
 
   AnalyzerVersionsTest(@TempDir Path directory) {
     engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
-    create(Entry.TEXTS, OLD);
+    create(Entry.TEXT_FIELDS, OLD);
     indexes =
         new SearchIndexes(
             directory,
@@ -61,7 +64,7 @@ class AnalyzerVersionsTest {
   }
 
   @Test
-  void chineseAndJapaneseQuestionsFindDocumentsThatLackSomeOfTheirCharacters() {
+  void chineseAndJapaneseQueriesFindPartialMatches() {
     put("zh", "这是一个分布式数据库");
     put("ja", "パッケージを管理するツールです");
     for (var collection : BOTH) {
@@ -161,7 +164,7 @@ class AnalyzerVersionsTest {
   void anOldCollectionKeepsItsDigestAndItsIndexDirectory(@TempDir Path directory) {
     try (var old = Engine.open(directory, StoreOptions.SMALL)) {
       var create = ProposedCommand.of(new DocumentOperation.CreateCollection(options(OLD)));
-      var _ = old.apply(1, 1, new Entry(Entry.TEXTS, 1, 1, List.of(create)));
+      var _ = old.apply(1, 1, new Entry(Entry.TEXT_FIELDS, 1, 1, List.of(create)));
       try (var view = old.view()) {
         assertEquals("e46cf8dbb1872fc90fe0955f9a0caaba", view.digest().root());
         assertEquals(

@@ -47,13 +47,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An index of vectors, step by step, beside the state that it is of. */
+/** Tests a vector index by driving it step by step against a real engine. */
 @Tag("integration")
 class IndexedVectorsTest {
   private static final String NAME = "documents";
   private static final int DIMENSION = 16;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static void apply(Engine engine, Command command) {
     long index = Math.max(0, engine.applied().index()) + 1;
@@ -65,7 +65,7 @@ class IndexedVectorsTest {
   }
 
   private Engine open(String name, int dimension) {
-    var engine = Engine.open(folder.resolve(name), StoreOptions.SMALL);
+    var engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
     var options =
         Collection.newBuilder().setName(NAME).setDimension(dimension).setMetric(Metric.EUCLIDEAN);
     apply(engine, new DocumentOperation.CreateCollection(options.build()));
@@ -86,20 +86,20 @@ class IndexedVectorsTest {
 
   private VectorIndex index(View view) throws IOException {
     var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
-    return new VectorIndex(vectors, folder.resolve("index"));
+    return new VectorIndex(vectors, directory.resolve("index"));
   }
 
-  /** Until nothing is left to do. */
-  private static void follow(VectorIndex index, View view) throws IOException {
-    index.meet(view, 1);
+  /** Runs indexing steps until the index has caught up with the view and has no work left. */
+  private static void catchUp(VectorIndex index, View view) throws IOException {
+    index.attach(view, 1);
     do {
-      if (index.wanted() > 0 && index.wanted() <= view.operations()) {
-        index.see(view.changes(index.wanted(), 10_000));
+      if (index.nextChangeToRead() > 0 && index.nextChangeToRead() <= view.operations()) {
+        index.onChanges(view.changes(index.nextChangeToRead(), 10_000));
       }
-    } while (index.goOn(view) || !index.isComplete());
+    } while (index.step(view) || !index.isComplete());
   }
 
-  private static float[] draw(Random random, float center, float spread) {
+  private static float[] randomVector(Random random, float center, float spread) {
     var vector = new float[DIMENSION];
     for (var i = 0; i < DIMENSION; i++) {
       vector[i] = center + spread * (float) random.nextGaussian();
@@ -107,47 +107,52 @@ class IndexedVectorsTest {
     return vector;
   }
 
-  /** Lucene by itself takes 1,024 dimensions. */
+  /** Lucene's default vector format allows only 1,024 dimensions. */
   @Test
-  void theWidestVectorsAreTaken() throws IOException {
+  void indexesVectorsOfTheMaximumDimension() throws IOException {
     var vector = new float[Limits.DIMENSION];
     vector[Limits.DIMENSION - 1] = 1;
     try (var engine = open("state", vector.length)) {
       put(engine, List.of(document("wide", vector)));
       try (var view = engine.view();
           var index = index(view)) {
-        follow(index, view);
-        try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
-          assertEquals(1, part.nearest(vector, 1, 10, null).size());
+        catchUp(index, view);
+        try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
+          assertEquals(1, searcher.nearest(vector, 1, 10, null).size());
         }
       }
     }
   }
 
-  /** The index was closed in the middle of a step, and then the state lost the entry. */
+  /**
+   * The index is closed in the middle of a step, and the entry that it was indexing is then rolled
+   * back.
+   */
   @Test
-  void whatAnEntryThatIsLostDidHidesNoDocument() throws IOException {
-    var shared = draw(new Random(1), 0, 1);
+  void aRolledBackEntryHidesNoDocument() throws IOException {
+    var shared = randomVector(new Random(1), 0, 1);
     try (var kept = open("kept");
         var ahead = open("ahead")) {
       for (var engine : List.of(kept, ahead)) {
         put(engine, List.of(document("a", shared), document("b", shared)));
       }
-      put(ahead, List.of(document("b", draw(new Random(2), 0, 1))));
+      put(ahead, List.of(document("b", randomVector(new Random(2), 0, 1))));
       try (var before = kept.view();
           var after = ahead.view()) {
         try (var index = index(before)) {
-          follow(index, before);
+          catchUp(index, before);
           for (var each : index.keys(after, null, 10)) {
-            if (index.isIn(each)) {
-              index.settle(after, each);
+            if (index.contains(each)) {
+              index.reindex(after, each);
             }
           }
         }
         try (var index = index(before)) {
-          follow(index, before);
-          try (var part = Objects.requireNonNull(index.part(1, before.operations()))) {
-            assertNull(part.nearest(shared, 1, 10, null).getFirst().holder(), "two have it");
+          catchUp(index, before);
+          try (var searcher = Objects.requireNonNull(index.searcher(1, before.operations()))) {
+            assertNull(
+                searcher.nearest(shared, 1, 10, null).getFirst().documentId(),
+                "two documents share the vector");
           }
         }
       }
@@ -155,7 +160,7 @@ class IndexedVectorsTest {
   }
 
   @Test
-  void anIndexAtRestIsOneGraph() throws IOException {
+  void mergesAnIdleIndexIntoOneSegment() throws IOException {
     var random = new Random(7);
     try (var engine = open("state")) {
       for (var round = 0; round < 2; round++) {
@@ -163,51 +168,56 @@ class IndexedVectorsTest {
         put(
             engine,
             IntStream.range(from, from + 500)
-                .mapToObj(i -> document("d" + i, draw(random, 0, 1)))
+                .mapToObj(i -> document("d" + i, randomVector(random, 0, 1)))
                 .toList());
         try (var view = engine.view();
             var index = index(view)) {
-          follow(index, view);
-          var now = Objects.requireNonNull(index.open(1, view.operations()));
-          assertEquals(1, now.reader().leaves().size());
-          now.reader().decRef();
+          catchUp(index, view);
+          var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
+          assertEquals(1, snapshot.reader().leaves().size());
+          snapshot.reader().decRef();
         }
       }
     }
   }
 
-  /** Else each search near them would find too little, and compare all vectors instead. */
+  /**
+   * Otherwise, searches near the deleted vectors would find too few hits and fall back to brute
+   * force.
+   */
   @Test
-  void deletedVectorsThatNoGraphLeadsToAreNoHits() throws IOException {
+  void omitsDeletedUnreachableVectors() throws IOException {
     var random = new Random(7);
     try (var engine = open("state")) {
       var crowd = new ArrayList<Document>();
       var far = new ArrayList<Document>();
       for (var i = 0; i < 400; i++) {
-        crowd.add(document("crowd" + i, draw(random, 0, 1)));
-        far.add(document("far" + i, draw(random, 50, 1e-4f)));
+        crowd.add(document("crowd" + i, randomVector(random, 0, 1)));
+        far.add(document("far" + i, randomVector(random, 50, 1e-4f)));
       }
-      put(engine, List.of(document("first", draw(random, 1 << 16, 1)))); // beside it, all are near
+      put(
+          engine,
+          List.of(document("first", randomVector(random, 1 << 16, 1)))); // sets a coarse scale
       try (var first = engine.view();
           var index = index(first)) {
-        follow(index, first);
+        catchUp(index, first);
       }
       put(engine, crowd);
       put(engine, far);
       try (var before = engine.view();
           var index = index(before)) {
-        follow(index, before);
-        assertFalse(lone(index, before).isEmpty(), "the graph leads to all");
+        catchUp(index, before);
+        assertFalse(unreachable(index, before).isEmpty(), "expected some unreachable vectors");
         var ids = Stream.concat(far.stream(), crowd.stream().skip(200)).map(Document::getId);
         apply(
             engine,
             new DocumentOperation.Delete(
                 NAME, ids.toList(), Precondition.NONE, Fields.getDefaultInstance()));
         try (var view = engine.view()) {
-          follow(index, view);
-          try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
-            for (var near : part.nearest(draw(random, 50, 1e-4f), 10, 64, null)) {
-              assertTrue(Objects.requireNonNull(near.holder()).utf8().startsWith("crowd"));
+          catchUp(index, view);
+          try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
+            for (var near : searcher.nearest(randomVector(random, 50, 1e-4f), 10, 64, null)) {
+              assertTrue(Objects.requireNonNull(near.documentId()).utf8().startsWith("crowd"));
             }
           }
         }
@@ -215,37 +225,37 @@ class IndexedVectorsTest {
     }
   }
 
-  /** Lucene's scores of near vectors are all the same where their lengths are around 1. */
+  /** Lucene gives nearby vectors identical scores if they are scaled to a length of about 1. */
   @Test
-  void nearOnesAreToldApartFarFromZero() throws IOException {
+  void distinguishesNearbyVectorsFarFromTheOrigin() throws IOException {
     var seed = System.nanoTime();
     var random = new Random(seed);
     try (var engine = open("state")) {
       var all = new ArrayList<Document>();
       for (var i = 0; i < 12_000; i++) {
-        all.add(document("d" + i, draw(random, 50, 1e-2f)));
+        all.add(document("d" + i, randomVector(random, 50, 1e-2f)));
       }
       for (var i = 0; i < all.size(); i += 1000) {
         put(engine, all.subList(i, i + 1000));
       }
       try (var view = engine.view();
           var index = index(view)) {
-        follow(index, view);
+        catchUp(index, view);
         var found = 0;
-        try (var part = Objects.requireNonNull(index.part(1, view.operations()))) {
+        try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
           for (var i = 0; i < 50; i++) {
-            var wanted = draw(random, 50, 1e-2f);
+            var target = randomVector(random, 50, 1e-2f);
             var nearest =
                 all.stream()
-                    .sorted(Comparator.comparingDouble(each -> distance(each, wanted)))
+                    .sorted(Comparator.comparingDouble(each -> distance(each, target)))
                     .limit(10)
                     .map(each -> Bytes.utf8(each.getId()))
                     .collect(Collectors.toSet());
             found +=
                 (int)
-                    part.nearest(wanted, 10, 66, null).stream()
+                    searcher.nearest(target, 10, 66, null).stream()
                         .limit(10)
-                        .filter(each -> nearest.contains(each.holder()))
+                        .filter(each -> nearest.contains(each.documentId()))
                         .count();
           }
         }
@@ -263,30 +273,30 @@ class IndexedVectorsTest {
     return sum;
   }
 
-  private static List<UnreachableVectors.Lone> lone(VectorIndex index, View view)
+  private static List<UnreachableVectors.EntryPoint> unreachable(VectorIndex index, View view)
       throws IOException {
-    var now = Objects.requireNonNull(index.open(1, view.operations()));
-    now.reader().decRef();
-    return now.companion().stream().flatMap(List::stream).toList();
+    var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
+    snapshot.reader().decRef();
+    return snapshot.auxiliaryData().stream().flatMap(List::stream).toList();
   }
 
   @Test
   void anIndexOfAnotherFormatIsNotOpened() throws IOException {
     try (var engine = open("state");
         var view = engine.view()) {
-      try (var files = FSDirectory.open(folder.resolve("index"));
+      try (var files = FSDirectory.open(directory.resolve("index"));
           var writer = new IndexWriter(files, new IndexWriterConfig())) {
         writer.setLiveCommitData(Map.of("changes", "1").entrySet());
       }
       assertThrows(IOException.class, () -> index(view));
-      assertThrows(IOException.class, () -> IndexPosition.of(folder.resolve("index")));
+      assertThrows(IOException.class, () -> IndexPosition.of(directory.resolve("index")));
     }
   }
 
-  private IndexManager<DistinctVectors, VectorIndex> keeper(Engine engine) {
+  private IndexManager<DistinctVectors, VectorIndex> newManager(Engine engine) {
     return new IndexManager<>(
         new IndexManager.Kind<>("vectors", DistinctVectors.class, 1, false, VectorIndex::new),
-        folder,
+        directory,
         new EngineReplica(engine),
         () -> false,
         damage -> {
@@ -294,7 +304,7 @@ class IndexedVectorsTest {
         });
   }
 
-  /** Which commit it is. */
+  /** Returns the ID of the latest Lucene commit of an index. */
   private static String commit(Path index) throws IOException {
     try (var files = FSDirectory.open(index)) {
       return StringHelper.idToString(SegmentInfos.readLatestCommit(files).getId());
@@ -302,28 +312,28 @@ class IndexedVectorsTest {
   }
 
   @Test
-  void anIndexThatIsHereIsNotGivenUpForOneThatNobodyKnowsTheStateOf() throws IOException {
+  void prefersTheLocalIndexToAReceivedOneWithUnknownPosition() throws IOException {
     try (var engine = open("state")) {
-      put(engine, List.of(document("a", draw(new Random(1), 0, 1))));
+      put(engine, List.of(document("a", randomVector(new Random(1), 0, 1))));
       try (var view = engine.view()) {
         var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
-        try (var keeper = keeper(engine)) {
+        try (var manager = newManager(engine)) {
           await()
               .until(
                   () ->
-                      keeper
+                      manager
                           .progress(vectors.collection())
                           .anyMatch(each -> each.getDocuments() == 1));
         }
-        var own = folder.resolve("vectors").resolve(vectors.label());
+        var own = directory.resolve("vectors").resolve(vectors.label());
         var before = commit(own);
         var received =
-            folder.resolve("received/vectors").resolve(Long.toString(vectors.collection()));
+            directory.resolve("received/vectors").resolve(Long.toString(vectors.collection()));
         try (var unfinished = new VectorIndex(vectors, received)) {
-          unfinished.settle(view, unfinished.keys(view, null, 1).getFirst());
+          unfinished.reindex(view, unfinished.keys(view, null, 1).getFirst());
         }
         assertTrue(IndexPosition.of(received).isUnknown());
-        try (var _ = keeper(engine)) {
+        try (var _ = newManager(engine)) {
           await().until(() -> !Files.exists(received));
         }
         assertEquals(before, commit(own));
@@ -331,7 +341,7 @@ class IndexedVectorsTest {
     }
   }
 
-  private static float[] drawWide(Random random) {
+  private static float[] randomWideVector(Random random) {
     var vector = new float[128];
     for (var i = 0; i < vector.length; i++) {
       vector[i] = (float) random.nextGaussian();
@@ -348,20 +358,25 @@ class IndexedVectorsTest {
         .build();
   }
 
-  /** In so many dimensions a graph misses some. Other tests measure recall by the exact search. */
+  /**
+   * With this many dimensions, a graph search misses some neighbors. Other tests rely on the exact
+   * search to measure recall.
+   */
   @Test
-  void anExactSearchMissesNoneAboveItsLastScore() {
+  void exactSearchFindsAllDocumentsAboveItsLowestScore() {
     var random = new Random(7);
-    var any = drawWide(random);
+    var any = randomWideVector(random);
     try (var engine = open("state", any.length)) {
       var all =
-          IntStream.range(0, 4_000).mapToObj(i -> document("d" + i, drawWide(random))).toList();
+          IntStream.range(0, 4_000)
+              .mapToObj(i -> document("d" + i, randomWideVector(random)))
+              .toList();
       for (var i = 0; i < all.size(); i += 500) {
         put(engine, all.subList(i, i + 500));
       }
       try (var indexes =
               new SearchIndexes(
-                  folder,
+                  directory,
                   new EngineReplica(engine),
                   () -> false,
                   damage -> {
@@ -373,12 +388,12 @@ class IndexedVectorsTest {
             .pollInSameThread()
             .until(() -> !view.search(search(any, false), indexes.of(1), () -> {}).getExact());
         for (var i = 0; i < 50; i++) {
-          var wanted = drawWide(random);
-          var hits = view.search(search(wanted, true), indexes.of(1), () -> {}).getHitsList();
-          var least = hits.getLast().getScore() - 1e-9;
+          var target = randomWideVector(random);
+          var hits = view.search(search(target, true), indexes.of(1), () -> {}).getHitsList();
+          var minScore = hits.getLast().getScore() - 1e-9;
           assertEquals(
               all.stream()
-                  .filter(each -> -Math.sqrt(distance(each, wanted)) >= least)
+                  .filter(each -> -Math.sqrt(distance(each, target)) >= minScore)
                   .map(Document::getId)
                   .collect(Collectors.toSet()),
               hits.stream().map(hit -> hit.getDocument().getId()).collect(Collectors.toSet()));

@@ -39,22 +39,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When, and with what share of the machine, an index is made. */
+/** Tests when indexes are built, and at which CPU priority. */
 class SearchIndexesTest {
   private static final String NAME = "documents";
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final Path folder;
+  private final Path directory;
   private final Engine engine;
   private final AtomicInteger steps = new AtomicInteger();
   private volatile boolean isFull;
 
-  /** Of the thread that was last about to go on with the index. */
+  /** The nice value of the thread that most recently ran an indexing step. */
   private volatile int niceness = niceness();
 
-  SearchIndexesTest(@TempDir Path folder) {
-    this.folder = folder;
-    this.engine = Engine.open(folder.resolve("state"), StoreOptions.SMALL);
+  SearchIndexesTest(@TempDir Path directory) {
+    this.directory = directory;
+    this.engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
     var options = Collection.newBuilder().setName(NAME).setDimension(2).setMetric(Metric.EUCLIDEAN);
     apply(new DocumentOperation.CreateCollection(options.build()));
     var random = new Random(1);
@@ -86,7 +86,7 @@ class SearchIndexesTest {
 
   private SearchIndexes open() {
     return new SearchIndexes(
-        folder,
+        directory,
         new EngineReplica(engine),
         () -> {
           niceness = niceness();
@@ -125,38 +125,38 @@ class SearchIndexesTest {
   }
 
   @Test
-  void noIndexIsMadeOfTheRoomThatIsKeptForTheLog() {
+  void buildsNoIndexOnAFullDisk() {
     isFull = true;
     try (var indexes = open()) {
-      await().atMost(SOON).until(() -> steps.get() > 20);
+      await().atMost(TIMEOUT).until(() -> steps.get() > 20);
       assertTrue(search(indexes).getExact());
       isFull = false;
-      await().atMost(SOON).until(() -> !search(indexes).getExact());
+      await().atMost(TIMEOUT).until(() -> !search(indexes).getExact());
     }
   }
 
   @Test
-  void anIndexThatIsThereIsOpenedOnAFullDiskAndNotMadeAgain() {
+  void opensAnExistingIndexOnAFullDisk() {
     awaitIndex();
     isFull = true;
     try (var indexes = open();
         var view = engine.view()) {
-      await().atMost(SOON).until(() -> !search(indexes).getExact());
+      await().atMost(TIMEOUT).until(() -> !search(indexes).getExact());
       var collection = view.read(IndexedContent::all).getFirst().collection();
       await().until(() -> indexes.of(1).progress(collection).getFirst().getDocuments() == 2_000);
     }
   }
 
-  /** Searches that compare all vectors would else keep the processors from what ends that. */
+  /** Otherwise, brute-force searches would starve the indexer that could make them unnecessary. */
   @Test
   @Tag("integration") // needs Linux
-  void anIndexThatSearchesMissIsMadeWithTheirPriority() {
-    var usual = niceness;
-    assertTrue(usual < 10, "run this test at normal process priority");
+  void buildsAtNormalPriorityWhenSearchesMissTheIndex() {
+    var normalNiceness = niceness;
+    assertTrue(normalNiceness < 10, "run this test at normal process priority");
     isFull = true;
     try (var indexes = open()) {
-      await().atMost(SOON).until(() -> niceness > usual);
-      await().atMost(SOON).until(() -> search(indexes).getExact() && niceness == usual);
+      await().atMost(TIMEOUT).until(() -> niceness > normalNiceness);
+      await().atMost(TIMEOUT).until(() -> search(indexes).getExact() && niceness == normalNiceness);
     }
   }
 
@@ -165,16 +165,16 @@ class SearchIndexesTest {
   }
 
   /**
-   * Writes an index, and then changes the state without it. As many documents stay, as fewer would
-   * get no index.
+   * Builds an index and then changes the state while the index is closed. The document count stays
+   * the same, because a smaller collection would get no index.
    *
-   * @return the id of a deleted one: far from those that are written, or a search for these would
-   *     find too few in an index that has it, and compare all vectors
+   * @return the ID of a deleted document; it is far from the written ones, because a search for
+   *     those would otherwise find too few hits in the stale index and fall back to brute force
    */
-  private String leaveAnIndexBehind() {
+  private String createStaleIndex() {
     String deleted;
     try (var indexes = open()) {
-      await().atMost(SOON).until(() -> !search(indexes).getExact());
+      await().atMost(TIMEOUT).until(() -> !search(indexes).getExact());
       deleted = ids(search(indexes, 1, 1)).getFirst();
     }
     var added = Document.newBuilder().setId("new").addVector(0).addVector(0).build();
@@ -186,46 +186,51 @@ class SearchIndexesTest {
     return deleted;
   }
 
-  /** From the first search on, until one is by the index. */
-  private void assertNothingIsHidden(String deleted) {
-    isFull = true; // so it is not one that was made anew
+  /**
+   * Asserts that every search returns current results, up to and including the first one that uses
+   * the index.
+   */
+  private void assertResultsAreCurrent(String deleted) {
+    isFull = true; // prevents a rebuild
     try (var indexes = open()) {
       await()
-          .atMost(SOON)
+          .atMost(TIMEOUT)
           .until(
               () -> {
                 var found = search(indexes);
                 assertEquals(List.of("new", "d0"), ids(found).subList(0, 2));
-                assertFalse(ids(search(indexes, 1, 1)).contains(deleted), "it is deleted");
+                assertFalse(
+                    ids(search(indexes, 1, 1)).contains(deleted),
+                    "a deleted document was returned");
                 return !found.getExact();
               });
     }
   }
 
-  /** A killed node has the index of its last commit, and the state of its whole log. */
+  /** After a crash, the index is at its last commit while the state reflects the entire log. */
   @Test
-  void anIndexThatACrashLeftBehindHidesNothing() {
-    assertNothingIsHidden(leaveAnIndexBehind());
+  void returnsCurrentResultsFromAStaleIndexAfterACrash() {
+    assertResultsAreCurrent(createStaleIndex());
   }
 
-  /** A full sync brings the files of the sender's last commit. */
+  /** A full sync transfers the sender's last index commit, which may be older than its state. */
   @Test
-  void anIndexThatComesWithANewerStateHidesNothing() throws IOException {
-    var sent = Files.createDirectory(folder.resolve("sent"));
-    var deleted = leaveAnIndexBehind();
+  void returnsCurrentResultsFromAStaleIndexAfterAFullSync() throws IOException {
+    var sent = Files.createDirectory(directory.resolve("sent"));
+    var deleted = createStaleIndex();
     try (var indexes = open()) {
-      await().atMost(SOON).until(() -> !indexes.link(sent).isEmpty());
+      await().atMost(TIMEOUT).until(() -> !indexes.link(sent).isEmpty());
     }
-    DurableFiles.deleteTree(folder.resolve("vectors"));
-    SearchIndexes.receive(sent, folder);
-    assertNothingIsHidden(deleted);
+    DurableFiles.deleteTree(directory.resolve("vectors"));
+    SearchIndexes.receive(sent, directory);
+    assertResultsAreCurrent(deleted);
   }
 
-  /** As after a commit that fell just before the last step of making it. */
+  /** Simulates a commit just before the last step of building the index. */
   @Test
-  void anIndexThatLackedNothingIsNotLookedThroughAtEachStart() throws IOException {
+  void doesNotSweepACompleteIndexAtEveryStart() throws IOException {
     awaitIndex();
-    try (var found = Files.list(folder.resolve("vectors"));
+    try (var found = Files.list(directory.resolve("vectors"));
         var files = FSDirectory.open(found.findFirst().orElseThrow());
         var writer = new IndexWriter(files, new IndexWriterConfig())) {
       IndexPosition.of(writer).unknown().write(writer);
@@ -237,7 +242,7 @@ class SearchIndexesTest {
 
   private void awaitIndex() {
     try (var indexes = open()) {
-      await().atMost(SOON).until(() -> !search(indexes).getExact());
+      await().atMost(TIMEOUT).until(() -> !search(indexes).getExact());
     }
   }
 }

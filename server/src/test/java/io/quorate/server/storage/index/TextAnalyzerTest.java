@@ -17,7 +17,10 @@ import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.store.ByteBuffersDirectory;
 import org.junit.jupiter.api.Test;
 
-/** If a library upgrade changes these terms, it needs a new analyzer version (design 043). */
+/**
+ * Pins the output of each analyzer version. A library upgrade that changes these terms needs a new
+ * version (design 043).
+ */
 class TextAnalyzerTest {
   private static final String TEXT =
       "Lucene's getUserById java.util.Map don't Straße l'été ΟΔΟΣ 数据库 パック 한국어 แสดงว่างานดี 3.14";
@@ -47,7 +50,7 @@ class TextAnalyzerTest {
         terms(Version.V2));
   }
 
-  /** A document that Lucene refuses would stop the indexer of its collection. */
+  /** A document that Lucene rejects would stop the indexer of its collection. */
   @Test
   void anyTextCanBeIndexedSearchedForAndHighlighted() throws IOException {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
@@ -60,12 +63,12 @@ class TextAnalyzerTest {
         for (int i = 0; i < Integer.getInteger("quorate.texts", 3_000); i++) {
           var text = i == 0 ? "\uFDFA".repeat(4_000) : randomText(random);
           var texts = new TreeMap<>(Map.of("body", List.of(text, text)));
-          var wanted = new TextQuery(text, List.of("body"), false, number, true);
+          var query = new TextQuery(text, List.of("body"), false, number, true);
           assertDoesNotThrow(
               () -> {
                 writer.addDocument(TextIndex.document(Bytes.utf8("id"), texts));
-                var _ = TextQueryBuilder.of(wanted);
-                var _ = new Highlighter(wanted).of(texts);
+                var _ = TextQueryBuilder.of(query);
+                var _ = new Highlighter(query).of(texts);
               },
               () -> version + ": " + text);
         }

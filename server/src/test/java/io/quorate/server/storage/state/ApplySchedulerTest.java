@@ -12,57 +12,57 @@ class ApplySchedulerTest {
 
   private long now = -3 * MS;
   private long committed;
-  private boolean follows = true;
-  private final List<Long> rests = new ArrayList<>();
-  private final ApplyScheduler turns =
+  private boolean isFollower = true;
+  private final List<Long> pauses = new ArrayList<>();
+  private final ApplyScheduler scheduler =
       new ApplyScheduler(
           () -> committed,
-          () -> follows,
+          () -> isFollower,
           nanos -> {
-            rests.add(nanos);
+            pauses.add(nanos);
             now += nanos;
           },
           () -> now);
 
   @Test
-  void whatComesSeldomIsAppliedAsItComes() {
+  void appliesInfrequentEntriesImmediately() {
     for (committed = 1; committed < 5; committed++) {
-      turns.await(committed);
+      scheduler.await(committed);
       now += INTERVAL;
     }
-    assertEquals(List.of(), rests);
+    assertEquals(List.of(), pauses);
   }
 
   @Test
-  void whatComesOftenIsAppliedTogether() {
+  void batchesFrequentEntries() {
     committed = 3;
-    turns.await(1);
+    scheduler.await(1);
     now += MS;
-    turns.await(2);
-    turns.await(3);
-    assertEquals(List.of(), rests);
+    scheduler.await(2);
+    scheduler.await(3);
+    assertEquals(List.of(), pauses);
     committed = 4;
-    turns.await(4);
-    assertEquals(List.of(INTERVAL - MS), rests);
+    scheduler.await(4);
+    assertEquals(List.of(INTERVAL - MS), pauses);
   }
 
-  /** It has much to catch up with. */
+  /** A follower with a large backlog must not pause between batches. */
   @Test
-  void afterALongTurnTheNextBeginsAtOnce() {
+  void startsTheNextBatchImmediatelyAfterALongOne() {
     committed = 1000;
-    turns.await(1);
+    scheduler.await(1);
     now += 2 * INTERVAL;
     committed = 2000;
-    turns.await(1001);
-    assertEquals(List.of(), rests);
+    scheduler.await(1001);
+    assertEquals(List.of(), pauses);
   }
 
   @Test
-  void aLeaderAppliesAtOnce() {
-    follows = false;
+  void aLeaderAppliesImmediately() {
+    isFollower = false;
     for (committed = 1; committed < 5; committed++) {
-      turns.await(committed);
+      scheduler.await(committed);
     }
-    assertEquals(List.of(), rests);
+    assertEquals(List.of(), pauses);
   }
 }

@@ -23,54 +23,55 @@ import org.junit.jupiter.api.io.TempDir;
 class LocalStateTest {
   private final LocalState state = new LocalState(Runnable::run);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
-  void answersNothingBeforeAStateIsOpen() {
-    assertEquals(Optional.empty(), state.ask(Engine::timeMs));
+  void isUnavailableBeforeAnEngineIsOpen() {
+    assertEquals(Optional.empty(), state.query(Engine::timeMs));
     assertEquals(
         ErrorCode.UNAVAILABLE, assertThrows(RequestException.class, state::view).error().getCode());
   }
 
-  /** The log of a new leader may never become as long as that of the old one was. */
+  /** The new leader's log may never reach the index that the old leader's log had. */
   @Test
-  void waitingForAnEntryEndsWithItsTerm() {
+  void releasesAWaiterWhenALaterTermIsApplied() {
     state.applied(new TermIndex(1, 3));
-    CompletableFuture<Void> cutOff = state.awaitApplied(9, 1);
+    CompletableFuture<Void> truncated = state.awaitApplied(9, 1);
     CompletableFuture<Void> later = state.awaitApplied(9, 2);
     state.applied(new TermIndex(1, 4));
-    assertFalse(cutOff.isDone());
+    assertFalse(truncated.isDone());
 
     state.applied(new TermIndex(2, 5));
 
-    assertTrue(cutOff.isDone());
+    assertTrue(truncated.isDone());
     assertTrue(state.awaitApplied(9, 1).isDone());
     assertFalse(later.isDone());
   }
 
-  /** A full sync closes the engine while a status or a gauge asks it. */
+  /** A full sync may close the engine while a status request or a gauge is querying it. */
   @Test
-  void answersNothingWhenTheStateIsClosedUnderTheQuestion() {
-    Engine engine = Engine.open(folder, StoreOptions.DEFAULT);
-    state.opened(engine);
-    assertTrue(state.ask(Engine::stats).isPresent());
+  void isUnavailableWhenTheEngineClosesDuringAQuery() {
+    Engine engine = Engine.open(directory, StoreOptions.DEFAULT);
+    state.onOpened(engine);
+    assertTrue(state.query(Engine::stats).isPresent());
 
     engine.close();
 
-    assertEquals(Optional.empty(), state.ask(Engine::stats));
+    assertEquals(Optional.empty(), state.query(Engine::stats));
     assertEquals(
         ErrorCode.UNAVAILABLE, assertThrows(RequestException.class, state::view).error().getCode());
   }
 
   @Test
   @Timeout(30)
-  void restsUntilSomebodyWaitsForWhatIsApplied() {
-    state.rest(1); // nobody does: it is over after its time
-    Thread resting = Thread.ofPlatform().start(() -> state.rest(Duration.ofHours(1).toNanos()));
-    Awaitility.await().until(() -> resting.getState() == Thread.State.TIMED_WAITING);
+  void pausesUntilACallerWaitsForAnEntry() {
+    state.pauseApply(1); // no waiters: returns after the timeout
+    Thread pausedThread =
+        Thread.ofPlatform().start(() -> state.pauseApply(Duration.ofHours(1).toNanos()));
+    Awaitility.await().until(() -> pausedThread.getState() == Thread.State.TIMED_WAITING);
     CompletableFuture<Void> awaited = state.awaitApplied(7);
-    assertDoesNotThrow(() -> resting.join());
-    state.rest(Duration.ofHours(1).toNanos());
+    assertDoesNotThrow(() -> pausedThread.join());
+    state.pauseApply(Duration.ofHours(1).toNanos());
 
     assertFalse(awaited.isDone());
     state.applied(new TermIndex(1, 7));
@@ -79,10 +80,11 @@ class LocalStateTest {
 
   @Test
   @Timeout(30)
-  void doesNotRestWhenItShallHurry() {
-    Thread resting = Thread.ofPlatform().start(() -> state.rest(Duration.ofHours(1).toNanos()));
-    Awaitility.await().until(() -> resting.getState() == Thread.State.TIMED_WAITING);
-    state.hurry();
-    assertDoesNotThrow(() -> resting.join());
+  void resumesWhenPausesAreSuspended() {
+    Thread pausedThread =
+        Thread.ofPlatform().start(() -> state.pauseApply(Duration.ofHours(1).toNanos()));
+    Awaitility.await().until(() -> pausedThread.getState() == Thread.State.TIMED_WAITING);
+    state.suspendApplyPauses();
+    assertDoesNotThrow(() -> pausedThread.join());
   }
 }

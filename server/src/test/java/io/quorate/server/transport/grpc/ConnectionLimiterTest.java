@@ -40,30 +40,31 @@ class ConnectionLimiterTest {
   }
 
   @Test
-  void withoutRoomTheSilentOneGivesWayAndThoseThatSpeakStay() throws IOException {
+  void evictsTheIdleConnectionAndKeepsActiveOnesAtTheLimit() throws IOException {
     try (var client = connect();
-        var silent = connect()) {
-      speak(client);
-      assertNotEquals(-1, silent.getInputStream().read(), "the settings of HTTP/2");
+        var idle = connect()) {
+      handshake(client);
+      assertNotEquals(
+          -1, idle.getInputStream().read(), "expected the server's HTTP/2 SETTINGS frame");
       open.set(100);
       nanos.addAndGet(Duration.ofSeconds(1).toNanos());
       try (var second = connect()) {
-        speak(second);
-        awaitEnd(silent);
-        try (var refused = connect()) {
-          awaitEnd(refused);
+        handshake(second);
+        awaitClose(idle);
+        try (var rejected = connect()) {
+          awaitClose(rejected);
         }
         client.getOutputStream().write(NO_SETTINGS.getBytes(US_ASCII));
-        awaitSettingsRead(client);
+        awaitSettingsAck(client);
       }
     }
   }
 
   @Test
-  void whoeverSaysAnythingElseThanHttp2IsClosed() throws IOException {
+  void closesAConnectionThatIsNotHttp2() throws IOException {
     try (var scanner = connect()) {
       scanner.getOutputStream().write('G');
-      awaitEnd(scanner);
+      awaitClose(scanner);
     }
   }
 
@@ -73,24 +74,24 @@ class ConnectionLimiterTest {
     return socket;
   }
 
-  private static void speak(Socket socket) throws IOException {
+  private static void handshake(Socket socket) throws IOException {
     socket.getOutputStream().write((PREFACE + NO_SETTINGS).getBytes(US_ASCII));
-    awaitSettingsRead(socket);
+    awaitSettingsAck(socket);
   }
 
-  /** Reads frames until the server says that it has read the client's settings. */
-  private static void awaitSettingsRead(Socket socket) throws IOException {
-    byte[] head;
+  /** Reads HTTP/2 frames until the server acknowledges the client's SETTINGS frame. */
+  private static void awaitSettingsAck(Socket socket) throws IOException {
+    byte[] header;
     do {
-      head = socket.getInputStream().readNBytes(9);
-      assertEquals(9, head.length, "it was closed");
-      socket.getInputStream().skipNBytes((head[1] & 0xff) << 8 | (head[2] & 0xff));
-    } while (head[3] != 4 || head[4] != 1);
+      header = socket.getInputStream().readNBytes(9);
+      assertEquals(9, header.length, "the server closed the connection");
+      socket.getInputStream().skipNBytes((header[1] & 0xff) << 8 | (header[2] & 0xff));
+    } while (header[3] != 4 || header[4] != 1);
   }
 
-  private static void awaitEnd(Socket socket) throws IOException {
+  private static void awaitClose(Socket socket) throws IOException {
     while (socket.getInputStream().read() >= 0) {
-      // What was sent before.
+      // Discard any data sent before the close.
     }
   }
 }

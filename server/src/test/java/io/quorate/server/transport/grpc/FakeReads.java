@@ -17,14 +17,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Every key has a value of {@code valueBytes}; a scan has {@code pages} pages of the same size.
- * Reads wait for the gate.
+ * A fake read API in which every key has a value of {@code valueBytes} bytes, and a scan returns
+ * {@code pages} pages of that size. Reads complete once {@code gate} completes.
  */
 final class FakeReads implements ReadApi {
   final AtomicInteger served = new AtomicInteger();
 
-  /** How many gets came together, each time. */
-  final List<Integer> groups = new CopyOnWriteArrayList<>();
+  /** The size of each batch of gets, in order of arrival. */
+  final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 
   final AtomicInteger pagesRead = new AtomicInteger();
   final AtomicInteger pinned = new AtomicInteger();
@@ -35,7 +35,7 @@ final class FakeReads implements ReadApi {
   volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
     served.incrementAndGet();
     KeyValue record =
         KeyValue.newBuilder().setKey(request.getGet().getKey()).setValue(value()).build();
@@ -46,13 +46,13 @@ final class FakeReads implements ReadApi {
 
   @Override
   public List<CompletableFuture<ReadReply>> readAll(
-      List<ReadRequest> gets, RequestContext call, Executor answering) {
-    groups.add(gets.size());
-    return ReadApi.super.readAll(gets, call, answering);
+      List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
+    batchSizes.add(gets.size());
+    return ReadApi.super.readAll(gets, context, replyExecutor);
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
     if (request.getLimit() == 7) {
       throw RequestException.unavailable("no view");
     }

@@ -5,14 +5,14 @@ import io.quorate.server.api.TopologySource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A topology that a test changes. */
+/** A topology source whose topology is set by the test. */
 final class FakeTopology implements TopologySource {
   final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private volatile Topology now = Topology.newBuilder().setTerm(1).setLeader("n1:7400").build();
+  private volatile Topology current = Topology.newBuilder().setTerm(1).setLeader("n1:7400").build();
 
   @Override
   public Topology current() {
-    return now;
+    return current;
   }
 
   @Override
@@ -22,7 +22,7 @@ final class FakeTopology implements TopologySource {
   }
 
   void change(Topology topology) {
-    now = topology;
+    current = topology;
     listeners.forEach(Runnable::run);
   }
 }

@@ -13,40 +13,47 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 
-/** Writes that a test answers by hand, or that answer at once. */
+/**
+ * A fake write API that completes writes immediately, or leaves them for the test to complete while
+ * {@code paused} is set.
+ */
 final class FakeWrites implements WriteApi {
-  record Waiting(
+  record PendingWrite(
       WriteRequest request,
-      RequestContext call,
-      Executor answering,
+      RequestContext context,
+      Executor replyExecutor,
       CompletableFuture<WriteReply> reply) {}
 
-  final List<Waiting> waiting = new CopyOnWriteArrayList<>();
-  private static final WriteValidator CHECKS = new WriteValidator(TestGrpcServer.VALUE_BYTES);
-  volatile boolean held;
+  final List<PendingWrite> pending = new CopyOnWriteArrayList<>();
+  private static final WriteValidator VALIDATOR = new WriteValidator(TestGrpcServer.VALUE_BYTES);
+  volatile boolean paused;
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> writes, RequestContext call, Executor answering) {
-    return writes.stream().map(write -> write(write, call, answering)).toList();
+      List<WriteRequest> writes, RequestContext context, Executor replyExecutor) {
+    return writes.stream().map(write -> write(write, context, replyExecutor)).toList();
   }
 
   private CompletableFuture<WriteReply> write(
-      WriteRequest request, RequestContext call, Executor answering) {
+      WriteRequest request, RequestContext context, Executor replyExecutor) {
     try {
-      var _ = CHECKS.decode(request);
-    } catch (RequestException refused) {
-      return CompletableFuture.failedFuture(refused);
+      var _ = VALIDATOR.decode(request);
+    } catch (RequestException e) {
+      return CompletableFuture.failedFuture(e);
     }
-    if (!held) {
+    if (!paused) {
       return CompletableFuture.completedFuture(reply(request));
     }
-    Waiting write = new Waiting(request, call, answering, new CompletableFuture<>());
-    waiting.add(write);
+    PendingWrite write =
+        new PendingWrite(request, context, replyExecutor, new CompletableFuture<>());
+    pending.add(write);
     return write.reply();
   }
 
-  /** Says its sequence as the version, so that a reply can be told from others. */
+  /**
+   * Builds a reply whose version is the request's sequence number, so that tests can match replies
+   * to requests.
+   */
   static WriteReply reply(WriteRequest request) {
     return WriteReply.newBuilder()
         .setResult(

@@ -25,20 +25,20 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class GroupHeaderTest {
-  private static final GroupIdentity OURS =
+  private static final GroupIdentity OWN_GROUP =
       GroupIdentities.of("00000000-0000-0000-0000-00000000000a", 1, "shop");
-  private static final GroupIdentity OTHERS =
+  private static final GroupIdentity OTHER_GROUP =
       GroupIdentities.of("00000000-0000-0000-0000-00000000000b", 1, "shop");
 
-  private final TestGrpcServer edge = new TestGrpcServer();
+  private final TestGrpcServer server = new TestGrpcServer();
 
   @AfterEach
   void close() {
-    edge.close();
+    server.close();
   }
 
-  private Error refused(GroupIdentity caller) {
-    Channel channel = GroupHeader.on(edge.channel, caller);
+  private Error rejectionFor(GroupIdentity caller) {
+    Channel channel = GroupHeader.attach(server.channel, caller);
     var stub = KvGrpc.newBlockingStub(channel);
     var failure =
         assertThrows(StatusRuntimeException.class, () -> stub.write(TestGrpcServer.put(1, 1)));
@@ -46,67 +46,70 @@ class GroupHeaderTest {
   }
 
   @Test
-  void theFirstAnswerSaysWhoseTheNodeIs() {
+  void responseHeadersCarryTheGroupIdentity() {
     var headers = new AtomicReference<Metadata>();
-    Channel listening =
+    Channel capturing =
         ClientInterceptors.intercept(
-            edge.channel,
+            server.channel,
             MetadataUtils.newCaptureMetadataInterceptor(headers, new AtomicReference<>()));
-    KvGrpc.newBlockingStub(listening).write(TestGrpcServer.put(1, 1));
-    assertNull(headers.get().get(GroupHeader.KEY), "it does not know yet");
-    edge.edge.belongsTo(OURS);
-    KvGrpc.newBlockingStub(listening).write(TestGrpcServer.put(2, 1));
-    assertEquals(OURS, headers.get().get(GroupHeader.KEY));
+    KvGrpc.newBlockingStub(capturing).write(TestGrpcServer.put(1, 1));
+    assertNull(
+        headers.get().get(GroupHeader.KEY), "no header is expected before the identity is set");
+    server.grpcServer.setGroupIdentity(OWN_GROUP);
+    KvGrpc.newBlockingStub(capturing).write(TestGrpcServer.put(2, 1));
+    assertEquals(OWN_GROUP, headers.get().get(GroupHeader.KEY));
     headers.set(new Metadata());
     var client = new TestGrpcServer.Client();
-    KvGrpc.newStub(listening).stream(client);
-    client.takeAll();
+    KvGrpc.newStub(capturing).stream(client);
+    client.receiveAll();
     await().until(() -> !client.topologies().isEmpty());
-    assertEquals(OURS, headers.get().get(GroupHeader.KEY));
+    assertEquals(OWN_GROUP, headers.get().get(GroupHeader.KEY));
   }
 
   @Test
-  void whoMeansAnotherClusterIsRefusedBeforeAnythingIsDone() {
-    edge.edge.belongsTo(OURS);
-    edge.writes.held = true;
-    Error error = refused(OTHERS);
+  void rejectsACallForAnotherClusterBeforeProcessingIt() {
+    server.grpcServer.setGroupIdentity(OWN_GROUP);
+    server.writes.paused = true;
+    Error error = rejectionFor(OTHER_GROUP);
     assertEquals(ErrorCode.WRONG_CLUSTER, error.getCode());
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
     assertTrue(
         error.getMessage().contains("00000000000a") && error.getMessage().contains("00000000000b"),
         error.getMessage());
     var client = new TestGrpcServer.Client();
-    KvGrpc.newStub(GroupHeader.on(edge.channel, OTHERS)).stream(client);
-    client.takeAll();
+    KvGrpc.newStub(GroupHeader.attach(server.channel, OTHER_GROUP)).stream(client);
+    client.receiveAll();
     await().until(() -> client.failure != null);
     assertEquals(
         ErrorCode.WRONG_CLUSTER,
         StatusMapper.fromStatus(Objects.requireNonNull(client.failure)).error().getCode());
-    assertEquals(0, edge.writes.waiting.size());
-    edge.writes.held = false;
-    KvGrpc.newBlockingStub(GroupHeader.on(edge.channel, OURS)).write(TestGrpcServer.put(1, 1));
-    edge.blocking().write(TestGrpcServer.put(2, 1)); // says nothing, as older clients do
+    assertEquals(0, server.writes.pending.size());
+    server.writes.paused = false;
+    KvGrpc.newBlockingStub(GroupHeader.attach(server.channel, OWN_GROUP))
+        .write(TestGrpcServer.put(1, 1));
+    server.blocking().write(TestGrpcServer.put(2, 1)); // no header, like older clients
   }
 
   @Test
-  void whoHasSeenALaterEpochIsRefused() {
-    edge.edge.belongsTo(OURS);
-    GroupIdentity later = OURS.toBuilder().setEpoch(OURS.getEpoch() + 1).build();
-    assertEquals(ErrorCode.EPOCH_CHANGED, refused(later).getCode());
-    edge.edge.belongsTo(later);
-    KvGrpc.newBlockingStub(GroupHeader.on(edge.channel, OURS)).write(TestGrpcServer.put(1, 1));
+  void rejectsACallerFromALaterEpoch() {
+    server.grpcServer.setGroupIdentity(OWN_GROUP);
+    GroupIdentity later = OWN_GROUP.toBuilder().setEpoch(OWN_GROUP.getEpoch() + 1).build();
+    assertEquals(ErrorCode.EPOCH_CHANGED, rejectionFor(later).getCode());
+    server.grpcServer.setGroupIdentity(later);
+    KvGrpc.newBlockingStub(GroupHeader.attach(server.channel, OWN_GROUP))
+        .write(TestGrpcServer.put(1, 1));
   }
 
   @Test
-  void aHeaderThatIsNoneIsRefused() {
-    edge.edge.belongsTo(OURS);
-    Metadata damaged = new Metadata();
-    damaged.put(
+  void rejectsAMalformedHeader() {
+    server.grpcServer.setGroupIdentity(OWN_GROUP);
+    Metadata malformed = new Metadata();
+    malformed.put(
         Metadata.Key.of("quorate-group-bin", Metadata.BINARY_BYTE_MARSHALLER), new byte[] {-1});
     var stub =
         KvGrpc.newBlockingStub(
             ClientInterceptors.intercept(
-                edge.channel, MetadataUtils.newAttachHeadersInterceptor(damaged)));
+                server.channel, MetadataUtils.newAttachHeadersInterceptor(malformed)));
     var failure =
         assertThrows(StatusRuntimeException.class, () -> stub.write(TestGrpcServer.put(1, 1)));
     assertEquals(ErrorCode.INVALID_ARGUMENT, StatusMapper.fromStatus(failure).error().getCode());

@@ -49,37 +49,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** The port itself: health, start, stop, services that come later. */
+/** Tests the gRPC server's health checks, startup, shutdown and late registration of services. */
 class GrpcServerTest {
   @Test
-  void healthFollowsTheNode() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      assertEquals(ServingStatus.NOT_SERVING, health(edge, ""));
-      edge.edge.serving(true);
-      assertEquals(ServingStatus.SERVING, health(edge, ""));
-      assertEquals(ServingStatus.SERVING, health(edge, "quorate.v1.Kv"));
-      edge.edge.serving(false);
-      assertEquals(ServingStatus.NOT_SERVING, health(edge, ""));
-      assertEquals(ServingStatus.NOT_SERVING, health(edge, "quorate.v1.Kv"));
+  void healthChecksReflectTheServingState() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      assertEquals(ServingStatus.NOT_SERVING, health(server, ""));
+      server.grpcServer.setServing(true);
+      assertEquals(ServingStatus.SERVING, health(server, ""));
+      assertEquals(ServingStatus.SERVING, health(server, "quorate.v1.Kv"));
+      server.grpcServer.setServing(false);
+      assertEquals(ServingStatus.NOT_SERVING, health(server, ""));
+      assertEquals(ServingStatus.NOT_SERVING, health(server, "quorate.v1.Kv"));
     }
   }
 
-  /** Its configurator says what it was told. */
-  private static ClusterService cluster(TestGrpcServer edge) {
+  /** Creates a cluster service whose configurator echoes the JSON that it receives. */
+  private static ClusterService cluster(TestGrpcServer server) {
     return new ClusterService(
         new FakeCluster(),
-        new ClusterService.OfNode(
+        new ClusterService.NodeHandlers(
             json -> new ReplicationConfigurator.Reply(true, "", json),
             request -> PromotionReply.getDefaultInstance(),
             request -> RollbackReply.getDefaultInstance(),
             request -> ResyncReply.getDefaultInstance()),
-        edge.errors);
+        server.errors);
   }
 
   @Test
-  void replicationSettingsHaveTheNamesOfTheGuides() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      edge.edge.add(cluster(edge));
+  void replicationSettingsUseTheFieldNamesOfTheGuides() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.grpcServer.add(cluster(server));
       var settings =
           ReplicationSettings.newBuilder()
               .setRole("replica")
@@ -87,16 +87,16 @@ class GrpcServerTest {
               .setHeartbeatIntervalS(5);
       assertEquals(
           "{\"role\":\"replica\",\"master_address\":\"n1:7400\",\"heartbeat_interval\":5}",
-          ClusterGrpc.newBlockingStub(edge.channel)
+          ClusterGrpc.newBlockingStub(server.channel)
               .configureReplication(settings.build())
               .getMessage());
     }
   }
 
   @Test
-  void aServiceThatIsNotThereYetIsUnavailable() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      var cluster = ClusterGrpc.newBlockingStub(edge.channel);
+  void anUnregisteredServiceIsUnavailable() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      var cluster = ClusterGrpc.newBlockingStub(server.channel);
       var early =
           assertThrows(
               StatusRuntimeException.class,
@@ -107,43 +107,45 @@ class GrpcServerTest {
       assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
       assertEquals("this node is starting", error.getMessage());
 
-      edge.edge.add(cluster(edge));
+      server.grpcServer.add(cluster(server));
       assertEquals("shop", cluster.status(StatusRequest.getDefaultInstance()).getCluster());
-      var refused =
+      var rejected =
           assertThrows(
               StatusRuntimeException.class,
               () -> cluster.removeNode(NodeRequest.getDefaultInstance()));
-      assertEquals(ErrorCode.REFUSED, StatusMapper.fromStatus(refused).error().getCode());
+      assertEquals(ErrorCode.REFUSED, StatusMapper.fromStatus(rejected).error().getCode());
     }
   }
 
   @Test
-  void statusAndProbesAreAnsweredWhileReadsWaitForAColdDisk() throws InterruptedException {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      edge.edge.add(cluster(edge));
-      edge.edge.serving(true);
+  void servesStatusAndProbesWhileReadsWaitForAColdDisk() throws InterruptedException {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.grpcServer.add(cluster(server));
+      server.grpcServer.setServing(true);
       var reads = new ColdReads();
       var status =
-          ClusterGrpc.newBlockingStub(edge.channel).localStatus(StatusRequest.getDefaultInstance());
+          ClusterGrpc.newBlockingStub(server.channel)
+              .localStatus(StatusRequest.getDefaultInstance());
       assertTrue(status.getReason().startsWith("quorate-call-"), "ran on " + status.getReason());
-      assertTrue(status.getLeader().startsWith("127.0.0.1:"), "asked by " + status.getLeader());
-      assertEquals(ServingStatus.SERVING, health(edge, ""));
-      assertTrue(reads.goOn());
+      assertTrue(status.getLeader().startsWith("127.0.0.1:"), "called from " + status.getLeader());
+      assertEquals(ServingStatus.SERVING, health(server, ""));
+      assertTrue(reads.areStillBlocking());
     }
   }
 
   @Test
-  void aTakenPortIsToldWithItsAddress() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
+  void reportsTheAddressOfAPortInUse() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
       GrpcServer second =
-          new GrpcServer("127.0.0.1", edge.edge.port(), TestGrpcServer.MESSAGE_BYTES, edge.errors);
+          new GrpcServer(
+              "127.0.0.1", server.grpcServer.port(), TestGrpcServer.MESSAGE_BYTES, server.errors);
       var failure = assertThrows(StartupException.class, second::start);
       String message = String.valueOf(failure.getMessage());
       assertTrue(
           message.startsWith(
               "cannot listen for gRPC on 127.0.0.1:"
-                  + edge.edge.port()
-                  + ": another process has it"),
+                  + server.grpcServer.port()
+                  + ": another process is using the port"),
           message);
       second.stop(Duration.ofSeconds(1));
     }
@@ -151,15 +153,15 @@ class GrpcServerTest {
 
   @Test
   void reflectionListsTheServices() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      List<ServerReflectionResponse> answers = new CopyOnWriteArrayList<>();
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      List<ServerReflectionResponse> responses = new CopyOnWriteArrayList<>();
       var requests =
-          ServerReflectionGrpc.newStub(edge.channel).serverReflectionInfo(collect(answers));
+          ServerReflectionGrpc.newStub(server.channel).serverReflectionInfo(collect(responses));
       requests.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
-      await().until(() -> !answers.isEmpty());
+      await().until(() -> !responses.isEmpty());
       requests.onCompleted();
       List<String> names =
-          answers.getFirst().getListServicesResponse().getServiceList().stream()
+          responses.getFirst().getListServicesResponse().getServiceList().stream()
               .map(service -> service.getName())
               .toList();
       assertTrue(
@@ -168,39 +170,41 @@ class GrpcServerTest {
   }
 
   @Test
-  void stoppingWaitsForCallsUnderWayAndNoLongerThanTheGrace() throws InterruptedException {
-    TestGrpcServer edge = new TestGrpcServer();
-    edge.writes.held = true;
+  void stopWaitsForInFlightCallsUpToTheGracePeriod() throws InterruptedException {
+    TestGrpcServer server = new TestGrpcServer();
+    server.writes.paused = true;
     var reply =
-        io.quorate.proto.v1.KvGrpc.newFutureStub(edge.channel).write(TestGrpcServer.put(1, 1));
-    await().until(() -> edge.writes.waiting.size() == 1);
-    Thread stopping = Thread.ofVirtual().start(() -> edge.edge.stop(Duration.ofSeconds(20)));
+        io.quorate.proto.v1.KvGrpc.newFutureStub(server.channel).write(TestGrpcServer.put(1, 1));
+    await().until(() -> server.writes.pending.size() == 1);
+    Thread stopping =
+        Thread.ofVirtual().start(() -> server.grpcServer.stop(Duration.ofSeconds(20)));
     assertFalse(reply.isDone());
-    edge.writes.waiting.getFirst().reply().complete(FakeWrites.reply(TestGrpcServer.put(1, 1)));
-    assertTrue(stopping.join(Duration.ofSeconds(10)), "did not stop after the last answer");
+    server.writes.pending.getFirst().reply().complete(FakeWrites.reply(TestGrpcServer.put(1, 1)));
+    assertTrue(
+        stopping.join(Duration.ofSeconds(10)), "the server did not stop after the last reply");
     await().until(reply::isDone);
-    edge.close();
+    server.close();
 
     TestGrpcServer stuck = new TestGrpcServer();
-    TestGrpcServer.Client client = stuck.stream().takeAll();
+    TestGrpcServer.Client client = stuck.stream().receiveAll();
     await().until(() -> !client.frames.isEmpty());
-    stuck.edge.stop(Duration.ofMillis(100));
+    stuck.grpcServer.stop(Duration.ofMillis(100));
     await().until(() -> client.failure != null);
     stuck.close();
   }
 
-  private static ServingStatus health(TestGrpcServer edge, String service) {
-    return HealthGrpc.newBlockingStub(edge.channel)
+  private static ServingStatus health(TestGrpcServer server, String service) {
+    return HealthGrpc.newBlockingStub(server.channel)
         .check(HealthCheckRequest.newBuilder().setService(service).build())
         .getStatus();
   }
 
   private static StreamObserver<ServerReflectionResponse> collect(
-      List<ServerReflectionResponse> answers) {
+      List<ServerReflectionResponse> responses) {
     return new StreamObserver<>() {
       @Override
-      public void onNext(ServerReflectionResponse answer) {
-        answers.add(answer);
+      public void onNext(ServerReflectionResponse response) {
+        responses.add(response);
       }
 
       @Override
@@ -213,70 +217,76 @@ class GrpcServerTest {
 
   private static final class FakeCluster implements ClusterApi {
     @Override
-    public CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext call) {
+    public CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context) {
       return CompletableFuture.completedFuture(
           ClusterStatus.newBuilder().setCluster("shop").build());
     }
 
     @Override
-    public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext call) {
+    public CompletableFuture<NodeStatus> localStatus(
+        StatusRequest request, RequestContext context) {
       return CompletableFuture.completedFuture(
           NodeStatus.newBuilder()
               .setReason(Thread.currentThread().getName())
-              .setLeader(call.caller().name())
+              .setLeader(context.caller().name())
               .build());
     }
 
     @Override
     public CompletableFuture<LeaderChange> transferLeadership(
-        TransferRequest request, RequestContext call) {
+        TransferRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext call) {
+    public CompletableFuture<LeaderChange> stepDown(
+        StepDownRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
     public CompletableFuture<ElectionList> elections(
-        ElectionsRequest request, RequestContext call) {
+        ElectionsRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<MembershipReply> addNode(AddNodeRequest request, RequestContext call) {
+    public CompletableFuture<MembershipReply> addNode(
+        AddNodeRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<MembershipReply> removeNode(NodeRequest request, RequestContext call) {
+    public CompletableFuture<MembershipReply> removeNode(
+        NodeRequest request, RequestContext context) {
       throw RequestException.refused("it would stop the cluster");
     }
 
     @Override
     public CompletableFuture<MembershipReply> promoteNode(
-        NodeRequest request, RequestContext call) {
+        NodeRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<MembershipReply> demoteNode(NodeRequest request, RequestContext call) {
+    public CompletableFuture<MembershipReply> demoteNode(
+        NodeRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext call) {
+    public CompletableFuture<MembershipReply> drainNode(
+        NodeRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext call) {
+    public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext call) {
+    public CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
   }

@@ -24,43 +24,44 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The unary calls and Scan over a real connection. */
+/** Tests the unary calls and Scan of the Kv service over a real connection. */
 class KvServiceTest {
   @Test
-  void writesAndReadsAreAnswered() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
+  void servesWritesAndReads() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
       assertEquals(
-          7, edge.blocking().write(TestGrpcServer.put(7, 1)).getResult().getPut().getVersion());
-      assertTrue(edge.blocking().read(ReadRequest.getDefaultInstance()).getGet().getFound());
+          7, server.blocking().write(TestGrpcServer.put(7, 1)).getResult().getPut().getVersion());
+      assertTrue(server.blocking().read(ReadRequest.getDefaultInstance()).getGet().getFound());
     }
   }
 
   @Test
-  void aRefusedWriteCarriesTheErrorInTheTrailer() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
+  void aRejectedWriteCarriesTheErrorInTheTrailer() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
       var failure =
           assertThrows(
               StatusRuntimeException.class,
-              () -> edge.blocking().write(TestGrpcServer.put(1, TestGrpcServer.VALUE_BYTES + 1)));
+              () -> server.blocking().write(TestGrpcServer.put(1, TestGrpcServer.VALUE_BYTES + 1)));
       assertEquals(Status.Code.INVALID_ARGUMENT, failure.getStatus().getCode());
-      RequestException back = StatusMapper.fromStatus(failure);
-      assertEquals(ErrorCode.TOO_LARGE, back.error().getCode());
-      assertEquals(Outcome.NOT_APPLIED, back.error().getOutcome());
-      assertEquals("n1", back.error().getNode());
+      RequestException decoded = StatusMapper.fromStatus(failure);
+      assertEquals(ErrorCode.TOO_LARGE, decoded.error().getCode());
+      assertEquals(Outcome.NOT_APPLIED, decoded.error().getOutcome());
+      assertEquals("n1", decoded.error().getNode());
       assertEquals(
           "value of 1001 bytes; this node accepts at most 1000 (limits.value_bytes)",
-          back.error().getMessage());
+          decoded.error().getMessage());
     }
   }
 
   @Test
-  void aMessageOverTheLimitIsRefusedBeforeItIsRead() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
+  void rejectsAnOversizedMessageBeforeReadingIt() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
       var failure =
           assertThrows(
               StatusRuntimeException.class,
               () ->
-                  edge.blocking()
+                  server
+                      .blocking()
                       .write(TestGrpcServer.put(1, TestGrpcServer.MESSAGE_BYTES + (1 << 20))));
       assertEquals(Status.Code.RESOURCE_EXHAUSTED, failure.getStatus().getCode());
       assertEquals(ErrorCode.TOO_LARGE, StatusMapper.fromStatus(failure).error().getCode());
@@ -68,21 +69,22 @@ class KvServiceTest {
   }
 
   @Test
-  void theCallersDeadlineCountsWhenItIsEarlier() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      edge.writes.held = true;
+  void usesTheGrpcDeadlineIfItIsEarlier() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.writes.paused = true;
       assertThrows(
           StatusRuntimeException.class,
           () ->
-              KvGrpc.newBlockingStub(edge.channel)
+              KvGrpc.newBlockingStub(server.channel)
                   .withDeadlineAfter(300, TimeUnit.MILLISECONDS)
                   .write(TestGrpcServer.put(1, 1)));
-      await().until(() -> edge.writes.waiting.size() == 1);
+      await().until(() -> server.writes.pending.size() == 1);
       assertTrue(
-          edge.writes
-                  .waiting
+          server
+                  .writes
+                  .pending
                   .getFirst()
-                  .call()
+                  .context()
                   .deadline()
                   .remaining()
                   .compareTo(Duration.ofMillis(300))
@@ -91,47 +93,47 @@ class KvServiceTest {
   }
 
   @Test
-  void aScanStreamsItsPagesAndUnpins() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      Iterator<ScanPage> pages = edge.blocking().scan(ScanRequest.getDefaultInstance());
+  void aScanStreamsItsPagesAndReleasesItsSnapshot() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      Iterator<ScanPage> pages = server.blocking().scan(ScanRequest.getDefaultInstance());
       int count = 0;
       while (pages.hasNext()) {
         pages.next();
         count++;
       }
       assertEquals(3, count);
-      await().until(() -> edge.reads.pinned.get() == 0);
+      await().until(() -> server.reads.pinned.get() == 0);
     }
   }
 
   @Test
-  void aScanThatFailsSaysWhyAndUnpins() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      edge.reads.failAtPage = 1;
-      Iterator<ScanPage> pages = edge.blocking().scan(ScanRequest.getDefaultInstance());
+  void aFailedScanReportsTheErrorAndReleasesItsSnapshot() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.reads.failAtPage = 1;
+      Iterator<ScanPage> pages = server.blocking().scan(ScanRequest.getDefaultInstance());
       pages.next();
       assertEquals(
           ErrorCode.DATA_CORRUPT, code(assertThrows(StatusRuntimeException.class, pages::next)));
-      await().until(() -> edge.reads.pinned.get() == 0);
-      Iterator<ScanPage> refused =
-          edge.blocking().scan(ScanRequest.newBuilder().setLimit(7).build());
+      await().until(() -> server.reads.pinned.get() == 0);
+      Iterator<ScanPage> rejected =
+          server.blocking().scan(ScanRequest.newBuilder().setLimit(7).build());
       assertEquals(
-          ErrorCode.UNAVAILABLE, code(assertThrows(StatusRuntimeException.class, refused::next)));
+          ErrorCode.UNAVAILABLE, code(assertThrows(StatusRuntimeException.class, rejected::next)));
     }
   }
 
   @Test
-  void aSlowReaderHoldsFewPages() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      edge.reads.valueBytes = 100_000;
-      edge.reads.pages = 100;
-      SlowReader reader = scan(edge);
+  void buffersFewPagesForASlowReader() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.reads.valueBytes = 100_000;
+      server.reads.pages = 100;
+      SlowReader reader = scan(server);
       reader.requests().request(1);
       await().until(() -> reader.pages.get() == 1);
       await()
           .during(Duration.ofMillis(300))
           .atMost(Duration.ofSeconds(20))
-          .until(() -> edge.reads.pagesRead.get() <= 8);
+          .until(() -> server.reads.pagesRead.get() <= 8);
       reader.requests().request(1_000);
       await().atMost(Duration.ofSeconds(20)).until(() -> reader.completed);
       assertEquals(100, reader.pages.get());
@@ -139,12 +141,12 @@ class KvServiceTest {
   }
 
   @Test
-  void aReaderThatStallsLosesItsPin() {
-    try (TestGrpcServer edge = new TestGrpcServer(Duration.ofMillis(300))) {
-      edge.reads.valueBytes = 1_000_000;
-      edge.reads.pages = 100;
-      SlowReader reader = scan(edge);
-      await().until(() -> edge.reads.unpinned.get() == 1);
+  void aStalledScanExpiresAndReleasesItsSnapshot() {
+    try (TestGrpcServer server = new TestGrpcServer(Duration.ofMillis(300))) {
+      server.reads.valueBytes = 1_000_000;
+      server.reads.pages = 100;
+      SlowReader reader = scan(server);
+      await().until(() -> server.reads.unpinned.get() == 1);
       reader.requests().request(1_000);
       await().until(() -> reader.failure != null);
       assertEquals(ErrorCode.PAGE_EXPIRED, code(java.util.Objects.requireNonNull(reader.failure)));
@@ -152,15 +154,15 @@ class KvServiceTest {
   }
 
   @Test
-  void aReaderThatLeavesUnpins() {
-    try (TestGrpcServer edge = new TestGrpcServer()) {
-      edge.reads.valueBytes = 1_000_000;
-      edge.reads.pages = 100;
-      SlowReader reader = scan(edge);
+  void aCanceledScanReleasesItsSnapshot() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.reads.valueBytes = 1_000_000;
+      server.reads.pages = 100;
+      SlowReader reader = scan(server);
       reader.requests().request(1);
       await().until(() -> reader.pages.get() == 1);
       reader.requests().cancel("gone", null);
-      await().until(() -> edge.reads.pinned.get() == 0);
+      await().until(() -> server.reads.pinned.get() == 0);
     }
   }
 
@@ -168,9 +170,9 @@ class KvServiceTest {
     return StatusMapper.fromStatus(failure).error().getCode();
   }
 
-  private static SlowReader scan(TestGrpcServer edge) {
+  private static SlowReader scan(TestGrpcServer server) {
     SlowReader reader = new SlowReader();
-    KvGrpc.newStub(edge.channel).scan(ScanRequest.getDefaultInstance(), reader);
+    KvGrpc.newStub(server.channel).scan(ScanRequest.getDefaultInstance(), reader);
     return reader;
   }
 

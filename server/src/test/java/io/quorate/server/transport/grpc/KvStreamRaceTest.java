@@ -16,32 +16,34 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Frames that meet another thread, which keeps the stream busy. */
+/** Tests that no frame is lost while another thread signals the stream continuously. */
 class KvStreamRaceTest {
   private static final int FRAMES = 200_000;
 
   private final Transport transport = new Transport();
   private final FakeTopology topology = new FakeTopology();
   private final ExecutorService loop = Executors.newSingleThreadExecutor();
-  private volatile boolean over;
+  private volatile boolean stopped;
 
   @AfterEach
   void stop() {
-    over = true;
+    stopped = true;
     loop.shutdownNow();
   }
 
   @Test
-  void everyRequestIsAnsweredOnceAndBeforeTheEnd() throws InterruptedException {
+  void repliesToEveryRequestOnceBeforeTheStreamCompletes() throws InterruptedException {
     KvStream stream = open();
-    var _ = Thread.ofPlatform().daemon().start(this::wakeTheStream);
+    var _ = Thread.ofPlatform().daemon().start(this::signalContinuously);
     for (int id = 1; id <= FRAMES; id++) {
-      assertTrue(transport.asked.tryAcquire(20, TimeUnit.SECONDS), "no further frame is asked for");
+      assertTrue(
+          transport.requested.tryAcquire(20, TimeUnit.SECONDS),
+          "the stream did not request another frame");
       ClientFrame frame = ClientFrame.newBuilder().addRequests(TestGrpcServer.write(id)).build();
       loop.execute(() -> stream.onNext(frame.toByteString()));
     }
     loop.execute(stream::onCompleted);
-    assertTrue(transport.completed.tryAcquire(20, TimeUnit.SECONDS), "the stream does not end");
+    assertTrue(transport.completed.tryAcquire(20, TimeUnit.SECONDS), "the stream did not complete");
     assertEquals(FRAMES, transport.replies.get());
   }
 
@@ -55,28 +57,28 @@ class KvStreamRaceTest {
             new FakeReads(),
             topology,
             new StatusMapper("n1"),
-            ended -> {});
+            closed -> {});
     stream.open();
     loop.execute(transport.ready);
     return stream;
   }
 
-  private void wakeTheStream() {
-    while (!over) {
+  private void signalContinuously() {
+    while (!stopped) {
       topology.change(topology.current());
     }
   }
 
-  /** Takes everything at once. */
+  /** A fake transport that is always ready and accepts every frame immediately. */
   private static final class Transport extends ServerCallStreamObserver<ServerFrame> {
-    final Semaphore asked = new Semaphore(0);
+    final Semaphore requested = new Semaphore(0);
     final Semaphore completed = new Semaphore(0);
     final AtomicInteger replies = new AtomicInteger();
     Runnable ready = () -> {};
 
     @Override
     public void request(int count) {
-      asked.release(count);
+      requested.release(count);
     }
 
     @Override

@@ -28,51 +28,51 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class KvStreamTest {
-  private final TestGrpcServer edge = new TestGrpcServer();
+  private final TestGrpcServer server = new TestGrpcServer();
 
   @AfterEach
   void stop() {
-    edge.close();
+    server.close();
   }
 
   @Test
-  void theFirstFrameIsTheTopologyAndChangesFollow() {
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void sendsTheTopologyFirstAndThenItsChanges() {
+    TestGrpcServer.Client client = server.stream().receiveAll();
     await().until(() -> !client.frames.isEmpty());
     assertEquals("n1:7400", client.frames.getFirst().getTopology().getLeader());
 
-    edge.topology.change(Topology.newBuilder().setTerm(2).setLeader("n2:7400").build());
+    server.topology.change(Topology.newBuilder().setTerm(2).setLeader("n2:7400").build());
     await().until(() -> client.topologies().size() == 2);
     assertEquals("n2:7400", client.topologies().getLast().getLeader());
 
-    edge.topology.change(edge.topology.current()); // no change, nothing to tell
+    server.topology.change(server.topology.current()); // unchanged, so nothing is sent
     client.send(TestGrpcServer.write(1));
     client.awaitReplies(1);
     assertEquals(2, client.topologies().size());
   }
 
   @Test
-  void repliesComeInAnyOrder() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void repliesCanArriveOutOfOrder() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     client.send(TestGrpcServer.write(1), TestGrpcServer.write(2));
     client.send(TestGrpcServer.read(3));
-    await().until(() -> edge.writes.waiting.size() == 2);
+    await().until(() -> server.writes.pending.size() == 2);
     client.awaitReplies(1);
-    answer(1);
+    completeWrite(1);
     client.awaitReplies(2);
-    answer(0);
+    completeWrite(0);
     List<Reply> replies = client.awaitReplies(3);
     assertEquals(List.of(3L, 2L, 1L), replies.stream().map(Reply::getId).toList());
     assertEquals(
         2,
         replies.get(1).getWrite().getResult().getPut().getVersion(),
-        "the reply of another request");
+        "the reply belongs to another request");
   }
 
   @Test
   void manyPipelinedRequestsShareFrames() {
-    TestGrpcServer.Client client = edge.stream().takeAll();
+    TestGrpcServer.Client client = server.stream().receiveAll();
     int count = 5_000;
     for (long id = 1; id <= count; id += 100) {
       client.send(
@@ -89,25 +89,26 @@ class KvStreamTest {
   }
 
   @Test
-  void repliesThatBecomeReadyTogetherLeaveInOneFrame() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void sendsRepliesThatCompleteTogetherInOneFrame() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     int count = 300;
     client.send(LongStream.rangeClosed(1, count).mapToObj(TestGrpcServer::write).toList());
-    await().until(() -> edge.writes.waiting.size() == count);
+    await().until(() -> server.writes.pending.size() == count);
     int framesBefore = client.frames.size();
-    edge.writes
-        .waiting
+    server
+        .writes
+        .pending
         .getFirst()
-        .answering()
-        .execute(() -> IntStream.range(0, count).forEach(this::answer));
+        .replyExecutor()
+        .execute(() -> IntStream.range(0, count).forEach(this::completeWrite));
     client.awaitReplies(count);
     assertEquals(framesBefore + 1, client.frames.size());
   }
 
   @Test
-  void getsOfAFrameThatAskForTheSameAreServedTogether() {
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void batchesGetsWithTheSameOptions() {
+    TestGrpcServer.Client client = server.stream().receiveAll();
     var requests = new ArrayList<Request>();
     for (long id = 1; id <= 100; id++) {
       requests.add(TestGrpcServer.read(id));
@@ -124,17 +125,17 @@ class KvStreamTest {
     client.send(requests);
     client.awaitReplies(103);
     assertEquals(
-        List.of(3, 100 - KvStream.MOST_TOGETHER, KvStream.MOST_TOGETHER),
-        edge.reads.groups.stream().sorted().toList());
+        List.of(3, 100 - KvStream.MAX_GET_BATCH, KvStream.MAX_GET_BATCH),
+        server.reads.batchSizes.stream().sorted().toList());
   }
 
   @Test
   void failuresAreTypedAndNameTheNode() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     WriteRequest tooLarge = TestGrpcServer.put(2, TestGrpcServer.VALUE_BYTES + 1);
     WriteRequest empty = WriteRequest.getDefaultInstance();
-    WriteRequest nobody =
+    WriteRequest zeroMembers =
         TestGrpcServer.put(4, 1).toBuilder()
             .setConcern(Concern.newBuilder().setKind(Concern.Kind.MEMBERS))
             .build();
@@ -143,17 +144,18 @@ class KvStreamTest {
         TestGrpcServer.write(1),
         request(2, tooLarge),
         request(3, empty),
-        request(4, nobody),
+        request(4, zeroMembers),
         request(5, stale));
     client.send(Request.newBuilder().setId(6).build());
-    await().until(() -> edge.writes.waiting.size() == 1);
-    edge.writes
-        .waiting
+    await().until(() -> server.writes.pending.size() == 1);
+    server
+        .writes
+        .pending
         .getFirst()
         .reply()
-        .completeExceptionally(RequestException.leadershipLost("it went"));
+        .completeExceptionally(RequestException.leadershipLost("leadership was lost"));
     List<Reply> replies = client.awaitReplies(6);
-    assertError(replies, 1, ErrorCode.LEADERSHIP_LOST, Outcome.UNKNOWN, "it went");
+    assertError(replies, 1, ErrorCode.LEADERSHIP_LOST, Outcome.UNKNOWN, "leadership was lost");
     assertError(replies, 2, ErrorCode.TOO_LARGE, Outcome.NOT_APPLIED, "limits.value_bytes");
     assertError(
         replies, 3, ErrorCode.INVALID_ARGUMENT, Outcome.NOT_APPLIED, "the operation is empty");
@@ -169,76 +171,83 @@ class KvStreamTest {
   }
 
   @Test
-  void aBugIsInternalAndUnknownAndLeavesTheStreamOpen() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void anUnexpectedExceptionIsInternalAndLeavesTheStreamOpen() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     client.send(TestGrpcServer.write(1));
-    await().until(() -> edge.writes.waiting.size() == 1);
-    edge.writes
-        .waiting
+    await().until(() -> server.writes.pending.size() == 1);
+    server
+        .writes
+        .pending
         .getFirst()
         .reply()
         .completeExceptionally(new IllegalStateException("a test's bug"));
     assertError(client.awaitReplies(1), 1, ErrorCode.INTERNAL, Outcome.UNKNOWN, "a test's bug");
-    edge.writes.held = false;
+    server.writes.paused = false;
     client.send(TestGrpcServer.write(2));
     client.awaitReplies(2);
   }
 
   @Test
-  void requestsOverTheLimitInFlightAreOverloaded() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void rejectsRequestsBeyondTheInFlightLimit() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     client.send(
         LongStream.rangeClosed(1, KvStream.MAX_IN_FLIGHT + 5)
             .mapToObj(TestGrpcServer::write)
             .toList());
-    List<Reply> refused = client.awaitReplies(5);
-    assertEquals(KvStream.MAX_IN_FLIGHT, edge.writes.waiting.size());
-    refused.forEach(reply -> assertEquals(ErrorCode.OVERLOADED, reply.getError().getCode()));
-    assertTrue(refused.getFirst().getError().getRetryAfterMs() > 0);
-    edge.writes.held = false;
-    answer(0);
+    List<Reply> rejected = client.awaitReplies(5);
+    assertEquals(KvStream.MAX_IN_FLIGHT, server.writes.pending.size());
+    rejected.forEach(reply -> assertEquals(ErrorCode.OVERLOADED, reply.getError().getCode()));
+    assertTrue(rejected.getFirst().getError().getRetryAfterMs() > 0);
+    server.writes.paused = false;
+    completeWrite(0);
     client.awaitReplies(6);
     client.send(TestGrpcServer.write(99_999));
-    assertEquals(99_999, client.awaitReplies(7).getLast().getId(), "a place is free again");
+    assertEquals(
+        99_999,
+        client.awaitReplies(7).getLast().getId(),
+        "a request is accepted once a slot is free");
   }
 
   @Test
-  void aClientThatDoesNotReadIsNotReadFrom() {
-    edge.reads.valueBytes = 100_000;
-    TestGrpcServer.Client client = edge.stream();
+  void appliesBackpressureToAClientThatDoesNotRead() {
+    server.reads.valueBytes = 100_000;
+    TestGrpcServer.Client client = server.stream();
     int below = (int) (KvStream.SLOW_READER_BYTES / 100_000) / 2;
-    for (int id = 0; id < below; id++) { // the stream learns how large its reads are
+    for (int id = 0; id < below; id++) { // warm up the stream's reply size estimate
       int sent = id + 1;
       client.send(TestGrpcServer.read(id));
-      await().until(() -> edge.reads.served.get() == sent);
+      await().until(() -> server.reads.served.get() == sent);
     }
     int total = 1_000; // 100 MB of replies
     for (int id = below; id < total; id++) {
       client.send(TestGrpcServer.read(id));
     }
-    int bound = below * 2 + 40; // and what the transport holds
+    int bound = below * 2 + 40; // plus the transport's buffers
     await()
         .during(Duration.ofMillis(500))
         .atMost(Duration.ofSeconds(20))
-        .until(() -> edge.reads.served.get() <= bound);
-    client.takeAll();
+        .until(() -> server.reads.served.get() <= bound);
+    client.receiveAll();
     List<Reply> replies = client.awaitReplies(total);
-    assertEquals(total, replies.stream().filter(Reply::hasRead).count(), "none was refused");
+    assertEquals(
+        total, replies.stream().filter(Reply::hasRead).count(), "no read should be rejected");
   }
 
   @Test
-  void noMoreWritesThatReturnValuesAreTakenThanTheirAnswersHaveRoom() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void limitsInFlightWritesThatReturnValues() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     int total = 1_000;
     client.send(LongStream.rangeClosed(1, total).mapToObj(KvStreamTest::swap).toList());
-    int room = (int) (KvStream.SLOW_READER_BYTES / KvStream.RETURNED_BYTES);
-    await().during(Duration.ofMillis(200)).until(() -> edge.writes.waiting.size() == room);
-    edge.writes.held = false;
-    IntStream.range(0, room).forEach(this::answer);
-    assertTrue(client.awaitReplies(total).stream().allMatch(Reply::hasWrite), "none was refused");
+    int capacity = (int) (KvStream.SLOW_READER_BYTES / KvStream.RETURNED_VALUES_ESTIMATE_BYTES);
+    await().during(Duration.ofMillis(200)).until(() -> server.writes.pending.size() == capacity);
+    server.writes.paused = false;
+    IntStream.range(0, capacity).forEach(this::completeWrite);
+    assertTrue(
+        client.awaitReplies(total).stream().allMatch(Reply::hasWrite),
+        "no write should be rejected");
   }
 
   private static Request swap(long id) {
@@ -248,77 +257,77 @@ class KvStreamTest {
   }
 
   @Test
-  void largeReadsThatCompleteTogetherAreRefusedRatherThanHeld() {
-    edge.reads.valueBytes = 1_000_000;
-    edge.reads.gate = new CompletableFuture<>();
-    TestGrpcServer.Client client = edge.stream();
+  void rejectsLargeReadsInsteadOfBufferingTheirReplies() {
+    server.reads.valueBytes = 1_000_000;
+    server.reads.gate = new CompletableFuture<>();
+    TestGrpcServer.Client client = server.stream();
     client.send(LongStream.range(0, 200).mapToObj(TestGrpcServer::read).toList());
-    await().until(() -> edge.reads.served.get() == 200);
-    edge.reads.gate.complete(null); // 200 MB at once, and nobody reads
-    client.takeAll();
+    await().until(() -> server.reads.served.get() == 200);
+    server.reads.gate.complete(null); // 200 MB of replies that the client is not reading
+    client.receiveAll();
     List<Reply> replies = client.awaitReplies(200);
-    List<Reply> refused = replies.stream().filter(Reply::hasError).toList();
-    assertTrue(refused.size() > 100, () -> "only " + refused.size() + " were refused");
-    refused.forEach(it -> assertEquals(ErrorCode.OVERLOADED, it.getError().getCode()));
-    assertTrue(replies.size() > refused.size(), "all were refused");
+    List<Reply> rejected = replies.stream().filter(Reply::hasError).toList();
+    assertTrue(rejected.size() > 100, () -> "only " + rejected.size() + " reads were rejected");
+    rejected.forEach(it -> assertEquals(ErrorCode.OVERLOADED, it.getError().getCode()));
+    assertTrue(replies.size() > rejected.size(), "all reads were rejected");
   }
 
   @Test
-  void aHalfClosedStreamIsAnsweredFirst() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void aHalfClosedStreamCompletesAfterItsReplies() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     client.send(TestGrpcServer.write(1));
     client.out().onCompleted();
-    await().until(() -> edge.writes.waiting.size() == 1);
+    await().until(() -> server.writes.pending.size() == 1);
     assertFalse(client.completed);
-    answer(0);
+    completeWrite(0);
     await().until(() -> client.completed);
     assertEquals(1, client.replies().size());
-    assertEquals(0, edge.topology.listeners.size(), "still subscribed");
+    assertEquals(0, server.topology.listeners.size(), "the topology listener was not removed");
   }
 
   @Test
-  void closingRefusesWhatIsNewAndAnswersWhatIsUnderWay() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void closeRejectsNewRequestsAndCompletesInFlightOnes() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     client.send(TestGrpcServer.write(1));
-    await().until(() -> edge.writes.waiting.size() == 1);
-    edge.kv.close();
+    await().until(() -> server.writes.pending.size() == 1);
+    server.kv.close();
     client.send(TestGrpcServer.write(2));
     assertError(
         client.awaitReplies(1), 2, ErrorCode.UNAVAILABLE, Outcome.NOT_APPLIED, "shutting down");
-    answer(0);
+    completeWrite(0);
     await().until(() -> client.completed);
     assertEquals(2, client.replies().size());
   }
 
   @Test
-  void aClientThatVanishesLeavesNothingBehind() {
-    edge.writes.held = true;
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void releasesResourcesWhenTheClientCancels() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
     client.send(TestGrpcServer.write(1));
-    await().until(() -> edge.writes.waiting.size() == 1);
+    await().until(() -> server.writes.pending.size() == 1);
     client.out().cancel("gone", null);
-    await().until(() -> edge.topology.listeners.isEmpty());
-    answer(0); // for nobody; must not throw into the completing thread
+    await().until(() -> server.topology.listeners.isEmpty());
+    completeWrite(0); // the client is gone; this must not throw
     assertNotNull(client.failure);
   }
 
   @Test
-  void anOversizedFrameEndsTheStream() {
-    TestGrpcServer.Client client = edge.stream().takeAll();
+  void anOversizedFrameClosesTheStream() {
+    TestGrpcServer.Client client = server.stream().receiveAll();
     List<Request> requests = new ArrayList<>();
     for (int id = 0; id < 5_000; id++) {
       requests.add(request(id, TestGrpcServer.put(id + 1, TestGrpcServer.VALUE_BYTES)));
     }
     client.send(requests); // 5 MB
     await().until(() -> client.failure != null);
-    assertEquals(0, edge.writes.waiting.size());
+    assertEquals(0, server.writes.pending.size());
   }
 
-  private void answer(int index) {
-    FakeWrites.Waiting call = edge.writes.waiting.get(index);
-    call.reply().complete(FakeWrites.reply(call.request()));
+  private void completeWrite(int index) {
+    FakeWrites.PendingWrite pending = server.writes.pending.get(index);
+    pending.reply().complete(FakeWrites.reply(pending.request()));
   }
 
   private static Request request(long id, WriteRequest write) {

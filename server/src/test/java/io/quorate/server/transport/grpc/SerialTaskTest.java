@@ -13,7 +13,7 @@ class SerialTaskTest {
   private final Queue<Runnable> executor = new ArrayDeque<>();
   private final List<String> steps = new ArrayList<>();
 
-  private SerialTask pump(String name, Runnable step) {
+  private SerialTask newTask(String name, Runnable step) {
     return new SerialTask(
         executor::add,
         () -> {
@@ -23,34 +23,34 @@ class SerialTaskTest {
   }
 
   @Test
-  void aSignalRunsTheStepLaterAndOnceForAll() {
-    SerialTask pump = pump("a", () -> {});
-    pump.signal();
-    pump.signalHere();
+  void coalescesSignalsIntoOneScheduledRun() {
+    SerialTask task = newTask("a", () -> {});
+    task.signal();
+    task.signalInline();
     assertEquals(List.of(), steps);
     Objects.requireNonNull(executor.poll()).run();
     assertEquals(List.of("a"), steps);
-    pump.signalHere();
+    task.signalInline();
     assertEquals(List.of("a", "a"), steps);
     assertEquals(0, executor.size());
   }
 
   @Test
-  void whatIsSignalledMeanwhileIsLeftToTheExecutor() {
-    var itself = new SerialTask[1];
-    itself[0] = pump("a", () -> signalTwice(itself[0]));
-    itself[0].signalHere();
+  void signalsDuringARunScheduleAnotherRunOnTheExecutor() {
+    var self = new SerialTask[1];
+    self[0] = newTask("a", () -> signalTwice(self[0]));
+    self[0].signalInline();
     assertEquals(List.of("a"), steps);
-    assertEquals(1, executor.size(), "once for all of them");
+    assertEquals(1, executor.size(), "the signals should be coalesced into one run");
     Objects.requireNonNull(executor.poll()).run();
     assertEquals(List.of("a", "a"), steps);
     assertEquals(0, executor.size());
   }
 
-  private void signalTwice(SerialTask pump) {
+  private void signalTwice(SerialTask task) {
     if (steps.size() == 1) {
-      pump.signal();
-      pump.signalHere();
+      task.signal();
+      task.signalInline();
     }
   }
 }

@@ -25,7 +25,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A real port on loopback with fakes behind it, and a client. */
+/**
+ * A test fixture with a real gRPC server on a loopback port, backed by fakes, and a channel to it.
+ */
 final class TestGrpcServer implements AutoCloseable {
   static final int VALUE_BYTES = 1000;
   static final int MESSAGE_BYTES = 4 << 20;
@@ -35,19 +37,19 @@ final class TestGrpcServer implements AutoCloseable {
   final FakeTopology topology = new FakeTopology();
   final StatusMapper errors = new StatusMapper("n1");
   final KvService kv;
-  final GrpcServer edge = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
+  final GrpcServer grpcServer = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
   final ManagedChannel channel;
 
   TestGrpcServer() {
-    this(KvService.SCAN_STALL);
+    this(KvService.SCAN_IDLE_TIMEOUT);
   }
 
-  TestGrpcServer(Duration scanStall) {
-    kv = new KvService(writes, reads, topology, errors, scanStall);
-    edge.add(kv);
-    edge.start();
+  TestGrpcServer(Duration scanIdleTimeout) {
+    kv = new KvService(writes, reads, topology, errors, scanIdleTimeout);
+    grpcServer.add(kv);
+    grpcServer.start();
     channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", edge.port())
+        NettyChannelBuilder.forAddress("127.0.0.1", grpcServer.port())
             .usePlaintext()
             .flowControlWindow(64 << 10)
             .maxInboundMessageSize(64 << 20)
@@ -94,11 +96,14 @@ final class TestGrpcServer implements AutoCloseable {
   public void close() {
     kv.close();
     channel.shutdownNow();
-    edge.stop(Duration.ofSeconds(5));
+    grpcServer.stop(Duration.ofSeconds(5));
     await().until(channel::isTerminated);
   }
 
-  /** Takes replies only as they are asked for; {@link #takeAll} asks for all. */
+  /**
+   * A stream client with manual flow control. It receives replies only on demand; {@link
+   * #receiveAll} requests all of them.
+   */
   static final class Client implements ClientResponseObserver<ClientFrame, ServerFrame> {
     final List<ServerFrame> frames = new CopyOnWriteArrayList<>();
     volatile boolean completed;
@@ -115,7 +120,7 @@ final class TestGrpcServer implements AutoCloseable {
       return java.util.Objects.requireNonNull(requests);
     }
 
-    Client takeAll() {
+    Client receiveAll() {
       out().request(Integer.MAX_VALUE);
       return this;
     }

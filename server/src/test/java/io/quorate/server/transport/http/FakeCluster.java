@@ -5,7 +5,7 @@ import io.quorate.server.api.ClusterApi;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 
-/** A cluster that has a status, and offers nothing else. */
+/** Creates a fake cluster API that returns a fixed status and fails on any other call. */
 final class FakeCluster {
   private FakeCluster() {}
 
@@ -16,7 +16,7 @@ final class FakeCluster {
             new Class<?>[] {ClusterApi.class},
             (proxy, method, arguments) -> {
               if (!method.getName().equals("status")) {
-                throw new AssertionError(method + " is not expected");
+                throw new AssertionError("unexpected call to " + method);
               }
               return CompletableFuture.completedFuture(status);
             });

@@ -30,7 +30,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** A map. */
+/**
+ * A fake read and write API backed by an in-memory map. It records requests and can inject
+ * failures.
+ */
 final class FakeKeys implements WriteApi, ReadApi {
   static final long LEASE = 7;
 
@@ -43,12 +46,14 @@ final class FakeKeys implements WriteApi, ReadApi {
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
-      List<WriteRequest> all, RequestContext call, Executor answering) {
-    writes.addAll(all);
-    RequestException refusal = nextFailures.isEmpty() ? failure : nextFailures.remove();
-    return refusal == null
-        ? all.stream().map(each -> pending.thenApply(go -> write(each.getOperation()))).toList()
-        : List.of(CompletableFuture.failedFuture(refusal));
+      List<WriteRequest> requests, RequestContext context, Executor replyExecutor) {
+    writes.addAll(requests);
+    RequestException rejection = nextFailures.isEmpty() ? failure : nextFailures.remove();
+    return rejection == null
+        ? requests.stream()
+            .map(request -> pending.thenApply(ignored -> write(request.getOperation())))
+            .toList()
+        : List.of(CompletableFuture.failedFuture(rejection));
   }
 
   private WriteReply write(Operation operation) {
@@ -66,7 +71,7 @@ final class FakeKeys implements WriteApi, ReadApi {
               DeleteResult.newBuilder()
                   .setDeleted(values.remove(operation.getDelete().getKey()) != null));
       case LEASE_GRANT -> result.setLease(LeaseResult.newBuilder().setLeaseId(LEASE));
-      default -> {} // of documents
+      default -> {} // document operations
     }
     return WriteReply.newBuilder()
         .setResult(result)
@@ -76,7 +81,7 @@ final class FakeKeys implements WriteApi, ReadApi {
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
     reads.add(request);
     if (!request.hasGet()) {
       var found = DocumentList.newBuilder().addDocuments(Document.newBuilder().setId("k"));
@@ -96,7 +101,7 @@ final class FakeKeys implements WriteApi, ReadApi {
   }
 
   @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
     throw new AssertionError("not used");
   }
 }

@@ -11,10 +11,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** What the HTTP port of a node n1 needs of the rest of it. */
+/** Provides fakes for everything that the HTTP server needs from a node named n1. */
 final class FakeNode implements NodeHealth {
-  static final Duration PATIENCE = Duration.ofSeconds(2);
-  static final AccessControl EVERYBODY = new AccessControl("", true, false, "n1.test");
+  static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
+  static final AccessControl NO_TOKEN = new AccessControl("", true, false, "n1.test");
 
   volatile Optional<String> notLive = Optional.empty();
   volatile boolean broken;
@@ -22,37 +22,38 @@ final class FakeNode implements NodeHealth {
   volatile Optional<String> notWritable = Optional.empty();
 
   static HttpConfig config(int port, AccessControl access) {
-    return config(port, access, PATIENCE);
+    return config(port, access, CLIENT_TIMEOUT);
   }
 
-  static HttpConfig config(int port, AccessControl access, Duration patience) {
-    return new HttpConfig("127.0.0.1", port, access, patience, 1 << 20, "0.0.0.0:7400", 1_000_000);
+  static HttpConfig config(int port, AccessControl access, Duration clientTimeout) {
+    return new HttpConfig(
+        "127.0.0.1", port, access, clientTimeout, 1 << 20, "0.0.0.0:7400", 1_000_000);
   }
 
-  /** A started one of a healthy node. */
-  static HttpServer edge(AccessControl access, NodeStatus status) {
-    return edge(config(0, access), status);
+  /** Starts an HTTP server for a healthy node. */
+  static HttpServer startServer(AccessControl access, NodeStatus status) {
+    return startServer(config(0, access), status);
   }
 
-  static HttpServer edge(HttpConfig config, NodeStatus status) {
-    HttpServer edge =
+  static HttpServer startServer(HttpConfig config, NodeStatus status) {
+    HttpServer server =
         new HttpServer(
             config,
             new StatusMapper("n1"),
-            () -> "n1 waits for others",
+            () -> "n1 is waiting for its peers",
             new FakeNode(),
             () -> "quorate_raft_term 3\n",
             () -> status,
             FakeNode::configure,
             FakeNode::promote);
-    edge.start();
-    return edge;
+    server.start();
+    return server;
   }
 
-  /** Takes over from n1. */
+  /** Simulates a promotion away from n1. Promoting n9 is rejected. */
   static PromotionReply promote(PromotionRequest request) {
     if (request.getNode().equals("n9")) {
-      throw RequestException.refused("n9 does not answer");
+      throw RequestException.refused("n9 is unreachable");
     }
     return PromotionReply.newBuilder()
         .setFrom("n1")
@@ -61,7 +62,7 @@ final class FakeNode implements NodeHealth {
         .build();
   }
 
-  /** Takes whoever wants to be a master. */
+  /** Simulates a configurator that accepts only the role "master" and echoes the JSON. */
   static ReplicationConfigurator.Reply configure(String json) {
     if (!json.contains("\"role\":\"master\"")) {
       throw new ConfigException(List.of("role: this node stays a master"));

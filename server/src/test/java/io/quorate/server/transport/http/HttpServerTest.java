@@ -35,11 +35,11 @@ import org.junit.jupiter.api.Test;
 class HttpServerTest {
   private final HttpClient client = HttpClient.newHttpClient();
   private final FakeNode health = new FakeNode();
-  private final HttpServer edge =
+  private final HttpServer server =
       new HttpServer(
-          FakeNode.config(0, FakeNode.EVERYBODY),
+          FakeNode.config(0, FakeNode.NO_TOKEN),
           new StatusMapper("n1"),
-          () -> "n1 waits",
+          () -> "n1 is starting",
           health,
           () -> "quorate_raft_term 3\n",
           () -> {
@@ -58,48 +58,51 @@ class HttpServerTest {
 
   @BeforeEach
   void start() {
-    edge.start();
+    server.start();
   }
 
   @AfterEach
   void stop() {
-    edge.close();
+    server.close();
     client.close();
   }
 
   @Test
   void livenessDependsOnTheProcessOnly() throws Exception {
     health.notReady = Optional.of("no leader is known");
-    assertAnswer("/livez", 200, "{\"live\":true}");
+    assertResponse("/livez", 200, "{\"live\":true}");
     health.notLive = Optional.of("the division hangs");
-    assertAnswer("/livez", 503, "{\"live\":false,\"reason\":\"the division hangs\"}");
+    assertResponse("/livez", 503, "{\"live\":false,\"reason\":\"the division hangs\"}");
   }
 
   @Test
-  void readinessAndWritabilitySayWhyNot() throws Exception {
-    assertAnswer("/readyz", 200, "{\"ready\":true}");
-    assertAnswer("/writable", 200, "{\"writable\":true}");
+  void failingProbesReportTheReason() throws Exception {
+    assertResponse("/readyz", 200, "{\"ready\":true}");
+    assertResponse("/writable", 200, "{\"writable\":true}");
     health.notReady = Optional.of("fetching a checkpoint");
     health.notWritable = Optional.of("no leader is \"known\"");
-    assertAnswer("/readyz", 503, "{\"ready\":false,\"reason\":\"fetching a checkpoint\"}");
-    assertAnswer(
+    assertResponse("/readyz", 503, "{\"ready\":false,\"reason\":\"fetching a checkpoint\"}");
+    assertResponse(
         "/writable", 503, "{\"writable\":false,\"reason\":\"no leader is \\\"known\\\"\"}");
   }
 
-  /** The JDK's server would close each connection after its answer from the 201st idle one on. */
+  /**
+   * Guards against the behavior of the JDK's HTTP server, which closes each connection after its
+   * response once 200 connections are idle.
+   */
   @Test
-  void manyIdleClientsAreAllAnsweredAgain() throws Exception {
+  void keepsManyIdleConnectionsOpen() throws Exception {
     var idle = new ArrayList<Socket>();
-    var config = FakeNode.config(0, FakeNode.EVERYBODY, Duration.ofMinutes(5));
-    try (var patient = FakeNode.edge(config, NodeStatus.getDefaultInstance())) {
+    var config = FakeNode.config(0, FakeNode.NO_TOKEN, Duration.ofMinutes(5));
+    try (var longTimeoutServer = FakeNode.startServer(config, NodeStatus.getDefaultInstance())) {
       for (int i = 0; i < 250; i++) {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), patient.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), longTimeoutServer.port());
         socket.setSoTimeout(60_000);
         idle.add(socket);
-        assertEquals("HTTP/1.1 200 OK", ask(socket));
+        assertEquals("HTTP/1.1 200 OK", probe(socket));
       }
       for (Socket socket : idle) {
-        assertEquals("HTTP/1.1 200 OK", ask(socket));
+        assertEquals("HTTP/1.1 200 OK", probe(socket));
       }
     } finally {
       for (Socket socket : idle) {
@@ -108,34 +111,34 @@ class HttpServerTest {
     }
   }
 
-  /** The first line of the answer, which is read to its end. */
-  private static String ask(Socket socket) throws IOException {
+  /** Sends a liveness probe, reads the complete response and returns its status line. */
+  private static String probe(Socket socket) throws IOException {
     socket.getOutputStream().write("GET /livez HTTP/1.1\r\nHost: n1\r\n\r\n".getBytes(UTF_8));
-    var answer = new StringBuilder();
-    while (!answer.toString().endsWith("}")) {
+    var response = new StringBuilder();
+    while (!response.toString().endsWith("}")) {
       int next = socket.getInputStream().read();
       if (next < 0) {
-        return "closed after \"" + answer + '"';
+        return "closed after \"" + response + '"';
       }
-      answer.append((char) next);
+      response.append((char) next);
     }
-    return answer.toString().lines().findFirst().orElse("");
+    return response.toString().lines().findFirst().orElse("");
   }
 
   @Test
-  void aHeadThatNeverEndsIsCutThoughBytesArrive() throws Exception {
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
-      assertEquals("HTTP/1.1 200 OK", ask(socket));
+  void closesAConnectionThatTricklesHeaders() throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      assertEquals("HTTP/1.1 200 OK", probe(socket));
       socket.getOutputStream().write("GET /livez HTTP/1.1\r\nx: ".getBytes(UTF_8));
       await()
-          .pollInterval(FakeNode.PATIENCE.dividedBy(20))
-          .atMost(FakeNode.PATIENCE.multipliedBy(10))
+          .pollInterval(FakeNode.CLIENT_TIMEOUT.dividedBy(20))
+          .atMost(FakeNode.CLIENT_TIMEOUT.multipliedBy(10))
           .until(
               () -> {
                 try {
                   socket.getOutputStream().write('x');
                   return false;
-                } catch (IOException closed) {
+                } catch (IOException e) {
                   return true;
                 }
               });
@@ -144,9 +147,9 @@ class HttpServerTest {
 
   @Test
   void metricsArePrometheusText() throws Exception {
-    HttpResponse<String> answer = get("/metrics");
-    assertEquals("quorate_raft_term 3\n", answer.body());
-    assertEquals("text/plain; version=0.0.4; charset=utf-8", contentType(answer));
+    HttpResponse<String> response = get("/metrics");
+    assertEquals("quorate_raft_term 3\n", response.body());
+    assertEquals("text/plain; version=0.0.4; charset=utf-8", contentType(response));
   }
 
   @Test
@@ -156,17 +159,17 @@ class HttpServerTest {
     assertTrue(status.get("term").isNumber());
     assertEquals(1L << 40, status.get("term").asLong());
     assertEquals(-1, status.get("lag_ms").asLong());
-    assertNull(status.get("lag_entries"), "not known is not zero");
+    assertNull(status.get("lag_entries"), "an unknown value must be absent, not zero");
     assertEquals(
         NodeStatus.getDescriptor().getFields().stream()
-            // The others are absent while not known.
+            // The other optional fields are absent while their values are unknown.
             .filter(field -> !field.hasPresence() || field.getName().equals("lag_ms"))
             .count(),
         status.size());
   }
 
   @Test
-  void theIndexNamesTheEndpoints() throws Exception {
+  void theIndexListsTheEndpoints() throws Exception {
     JsonNode index = new ObjectMapper().readTree(get("/").body());
     for (String page : List.of("/metrics", "/livez", "/readyz", "/writable", "/status")) {
       assertTrue(index.get("endpoints").has(page), page);
@@ -191,30 +194,33 @@ class HttpServerTest {
   }
 
   @Test
-  void probesMayLeaveOutTheBodyAndAddASlash() throws Exception {
+  void probesAcceptHeadAndATrailingSlash() throws Exception {
     health.notReady = Optional.of("no leader is known");
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         client.send(
             HttpRequest.newBuilder(uri("/readyz/")).method("HEAD", BodyPublishers.noBody()).build(),
             BodyHandlers.ofString());
-    assertEquals(503, answer.statusCode());
-    assertEquals("", answer.body());
+    assertEquals(503, response.statusCode());
+    assertEquals("", response.body());
   }
 
   @Test
-  void aBugIsAnErrorAndTheServerLives() throws Exception {
+  void anUnexpectedExceptionReturns500AndTheServerKeepsRunning() throws Exception {
     health.broken = true;
-    HttpResponse<String> answer = get("/status");
-    assertEquals(500, answer.statusCode());
+    HttpResponse<String> response = get("/status");
+    assertEquals(500, response.statusCode());
     assertTrue(
-        new ObjectMapper().readTree(answer.body()).get("error").asText().contains("a test's bug"),
-        answer.body());
+        new ObjectMapper().readTree(response.body()).get("error").asText().contains("a test's bug"),
+        response.body());
     assertEquals(200, get("/livez").statusCode());
   }
 
-  /** As native code does that waits for a disk. */
+  /**
+   * The spinning virtual threads occupy their carriers, as native code does when it blocks on a
+   * disk.
+   */
   @Test
-  void probesDoNotWaitForVirtualThreadsThatKeepTheirProcessors() throws Exception {
+  void servesProbesWhileVirtualThreadsOccupyAllCarriers() throws Exception {
     int processors = Runtime.getRuntime().availableProcessors();
     var busy = new CountDownLatch(processors);
     var done = new AtomicBoolean();
@@ -229,21 +235,21 @@ class HttpServerTest {
             });
       }
       busy.await();
-      var answer =
+      var response =
           client.sendAsync(HttpRequest.newBuilder(uri("/livez")).build(), BodyHandlers.ofString());
-      assertEquals(200, answer.get(30, TimeUnit.SECONDS).statusCode());
+      assertEquals(200, response.get(30, TimeUnit.SECONDS).statusCode());
     } finally {
       done.set(true);
     }
   }
 
   @Test
-  void aTakenPortIsToldWithItsAddress() {
+  void reportsTheAddressOfAPortInUse() {
     HttpServer second =
         new HttpServer(
-            FakeNode.config(edge.port(), FakeNode.EVERYBODY),
+            FakeNode.config(server.port(), FakeNode.NO_TOKEN),
             new StatusMapper("n2"),
-            () -> "n2 waits",
+            () -> "n2 is starting",
             health,
             () -> "",
             NodeStatus::getDefaultInstance,
@@ -253,20 +259,22 @@ class HttpServerTest {
         String.valueOf(assertThrows(StartupException.class, second::start).getMessage());
     assertTrue(
         message.startsWith(
-            "cannot listen for HTTP on 127.0.0.1:" + edge.port() + ": another process has it"),
+            "cannot listen for HTTP on 127.0.0.1:"
+                + server.port()
+                + ": another process is using the port"),
         message);
     second.close();
   }
 
-  private void assertAnswer(String path, int status, String body) throws Exception {
-    HttpResponse<String> answer = get(path);
-    assertEquals(body, answer.body());
-    assertEquals(status, answer.statusCode());
-    assertEquals("application/json", contentType(answer));
+  private void assertResponse(String path, int status, String body) throws Exception {
+    HttpResponse<String> response = get(path);
+    assertEquals(body, response.body());
+    assertEquals(status, response.statusCode());
+    assertEquals("application/json", contentType(response));
   }
 
-  private static String contentType(HttpResponse<String> answer) {
-    return answer.headers().firstValue("Content-Type").orElse("");
+  private static String contentType(HttpResponse<String> response) {
+    return response.headers().firstValue("Content-Type").orElse("");
   }
 
   private HttpResponse<String> get(String path) throws IOException, InterruptedException {
@@ -274,6 +282,6 @@ class HttpServerTest {
   }
 
   private URI uri(String path) {
-    return URI.create("http://127.0.0.1:" + edge.port() + path);
+    return URI.create("http://127.0.0.1:" + server.port() + path);
   }
 }

@@ -45,27 +45,27 @@ class KeyRoutesTest {
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final FakeKeys keys = new FakeKeys();
-  private HttpServer edge = start(FakeNode.EVERYBODY);
+  private HttpServer server = start(FakeNode.NO_TOKEN);
 
   private HttpServer start(AccessControl access) {
-    HttpServer started = FakeNode.edge(access, NodeStatus.getDefaultInstance());
+    HttpServer started = FakeNode.startServer(access, NodeStatus.getDefaultInstance());
     started.serve(new KvApi(keys, keys), NO_CLUSTER);
     return started;
   }
 
   private void restart(AccessControl access) {
-    edge.close();
-    edge = start(access);
+    server.close();
+    server = start(access);
   }
 
   @AfterEach
   void stop() {
-    edge.close();
+    server.close();
     client.close();
   }
 
   @Test
-  void theGuidesLinesWriteAndReadAKey() throws Exception {
+  void theGuideExamplesSetGetAndDeleteAKey() throws Exception {
     assertEquals(
         json("{'success':true,'key':'user:1','version':1,'acknowledged_by':['n1','n2']}"),
         post("{\"key\":\"user:1\",\"value\":\"John Doe\"}", 200));
@@ -79,7 +79,7 @@ class KeyRoutesTest {
 
   @Test
   void aKeyMayBeAnyText() throws Exception {
-    for (Map.Entry<String, String> each :
+    for (Map.Entry<String, String> entry :
         Map.of(
                 "a/b//c/", "a/b//c/",
                 "a%2Fb", "a/b",
@@ -87,9 +87,9 @@ class KeyRoutesTest {
                 "1+1%20%25;x=1", "1+1 %;x=1",
                 "%C3%A9", "é")
             .entrySet()) {
-      keys.values.put(ByteString.copyFromUtf8(each.getValue()), ByteString.copyFromUtf8("v"));
+      keys.values.put(ByteString.copyFromUtf8(entry.getValue()), ByteString.copyFromUtf8("v"));
       assertEquals(
-          each.getValue(), send(request("/kv/get/" + each.getKey()), 200).get("key").asText());
+          entry.getValue(), send(request("/kv/get/" + entry.getKey()), 200).get("key").asText());
     }
     String longest = "é".repeat(2048);
     keys.values.put(ByteString.copyFromUtf8(longest), ByteString.copyFromUtf8("v"));
@@ -98,7 +98,7 @@ class KeyRoutesTest {
   }
 
   @Test
-  void valuesThatAreNoTextGoAsBase64() throws Exception {
+  void binaryValuesUseBase64() throws Exception {
     post("{\"key\":\"k\",\"value\":\"AP8=\",\"encoding\":\"base64\"}", 200);
     JsonNode reply = send(request("/kv/get/k"), 200);
     assertEquals("AP8=", reply.get("value").asText());
@@ -106,7 +106,7 @@ class KeyRoutesTest {
   }
 
   @Test
-  void optionsArePassedOn() throws Exception {
+  void passesRequestOptionsThrough() throws Exception {
     post("{\"key\":\"k\",\"value\":\"v\",\"concern\":\"2:applied\",\"ttl\":60}", 200);
     assertEquals(60_000, keys.writes.getFirst().getOperation().getLeaseGrant().getTtlMs());
     WriteRequest put = keys.writes.getLast();
@@ -119,7 +119,7 @@ class KeyRoutesTest {
   }
 
   @Test
-  void aRefusedWriteLeavesNoLease() throws Exception {
+  void aRejectedWriteRevokesItsLease() throws Exception {
     post("{\"key\":\"\",\"value\":\"v\",\"ttl\":60}", 400);
     assertEquals(
         FakeKeys.LEASE, keys.writes.getLast().getOperation().getLeaseRevoke().getLeaseId());
@@ -131,13 +131,13 @@ class KeyRoutesTest {
       quoteCharacter = '`',
       value = {
         "{\"key\":\"k\"}                          | \"value\" is missing",
-        "{\"key\":\"k\",\"valu\":\"v\"}           | \"valu\" is no field of this call",
+        "{\"key\":\"k\",\"valu\":\"v\"}           | unknown field \"valu\"",
         "{\"key\":\"k\",\"value\":5}              | \"value\" must be a string",
         "{\"key\":\"k\",\"value\":{}}             | \"value\" must be a string",
         "{\"key\":\"k\",\"value\":null}           | \"value\" is missing",
-        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":\"1\"} | \"ttl\" must be a whole number",
-        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":1.5}   | \"ttl\" must be a whole number",
-        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":0}     | above 0",
+        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":\"1\"} | \"ttl\" must be an integer",
+        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":1.5}   | \"ttl\" must be an integer",
+        "{\"key\":\"k\",\"value\":\"v\",\"ttl\":0}     | positive number of seconds",
         "{\"key\":\"k\",\"value\":\"v\",\"concern\":\"some\"} | \"concern\" must be default",
         "{\"key\":\"k\",\"value\":\"v\",\"ttl\":9,\"concern\":\"some\"} | \"concern\" must be"
             + " default",
@@ -151,33 +151,33 @@ class KeyRoutesTest {
         "{\"key\":                                | the body must be a JSON object",
         "``                                       | the body must be a JSON object",
       })
-  void whatDoesNotFitSaysWhatToChange(String body, String expected) throws Exception {
+  void rejectsAnInvalidBodyWithASpecificMessage(String body, String expected) throws Exception {
     String error = post(body, 400).get("error").asText();
     assertTrue(error.contains(expected), error);
     assertEquals(List.of(), keys.writes);
   }
 
   @Test
-  void otherBodiesAreRefused() throws Exception {
+  void rejectsNonJsonAndOversizedBodies() throws Exception {
     String error = error(request("/kv/set").POST(BodyPublishers.ofString("key=k")), 415);
     assertTrue(error.contains("application/json"), error);
     String large = "{\"key\":\"k\",\"value\":\"" + "v".repeat(10 << 20) + "\"}";
     assertEquals("TOO_LARGE", post(large, 413).get("code").asText());
-    // Of unknown length.
-    HttpRequest.Builder pieces =
+    // A chunked body, without Content-Length.
+    HttpRequest.Builder chunked =
         request("/kv/set")
             .header("Content-Type", "application/json")
             .POST(
                 BodyPublishers.concat(
                     BodyPublishers.ofString(large),
                     BodyPublishers.fromPublisher(BodyPublishers.ofString("x"))));
-    assertEquals("TOO_LARGE", send(pieces, 413).get("code").asText());
+    assertEquals("TOO_LARGE", send(chunked, 413).get("code").asText());
     assertEquals(List.of(), keys.writes);
   }
 
-  /** No status may sound as if nothing had happened when that is not known. */
+  /** A status code must not imply that a write had no effect unless that is certain. */
   @Test
-  void failuresSayWhatIsKnownOfTheWrite() throws Exception {
+  void errorsReportTheOutcomeOfTheWrite() throws Exception {
     keys.failure = RequestException.leadershipLost("the leader changed");
     assertFailure(504, "LEADERSHIP_LOST", "UNKNOWN");
     keys.failure = RequestException.timeout(Outcome.UNKNOWN, "no majority answered");
@@ -188,8 +188,8 @@ class KeyRoutesTest {
     assertFailure(504, "CONCERN_NOT_MET", "APPLIED");
     keys.failure = RequestException.overloaded(20, "the queue is full");
     assertFailure(503, "OVERLOADED", "NOT_APPLIED");
-    edge.withdraw();
-    assertEquals("n1 waits for others", assertFailure(503, "UNAVAILABLE", "NOT_APPLIED"));
+    server.suspend();
+    assertEquals("n1 is waiting for its peers", assertFailure(503, "UNAVAILABLE", "NOT_APPLIED"));
   }
 
   private String assertFailure(int status, String code, String outcome) throws Exception {
@@ -201,7 +201,7 @@ class KeyRoutesTest {
   }
 
   @Test
-  void changesNeedTheToken() throws Exception {
+  void mutatingRequestsRequireTheToken() throws Exception {
     restart(new AccessControl(TOKEN, false, true, "n1.test"));
     assertTrue(error(request("/kv/del/k").DELETE(), 401).contains("Authorization"));
     assertEquals(
@@ -214,7 +214,7 @@ class KeyRoutesTest {
   }
 
   @Test
-  void withoutATokenOthersMayChangeNothingUnlessThatIsAccepted() throws Exception {
+  void rejectsRemoteChangesWithoutATokenUnlessInsecure() throws Exception {
     restart(new AccessControl("", false, false, "n1.test"));
     assertTrue(error(request("/kv/del/k").DELETE(), 403).contains("http.token"));
     restart(new AccessControl("", false, true, "n1.test"));
@@ -222,8 +222,8 @@ class KeyRoutesTest {
   }
 
   @Test
-  void webPagesOfOtherOriginsChangeNothing() throws Exception {
-    String own = "http://127.0.0.1:" + edge.port();
+  void rejectsCrossOriginChanges() throws Exception {
+    String own = "http://127.0.0.1:" + server.port();
     for (Map.Entry<String, String> header :
         Map.of("Origin", "http://evil.test", "Sec-Fetch-Site", "cross-site").entrySet()) {
       error(request("/kv/del/k").header(header.getKey(), header.getValue()).DELETE(), 403);
@@ -240,9 +240,12 @@ class KeyRoutesTest {
     assertTrue(preflight.headers().firstValue("Access-Control-Allow-Origin").isEmpty());
   }
 
-  /** Whoever owns a name can have it point to this machine, and then ask from a page of his. */
+  /**
+   * Guards against DNS rebinding: an attacker can point a domain at this machine and then send
+   * requests from a page on that domain.
+   */
   @Test
-  void aPortForThisMachineAloneAnswersToItsOwnNames() throws Exception {
+  void aLocalPortAcceptsOnlyItsOwnHostNames() throws Exception {
     keys.values.put(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("v"));
     for (String host :
         List.of("localhost", "LOCALHOST:7402", "n1.test", "127.0.0.1", "[::1]:7402")) {
@@ -253,7 +256,7 @@ class KeyRoutesTest {
   }
 
   private String get(String path, String host) throws Exception {
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       socket
           .getOutputStream()
           .write(
@@ -265,42 +268,44 @@ class KeyRoutesTest {
   }
 
   @Test
-  void aBodyThatNeverEndsIsRefused() throws Exception {
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
+  void anIncompleteBodyTimesOut() throws Exception {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       socket
           .getOutputStream()
           .write(
               "POST /kv/set HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n{"
                   .getBytes(UTF_8));
-      String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
-      assertTrue(answer.startsWith("HTTP/1.1 408 "), answer);
+      String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+      assertTrue(response.startsWith("HTTP/1.1 408 "), response);
     }
   }
 
-  /** A connection on which nothing happens is closed, but not while its client waits for us. */
+  /**
+   * The idle timeout closes unused connections, but not one whose client is waiting for a response.
+   */
   @Test
-  void workThatTakesLongIsAnswered() throws Exception {
+  void aSlowRequestOutlastsTheIdleTimeout() throws Exception {
     keys.pending = new CompletableFuture<>();
-    var answer = client.sendAsync(request("/kv/del/k").DELETE().build(), BodyHandlers.ofString());
+    var response = client.sendAsync(request("/kv/del/k").DELETE().build(), BodyHandlers.ofString());
     await().until(() -> !keys.writes.isEmpty());
-    try (var idle = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
+    try (var idle = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       assertEquals(-1, idle.getInputStream().read());
     }
-    assertTrue(!answer.isDone());
+    assertTrue(!response.isDone());
     keys.pending.complete(null);
-    assertEquals(200, answer.get().statusCode());
+    assertEquals(200, response.get().statusCode());
   }
 
   @Test
-  void whatIsUnderWayIsAnsweredBeforeTheGroupGoes() throws Exception {
+  void drainWaitsForInFlightRequests() throws Exception {
     keys.pending = new CompletableFuture<>();
-    var answer = client.sendAsync(request("/kv/del/k").DELETE().build(), BodyHandlers.ofString());
+    var response = client.sendAsync(request("/kv/del/k").DELETE().build(), BodyHandlers.ofString());
     await().until(() -> !keys.writes.isEmpty());
     var drained =
         CompletableFuture.runAsync(
             () -> {
               try {
-                edge.drain(Duration.ofMinutes(1));
+                server.drain(Duration.ofMinutes(1));
               } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
               }
@@ -308,7 +313,7 @@ class KeyRoutesTest {
     await().until(() -> send(request("/kv/get/k")).statusCode() == 503);
     assertTrue(!drained.isDone());
     keys.pending.complete(null);
-    assertEquals(200, answer.get().statusCode());
+    assertEquals(200, response.get().statusCode());
     drained.get();
     assertEquals(200, send(request("/livez")).statusCode());
   }
@@ -326,9 +331,9 @@ class KeyRoutesTest {
   }
 
   private JsonNode send(HttpRequest.Builder request, int status) throws Exception {
-    HttpResponse<String> answer = send(request);
-    assertEquals(status, answer.statusCode(), answer.body());
-    return new ObjectMapper().readTree(answer.body());
+    HttpResponse<String> response = send(request);
+    assertEquals(status, response.statusCode(), response.body());
+    return new ObjectMapper().readTree(response.body());
   }
 
   private HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
@@ -336,7 +341,7 @@ class KeyRoutesTest {
   }
 
   private HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + edge.port() + path));
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path));
   }
 
   private static JsonNode json(String text) throws Exception {
@@ -345,9 +350,10 @@ class KeyRoutesTest {
 
   @Test
   void aWriteThatWasNotAppliedIsRetried() throws Exception {
-    edge.close();
-    edge = FakeNode.edge(FakeNode.EVERYBODY, NodeStatus.newBuilder().setVoter(true).build());
-    edge.serve(new KvApi(keys, keys), NO_CLUSTER);
+    server.close();
+    server =
+        FakeNode.startServer(FakeNode.NO_TOKEN, NodeStatus.newBuilder().setVoter(true).build());
+    server.serve(new KvApi(keys, keys), NO_CLUSTER);
     keys.nextFailures.add(RequestException.unavailable("the leader is stepping down"));
     keys.nextFailures.add(RequestException.notLeader("", "this node has just become the leader"));
     post("{\"key\":\"k\",\"value\":\"v\"}", 200);
@@ -369,11 +375,11 @@ class KeyRoutesTest {
   }
 
   @Test
-  void retriesEndBeforeTheDeadlineWithTheKnownOutcome() {
+  void retriesStopBeforeTheDeadlineWithTheKnownOutcome() {
     keys.failure = RequestException.unavailable("no leader");
     var requests = new KvRequests(() -> new KvApi(keys, keys), () -> true);
-    var call = RequestContext.own(Duration.ofMillis(1200));
-    var write = requests.write(Operation.newBuilder(), null, call);
+    var context = RequestContext.internal(Duration.ofMillis(1200));
+    var write = requests.write(Operation.newBuilder(), null, context);
     assertEquals(keys.failure, assertThrows(CompletionException.class, write::join).getCause());
   }
 }

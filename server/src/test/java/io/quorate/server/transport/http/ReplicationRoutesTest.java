@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class ReplicationRoutesTest {
   private static final NodeStatus MASTER =
       node("n1").setRole("leader").setOperations(15_234).setTimeMs(1_729_612_800_123L).build();
-  private static final NodeStatus NEAR =
+  private static final NodeStatus CAUGHT_UP =
       node("n2")
           .setRole("learner")
           .setOperations(15_234)
@@ -38,7 +38,7 @@ class ReplicationRoutesTest {
           .setLogBytesReceived(1000)
           .setLogBytesSent(1000)
           .build();
-  private static final NodeStatus FAR =
+  private static final NodeStatus LAGGING =
       node("n3")
           .setRole("learner")
           .setOperations(15_211)
@@ -51,17 +51,17 @@ class ReplicationRoutesTest {
           .setLogBytesSent(900)
           .setCheckpointBytes(52_428_800)
           .build();
-  private static final NodeStatus GONE =
+  private static final NodeStatus DISCONNECTED =
       node("n4").setRole("none").setReachable(false).setReplicaState("disconnected").build();
   private static final ClusterStatus CLUSTER =
       ClusterStatus.newBuilder()
           .setLeader("n1")
-          .addAllNodes(List.of(MASTER, NEAR, FAR, GONE))
+          .addAllNodes(List.of(MASTER, CAUGHT_UP, LAGGING, DISCONNECTED))
           .build();
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final FakeKeys keys = new FakeKeys();
-  private HttpServer edge = start(MASTER);
+  private HttpServer server = start(MASTER);
 
   private static NodeStatus.Builder node(String name) {
     return NodeStatus.newBuilder()
@@ -76,19 +76,19 @@ class ReplicationRoutesTest {
   }
 
   private HttpServer start(NodeStatus self, ClusterStatus cluster) {
-    HttpServer started = FakeNode.edge(FakeNode.EVERYBODY, self);
+    HttpServer started = FakeNode.startServer(FakeNode.NO_TOKEN, self);
     started.serve(new KvApi(keys, keys), FakeCluster.of(cluster));
     return started;
   }
 
   @AfterEach
   void stop() {
-    edge.close();
+    server.close();
     client.close();
   }
 
   @Test
-  void theMasterTellsOfItsReplicas() throws Exception {
+  void theMasterReportsTheLargestReplicaLag() throws Exception {
     assertEquals(
         json(
             """
@@ -107,9 +107,9 @@ class ReplicationRoutesTest {
   }
 
   @Test
-  void aReplicaTellsOfItself() throws Exception {
-    edge.close();
-    edge = start(NEAR);
+  void aReplicaReportsItsOwnLag() throws Exception {
+    server.close();
+    server = start(CAUGHT_UP);
     assertEquals(
         json(
             """
@@ -128,20 +128,20 @@ class ReplicationRoutesTest {
   }
 
   @Test
-  void aSilentMasterIsNoReplicaAndNobodyIsConnectedToIt() throws Exception {
+  void anUnresponsiveMasterIsNotListedAndHasNoConnectedReplicas() throws Exception {
     var cluster = CLUSTER.toBuilder().clearLeader();
     cluster.getReplicationBuilder().setPrimary("n1");
-    edge.close();
-    edge = start(NEAR, cluster.build());
+    server.close();
+    server = start(CAUGHT_UP, cluster.build());
 
     assertEquals(0, get("/replication/status").get("connected_replicas").asInt());
     assertEquals(3, get("/replication/replicas").get("count").asInt());
   }
 
   @Test
-  void replicasAreListedWithWhatIsKnownOfEach() throws Exception {
-    JsonNode answer = get("/replication/replicas");
-    assertEquals(3, answer.get("count").asInt());
+  void listsReplicasAndOmitsUnknownValues() throws Exception {
+    JsonNode response = get("/replication/replicas");
+    assertEquals(3, response.get("count").asInt());
     assertEquals(
         json(
             """
@@ -154,7 +154,7 @@ class ReplicationRoutesTest {
              {"id":"id-n4","host":"n4.test","port":7400,"status":"Disconnected",
               "address":"n4.test:7400"}]
             """),
-        answer.get("replicas"));
+        response.get("replicas"));
     assertEquals(
         json(
             """
@@ -167,7 +167,7 @@ class ReplicationRoutesTest {
   }
 
   @Test
-  void settingsGoToTheConfigurator() throws Exception {
+  void passesSettingsToTheConfigurator() throws Exception {
     JsonNode reply =
         send(
             post(
@@ -178,26 +178,26 @@ class ReplicationRoutesTest {
     assertEquals(
         "{\"role\":\"master\",\"bind_address\":\"0.0.0.0:7001\",\"heartbeat_interval\":5}",
         reply.get("message").asText());
-    JsonNode refusal = send(post("/replication/configure", "{\"role\":\"replica\"}"), 400);
-    assertEquals("role: this node stays a master", refusal.get("error").asText());
+    JsonNode rejection = send(post("/replication/configure", "{\"role\":\"replica\"}"), 400);
+    assertEquals("role: this node stays a master", rejection.get("error").asText());
     send(post("/replication/configure", "{\"role\":\"master\",\"heartbeat\":5}"), 400);
   }
 
   @Test
-  void aReplicaIsPromotedByAnEmptyCall() throws Exception {
+  void promotesAReplicaWithAnEmptyRequest() throws Exception {
     JsonNode reply = send(request("/replication/promote").POST(BodyPublishers.noBody()), 200);
     assertEquals("n1", reply.get("from").asText());
     assertTrue(reply.get("done").asBoolean());
     JsonNode plan = send(post("/replication/promote", "{\"node\":\"n3\",\"plan\":true}"), 200);
     assertEquals("n3", plan.get("to").asText());
     assertFalse(plan.get("done").asBoolean());
-    JsonNode refusal = send(post("/replication/promote", "{\"node\":\"n9\"}"), 409);
-    assertEquals("n9 does not answer", refusal.get("error").asText());
+    JsonNode rejection = send(post("/replication/promote", "{\"node\":\"n9\"}"), 409);
+    assertEquals("n9 is unreachable", rejection.get("error").asText());
   }
 
-  /** What the description says of each call holds for what the call really answers. */
+  /** Calls every endpoint and validates its response against the OpenAPI document. */
   @Test
-  void answersAreAsDescribed() throws Exception {
+  void responsesMatchTheOpenApiDocument() throws Exception {
     keys.values.put(ByteString.copyFromUtf8("k"), ByteString.copyFrom(new byte[] {-1}));
     JsonNode description = get("/openapi.json");
     JsonNode failure = description.at("/components/schemas/Failure");
@@ -227,13 +227,14 @@ class ReplicationRoutesTest {
                               default -> "{\"role\":\"master\"}";
                             })
                         : BodyPublishers.noBody());
-        HttpResponse<String> answer = client.send(request.build(), BodyHandlers.ofString());
+        HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
         JsonNode content = method.getValue().at("/responses/200/content");
-        if (answer.statusCode() != 200) {
-          assertEquals(501, answer.statusCode(), answer.body());
-          Schema.check(failure, json(answer.body()), path.getKey());
+        if (response.statusCode() != 200) {
+          assertEquals(501, response.statusCode(), response.body());
+          Schema.check(failure, json(response.body()), path.getKey());
         } else if (content.has("application/json")) {
-          Schema.check(content.at("/application~1json/schema"), json(answer.body()), path.getKey());
+          Schema.check(
+              content.at("/application~1json/schema"), json(response.body()), path.getKey());
         } else {
           assertTrue(content.has("text/plain"), path.getKey());
         }
@@ -258,13 +259,13 @@ class ReplicationRoutesTest {
   }
 
   private JsonNode send(HttpRequest.Builder request, int status) throws Exception {
-    HttpResponse<String> answer = client.send(request.build(), BodyHandlers.ofString());
-    assertEquals(status, answer.statusCode(), answer.body());
-    return json(answer.body());
+    HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
+    assertEquals(status, response.statusCode(), response.body());
+    return json(response.body());
   }
 
   private HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + edge.port() + path));
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path));
   }
 
   private static JsonNode json(String text) throws Exception {

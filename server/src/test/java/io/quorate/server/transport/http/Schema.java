@@ -5,14 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-/** Checks JSON against the part of JSON Schema that our description uses. */
+/** Validates JSON against the subset of JSON Schema that the OpenAPI document uses. */
 final class Schema {
   private Schema() {}
 
-  /** Fails when a value has another type, a required field is missing, or one is not described. */
-  static void check(JsonNode schema, JsonNode value, String where) {
+  /**
+   * Fails if a value has the wrong type, a required field is missing, or a field is not in the
+   * schema.
+   */
+  static void check(JsonNode schema, JsonNode value, String path) {
     String type = schema.path("type").asText();
-    boolean fits =
+    boolean matches =
         switch (type) {
           case "string" -> value.isTextual();
           case "boolean" -> value.isBoolean();
@@ -22,22 +25,25 @@ final class Schema {
           case "object" -> value.isObject();
           default -> false;
         };
-    assertTrue(fits, where + " is to be " + schema + ", and is " + value);
+    assertTrue(matches, path + " should match " + schema + ", but is " + value);
     if (schema.has("enum")) {
-      assertTrue(schema.get("enum").valueStream().anyMatch(value::equals), where + ": " + value);
+      assertTrue(schema.get("enum").valueStream().anyMatch(value::equals), path + ": " + value);
     }
     value
         .valueStream()
         .filter(item -> value.isArray())
-        .forEach(item -> check(schema.get("items"), item, where + "[]"));
+        .forEach(item -> check(schema.get("items"), item, path + "[]"));
     schema
         .path("required")
-        .forEach(name -> assertTrue(value.has(name.asText()), where + " lacks " + name));
+        .forEach(
+            name ->
+                assertTrue(
+                    value.has(name.asText()), path + " is missing the required field " + name));
     if (schema.has("properties")) {
       for (var field : value.properties()) {
         JsonNode described = schema.get("properties").get(field.getKey());
-        assertNotNull(described, where + " says nothing of " + field.getKey());
-        check(described, field.getValue(), where + "." + field.getKey());
+        assertNotNull(described, path + " has the undocumented field " + field.getKey());
+        check(described, field.getValue(), path + "." + field.getKey());
       }
     }
   }

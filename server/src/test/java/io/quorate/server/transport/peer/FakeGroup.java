@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
-/** Consensus as one node sees it, said by the test. */
+/** A fake of one node's view of consensus, whose leadership and membership are set by the test. */
 public final class FakeGroup implements Consensus {
   public static final String GROUP = "7b1f4a9e-0f7c-4a55-9d0e-1f3f4a5b6c7d";
   public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(200);
@@ -25,21 +25,21 @@ public final class FakeGroup implements Consensus {
   public volatile long commitIndex = 10;
   public volatile String groupId = GROUP;
 
-  /** What becomes of each entry. */
+  /** The handler that produces the result of each proposed entry. */
   public volatile Function<Entry, CompletableFuture<CommittedEntry>> proposals =
       entry -> CompletableFuture.failedFuture(new UnsupportedOperationException());
 
   private final String self;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  /** Follows nobody, in term 1. */
+  /** Creates a follower in term 1 that knows no leader. */
   public FakeGroup(String self, String... voters) {
     this.self = self;
     this.leadership = new Leadership(Role.FOLLOWER, 1, "", false);
     this.membership = voters(Set.of(voters), Set.of());
   }
 
-  /** Every peer listens nowhere. */
+  /** Builds a membership in which every peer has an unreachable address. */
   public static Membership voters(Set<String> voters, Set<String> previous) {
     Membership named = new Membership(voters, previous, Set.of(), List.of());
     return new Membership(
@@ -50,11 +50,11 @@ public final class FakeGroup implements Consensus {
     return new PeerAddress(id, "name-" + id, grpc, "", "");
   }
 
-  public FakeGroup leads(long term) {
+  public FakeGroup becomeLeader(long term) {
     return become(new Leadership(Role.LEADER, term, self, true));
   }
 
-  public FakeGroup follows(String leader, long term) {
+  public FakeGroup becomeFollower(String leader, long term) {
     return become(new Leadership(Role.FOLLOWER, term, leader, false));
   }
 
@@ -80,8 +80,8 @@ public final class FakeGroup implements Consensus {
   }
 
   @Override
-  public boolean isTakingOver() {
-    return leadership.leads() && !leadership.ready();
+  public boolean isBecomingLeader() {
+    return leadership.isLeader() && !leadership.ready();
   }
 
   @Override

@@ -12,49 +12,53 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 
-/** Links on which nothing is answered but by the test. */
+/**
+ * A fake peer transport that records requests and notifications. The test supplies the responses.
+ */
 public final class FakePeerTransport implements PeerTransport {
-  /** A question as it was asked. */
-  public record Asked(
-      String peer, LinkFrame frame, Deadline deadline, CompletableFuture<LinkFrame> answer) {
-    public void term(long term) {
-      answer.complete(LinkFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(term)).build());
+  /** A recorded request, which the test can complete or fail. */
+  public record SentRequest(
+      String peer, LinkFrame frame, Deadline deadline, CompletableFuture<LinkFrame> response) {
+    public void respondWithTerm(long term) {
+      response.complete(
+          LinkFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(term)).build());
     }
 
-    public void readIndex(long term, long index, long ageMs) {
+    public void respondWithReadIndex(long term, long index, long ageMs) {
       var reply =
           ReadIndexReply.newBuilder().setTerm(term).setIndex(index).setConfirmedAgeMs(ageMs);
-      answer.complete(LinkFrame.newBuilder().setReadIndex(reply).build());
+      response.complete(LinkFrame.newBuilder().setReadIndex(reply).build());
     }
 
-    public void breaks(boolean sent) {
-      answer.completeExceptionally(PeerConnectionException.broken(sent, "broken by the test"));
+    public void failConnection(boolean sent) {
+      response.completeExceptionally(
+          PeerConnectionException.broken(sent, "simulated connection failure"));
     }
   }
 
-  /** News as it was told. */
-  public record Told(String peer, LinkFrame news) {}
+  /** A recorded one-way notification. */
+  public record SentNotification(String peer, LinkFrame notification) {}
 
-  public final List<Told> told = new CopyOnWriteArrayList<>();
-  public final List<Asked> asked = new CopyOnWriteArrayList<>();
-  public volatile Consumer<Asked> onAsk = asking -> {};
+  public final List<SentNotification> notifications = new CopyOnWriteArrayList<>();
+  public final List<SentRequest> requests = new CopyOnWriteArrayList<>();
+  public volatile Consumer<SentRequest> onRequest = sentRequest -> {};
 
   @Override
-  public CompletableFuture<LinkFrame> ask(String peer, LinkFrame question, Deadline deadline) {
-    var asking = new Asked(peer, question, deadline, new CompletableFuture<>());
-    asked.add(asking);
-    onAsk.accept(asking);
-    return asking.answer;
+  public CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline) {
+    var sentRequest = new SentRequest(peer, request, deadline, new CompletableFuture<>());
+    requests.add(sentRequest);
+    onRequest.accept(sentRequest);
+    return sentRequest.response;
   }
 
   @Override
-  public void tell(String peer, LinkFrame news) {
-    told.add(new Told(peer, news));
+  public void sendNotification(String peer, LinkFrame notification) {
+    notifications.add(new SentNotification(peer, notification));
   }
 
-  /** The question with this number, from 0, once it has been asked. */
-  public Asked await(int number) {
-    Awaitility.await().atMost(5, SECONDS).until(() -> asked.size() > number);
-    return asked.get(number);
+  /** Blocks until the request with the given zero-based index has been sent, and returns it. */
+  public SentRequest await(int index) {
+    Awaitility.await().atMost(5, SECONDS).until(() -> requests.size() > index);
+    return requests.get(index);
   }
 }

@@ -30,9 +30,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The clients for nodes that are known by address, against a real server. */
+/** Tests the clients that call other nodes by address against a real gRPC server. */
 class GrpcHelloClientTest {
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private Server server;
   private ManagedChannel channel;
@@ -45,7 +45,7 @@ class GrpcHelloClientTest {
                 new NodeGrpc.NodeImplBase() {
                   @Override
                   public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
-                    if (request.getFrom().getName().equals("silence")) {
+                    if (request.getFrom().getName().equals("unresponsive")) {
                       return;
                     }
                     reply.onNext(HelloReply.newBuilder().setTerm(7).build());
@@ -60,7 +60,7 @@ class GrpcHelloClientTest {
                     if (request.getForwarded()) {
                       reply.onError(
                           new StatusMapper("n2")
-                              .toStatus(RequestException.refused("nobody can take over")));
+                              .toStatus(RequestException.refused("no member can become leader")));
                       return;
                     }
                     reply.onNext(LeaderChange.newBuilder().setTerm(request.getTimeoutMs()).build());
@@ -88,47 +88,50 @@ class GrpcHelloClientTest {
   }
 
   @Test
-  void helloIsAnswered() {
+  void helloReturnsTheReply() {
     var client = new GrpcHelloClient(address -> channel);
     assertEquals(
-        7, client.hello("n2:0", HelloRequest.getDefaultInstance(), LIMIT).join().getTerm());
+        7, client.hello("n2:0", HelloRequest.getDefaultInstance(), TIMEOUT).join().getTerm());
   }
 
   @Test
-  void silenceEndsAtTheTimeout() {
+  void timesOutIfTheNodeDoesNotRespond() {
     var client = new GrpcHelloClient(address -> channel);
     HelloRequest.Builder request = HelloRequest.newBuilder();
-    request.getFromBuilder().setName("silence");
+    request.getFromBuilder().setName("unresponsive");
     assertEquals(
         ErrorCode.TIMEOUT,
         failure(client.hello("n2:0", request.build(), Duration.ofMillis(50))).error().getCode());
   }
 
   @Test
-  void anAddressThatCannotBeUsedFailsTheFutureAndNotTheCaller() {
+  void anInvalidAddressFailsTheFutureInsteadOfThrowing() {
     var client =
         new GrpcHelloClient(
             address -> {
               throw new IllegalArgumentException("not an address: " + address);
             });
-    failure(client.hello("?", HelloRequest.getDefaultInstance(), LIMIT));
+    failure(client.hello("?", HelloRequest.getDefaultInstance(), TIMEOUT));
   }
 
   @Test
-  void whatTheOtherNodeRefusesIsRefusedHereInItsWords() {
+  void propagatesTheRemoteErrorUnchanged() {
     var client = new RemoteClusterClient(address -> channel);
-    StepDownRequest marked = StepDownRequest.newBuilder().setForwarded(true).build();
-    RequestException refusal = failure(client.stepDown("n2:0", marked, Deadline.after(LIMIT)));
-    assertEquals(ErrorCode.REFUSED, refusal.error().getCode());
-    assertEquals("nobody can take over", refusal.error().getMessage());
-    assertEquals("n2", refusal.error().getNode());
+    StepDownRequest forwarded = StepDownRequest.newBuilder().setForwarded(true).build();
+    RequestException rejection =
+        failure(client.stepDown("n2:0", forwarded, Deadline.after(TIMEOUT)));
+    assertEquals(ErrorCode.REFUSED, rejection.error().getCode());
+    assertEquals("no member can become leader", rejection.error().getMessage());
+    assertEquals("n2", rejection.error().getNode());
   }
 
   @Test
-  void theOtherNodeIsToldTheTimeThatIsLeft() {
+  void forwardsTheRemainingTimeAsTheTimeout() {
     var client = new RemoteClusterClient(address -> channel);
     StepDownRequest request = StepDownRequest.newBuilder().setTimeoutMs(60_000).build();
-    long told = client.stepDown("n2:0", request, Deadline.after(LIMIT)).join().getTerm();
-    assertTrue(told > 0 && told <= LIMIT.toMillis(), "told " + told + " ms");
+    long timeoutMs = client.stepDown("n2:0", request, Deadline.after(TIMEOUT)).join().getTerm();
+    assertTrue(
+        timeoutMs > 0 && timeoutMs <= TIMEOUT.toMillis(),
+        "the forwarded timeout was " + timeoutMs + " ms");
   }
 }

@@ -58,7 +58,7 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 import org.slf4j.helpers.NOPLogger;
 
-/** Both sides of a link, over loopback. */
+/** Tests the client and server sides of a peer connection over loopback. */
 @Timeout(60)
 class PeerConnectionManagerTest {
   private static final LinkFrame TERM =
@@ -70,34 +70,34 @@ class PeerConnectionManagerTest {
           .setForward(ForwardRequest.newBuilder().addWrites(WriteRequest.getDefaultInstance()))
           .build();
 
-  private final FakeGroup here = new FakeGroup("a", "a", "b").follows("b", 7);
-  private final FakeGroup there = new FakeGroup("b", "a", "b").leads(7);
-  private final TestPeerServer server = new TestPeerServer(there);
+  private final FakeGroup local = new FakeGroup("a", "a", "b").becomeFollower("b", 7);
+  private final FakeGroup remote = new FakeGroup("b", "a", "b").becomeLeader(7);
+  private final TestPeerServer server = new TestPeerServer(remote);
   private final Ticker ticker = new Ticker();
-  private final PeerConnectionManager links =
+  private final PeerConnectionManager connections =
       new PeerConnectionManager(
-          here, Dialer.plaintext(), ticker, LoggerFactory.getLogger(PeerConnectionManager.class));
+          local, Dialer.plaintext(), ticker, LoggerFactory.getLogger(PeerConnectionManager.class));
 
   @BeforeEach
   void connect() {
-    listensAt("b", server.address());
+    setPeerAddress("b", server.address());
   }
 
   @AfterEach
   void close() {
-    links.close();
+    connections.close();
     ticker.close();
     server.close();
   }
 
-  private void listensAt(String peer, String address) {
-    here.membership =
+  private void setPeerAddress(String peer, String address) {
+    local.membership =
         new Membership(
             Set.of("a", peer), Set.of(), Set.of(), List.of(FakeGroup.peer(peer, address)));
   }
 
-  private CompletableFuture<LinkFrame> ask(LinkFrame question) {
-    return links.ask("b", question, Deadline.after(Duration.ofSeconds(20)));
+  private CompletableFuture<LinkFrame> send(LinkFrame request) {
+    return connections.request("b", request, Deadline.after(Duration.ofSeconds(20)));
   }
 
   private static Throwable failure(CompletableFuture<?> future) {
@@ -106,7 +106,7 @@ class PeerConnectionManagerTest {
     return Causes.of(Objects.requireNonNull(failure.getCause()));
   }
 
-  private static PeerConnectionException linkFailure(CompletableFuture<?> future) {
+  private static PeerConnectionException connectionFailure(CompletableFuture<?> future) {
     return assertInstanceOf(PeerConnectionException.class, failure(future));
   }
 
@@ -114,14 +114,15 @@ class PeerConnectionManagerTest {
     return assertInstanceOf(RequestException.class, failure(future)).error();
   }
 
-  // ---- questions and answers ----
+  // ---- requests and responses ----
 
   @Test
-  void questionsAreAnsweredInAnyOrder() {
-    var first = ask(READ_INDEX);
-    var second = ask(READ_INDEX);
+  void responsesCanArriveOutOfOrder() {
+    var first = send(READ_INDEX);
+    var second = send(READ_INDEX);
     await().until(() -> server.readIndexes.size() == 2);
-    assertEquals(7, ask(TERM).join().getTerm().getTerm(), "not behind those that wait");
+    assertEquals(
+        7, send(TERM).join().getTerm().getTerm(), "pending requests must not block a later one");
     server.readIndexes.get(1).complete(ReadIndexReply.newBuilder().setIndex(2).build());
     assertEquals(2, second.join().getReadIndex().getIndex());
     server.readIndexes.get(0).complete(ReadIndexReply.newBuilder().setIndex(1).build());
@@ -129,86 +130,86 @@ class PeerConnectionManagerTest {
   }
 
   @Test
-  void aFollowerTellsItsTermToo() {
-    there.follows("a", 8);
-    assertEquals(8, ask(TERM).join().getTerm().getTerm());
+  void aFollowerAlsoReportsItsTerm() {
+    remote.becomeFollower("a", 8);
+    assertEquals(8, send(TERM).join().getTerm().getTerm());
   }
 
   @Test
-  void aNodeThatIsNotAVoterConfirmsNobodyButAPrimary() {
-    there.membership = new Membership(Set.of("a", "c"), Set.of(), Set.of("b"), List.of());
-    assertEquals(ErrorCode.UNAVAILABLE, error(ask(TERM)).getCode());
-    there.membership = new Membership(Set.of("a"), Set.of(), Set.of("b"), List.of());
-    assertTrue(ask(TERM).join().hasTerm());
+  void aNonVoterConfirmsLeadershipOnlyForAPrimary() {
+    remote.membership = new Membership(Set.of("a", "c"), Set.of(), Set.of("b"), List.of());
+    assertEquals(ErrorCode.UNAVAILABLE, error(send(TERM)).getCode());
+    remote.membership = new Membership(Set.of("a"), Set.of(), Set.of("b"), List.of());
+    assertTrue(send(TERM).join().hasTerm());
   }
 
   @Test
-  void aHaltedNodeConfirmsNobody() {
-    server.sound = false;
-    assertEquals(ErrorCode.UNAVAILABLE, error(ask(TERM)).getCode());
+  void aHaltedNodeDoesNotConfirmLeadership() {
+    server.healthy = false;
+    assertEquals(ErrorCode.UNAVAILABLE, error(send(TERM)).getCode());
   }
 
   @Test
-  void aNodeWithoutARunningDivisionConfirmsNobody() {
-    there.become(new Leadership(Role.NONE, 7, "", false));
-    assertEquals(ErrorCode.UNAVAILABLE, error(ask(TERM)).getCode());
+  void aNodeWithoutARunningDivisionDoesNotConfirmLeadership() {
+    remote.become(new Leadership(Role.NONE, 7, "", false));
+    assertEquals(ErrorCode.UNAVAILABLE, error(send(TERM)).getCode());
   }
 
   @Test
-  void aVoterOfTheOldConfigurationStillConfirms() {
-    there.membership = FakeGroup.voters(Set.of("a", "c"), Set.of("a", "b"));
-    assertEquals(7, ask(TERM).join().getTerm().getTerm());
+  void aVoterOfTheOldConfigurationStillConfirmsLeadership() {
+    remote.membership = FakeGroup.voters(Set.of("a", "c"), Set.of("a", "b"));
+    assertEquals(7, send(TERM).join().getTerm().getTerm());
   }
 
   @Test
-  void failuresOfTheAnswererArriveAsTheyAre() {
-    var answer = ask(READ_INDEX);
+  void propagatesRemoteErrorsUnchanged() {
+    var response = send(READ_INDEX);
     await().until(() -> server.readIndexes.size() == 1);
     server.readIndexes.getFirst().completeExceptionally(RequestException.notLeader("x:1", "gone"));
-    assertEquals(ErrorCode.NOT_LEADER, error(answer).getCode());
-    assertEquals("x:1", error(answer).getLeader());
+    assertEquals(ErrorCode.NOT_LEADER, error(response).getCode());
+    assertEquals("x:1", error(response).getLeader());
   }
 
   @Test
-  void statusAndNewsArrive() {
+  void deliversStatusRequestsAndNotifications() {
     var request =
         LinkFrame.newBuilder().setStatusRequest(NodeStatusRequest.getDefaultInstance()).build();
-    assertEquals("status of b", ask(request).join().getStatus().getId());
-    links.tell(
+    assertEquals("status of b", send(request).join().getStatus().getId());
+    connections.sendNotification(
         "b", LinkFrame.newBuilder().setProgress(Progress.newBuilder().setAppliedIndex(4)).build());
-    links.tell(
+    connections.sendNotification(
         "b",
         LinkFrame.newBuilder()
             .setLeadershipIntent(LeadershipIntent.newBuilder().setTerm(7))
             .build());
-    links.tell(
+    connections.sendNotification(
         "b", LinkFrame.newBuilder().setProgressWanted(ProgressWanted.getDefaultInstance()).build());
-    links.tell(
+    connections.sendNotification(
         "b", LinkFrame.newBuilder().setCommonLog(CommonLog.newBuilder().setMatchIndex(-1)).build());
     await().until(() -> server.intents.size() == 1 && server.progressWanted.get() == 1);
     assertEquals(4, server.progress.getFirst().getAppliedIndex());
-    await().until(() -> server.commonLogs.equals(List.of(-1L)));
+    await().until(() -> server.minMatchIndexes.equals(List.of(-1L)));
   }
 
   // ---- forwarded writes ----
 
   @Test
-  void aNewLeaderIsAnsweredByItsNameAndAFormerOneIsHeard() {
-    var question =
+  void deliversElectionQueriesAndFormerLeaderReports() {
+    var request =
         LinkFrame.newBuilder()
             .setElectionQuestion(ElectionQuestion.newBuilder().setFormer("z").setTerm(7))
             .build();
-    var answer = ask(question).join().getElectionAnswer();
-    assertTrue(answer.getVoted());
-    assertEquals("a", answer.getSight(), "the one who asks, as it greeted");
+    var response = send(request).join().getElectionAnswer();
+    assertTrue(response.getVoted());
+    assertEquals("a", response.getSight(), "the handler receives the peer ID from the handshake");
     var report =
         LinkFrame.newBuilder().setFormerLeader(FormerLeader.newBuilder().setTerm(6)).build();
-    assertTrue(ask(report).join().hasElectionAnswer());
+    assertTrue(send(report).join().hasElectionAnswer());
     assertEquals(6, server.formerLeaders.getFirst().getTerm());
   }
 
   @Test
-  void aFrameIsAnsweredInTheOrderOfItsWrites() {
+  void returnsForwardedResultsInRequestOrder() {
     var two =
         LinkFrame.newBuilder()
             .setForward(
@@ -216,22 +217,22 @@ class PeerConnectionManagerTest {
                     .addWrites(WriteRequest.newBuilder().setSequence(1))
                     .addWrites(WriteRequest.newBuilder().setSequence(2)))
             .build();
-    var answer = ask(two);
+    var response = send(two);
     await().until(() -> server.writes.size() == 2);
     server.writes.get(1).complete(WriteReply.newBuilder().setNode("second").build());
     server.writes.get(0).completeExceptionally(RequestException.refused("no"));
-    var results = answer.join().getForwarded().getResultsList();
+    var results = response.join().getForwarded().getResultsList();
     assertEquals(ErrorCode.REFUSED, results.get(0).getError().getCode());
     assertEquals("second", results.get(1).getReply().getNode());
   }
 
   @Test
-  void aResultThatFitsNoFrameIsReportedAsAppliedAndTheLinkGoesOn() {
-    var answer = ask(WRITE);
+  void anOversizedResultIsReportedAsAppliedAndKeepsTheConnection() {
+    var response = send(WRITE);
     await().until(() -> server.writes.size() == 1);
     var previous =
         io.quorate.proto.v1.KeyValue.newBuilder()
-            .setValue(ByteString.copyFrom(new byte[Dialer.FRAME_BYTES]));
+            .setValue(ByteString.copyFrom(new byte[Dialer.MAX_FRAME_BYTES]));
     server
         .writes
         .getFirst()
@@ -242,170 +243,173 @@ class PeerConnectionManagerTest {
                     OperationResult.newBuilder()
                         .setPut(PutResult.newBuilder().setPrevious(previous)))
                 .build());
-    Error error = answer.join().getForwarded().getResults(0).getError();
+    Error error = response.join().getForwarded().getResults(0).getError();
     assertEquals(ErrorCode.TOO_LARGE, error.getCode());
     assertEquals(Outcome.APPLIED, error.getOutcome());
     assertEquals(12, error.getIndex());
-    assertEquals(7, ask(TERM).join().getTerm().getTerm());
+    assertEquals(7, send(TERM).join().getTerm().getTerm());
   }
 
   @Test
-  void whatIsAskedWhileTheLinkOpensIsSentOnce() throws InterruptedException {
-    int most = 2_000;
-    List<CompletableFuture<LinkFrame>> asked = Collections.synchronizedList(new ArrayList<>());
-    List<Thread> askers = new ArrayList<>();
+  void requestsMadeDuringTheHandshakeAreSentOnce() throws InterruptedException {
+    int perThread = 2_000;
+    List<CompletableFuture<LinkFrame>> responses = Collections.synchronizedList(new ArrayList<>());
+    List<Thread> senders = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      askers.add(
+      senders.add(
           Thread.startVirtualThread(
               () -> {
-                for (int n = 0; n < most; n++) {
-                  asked.add(ask(WRITE));
+                for (int n = 0; n < perThread; n++) {
+                  responses.add(send(WRITE));
                 }
               }));
     }
-    for (Thread asker : askers) {
-      asker.join();
+    for (Thread sender : senders) {
+      sender.join();
     }
-    ask(TERM).join(); // behind all of them
+    send(TERM).join(); // ordered after all the writes
     server.writes.forEach(write -> write.complete(WriteReply.getDefaultInstance()));
-    asked.forEach(CompletableFuture::join);
-    assertEquals(4 * most, server.writes.size());
+    responses.forEach(CompletableFuture::join);
+    assertEquals(4 * perThread, server.writes.size());
   }
 
   @Test
-  void whoAsksDoesNotDial() {
-    var dialling = new CompletableFuture<Thread>();
+  void doesNotDialOnTheCallingThread() {
+    var dialingThread = new CompletableFuture<Thread>();
     Dialer dialer =
         address -> {
-          dialling.complete(Thread.currentThread());
+          dialingThread.complete(Thread.currentThread());
           return Dialer.plaintext().dial(address);
         };
-    try (PeerConnectionManager others =
-        new PeerConnectionManager(here, dialer, ticker, NOPLogger.NOP_LOGGER)) {
-      others.ask("b", TERM, Deadline.after(Duration.ofSeconds(20))).join();
+    try (PeerConnectionManager manager =
+        new PeerConnectionManager(local, dialer, ticker, NOPLogger.NOP_LOGGER)) {
+      manager.request("b", TERM, Deadline.after(Duration.ofSeconds(20))).join();
     }
-    assertNotSame(Thread.currentThread(), dialling.join());
+    assertNotSame(Thread.currentThread(), dialingThread.join());
   }
 
-  // ---- failures of the link ----
+  // ---- connection failures ----
 
   @Test
-  void whatCannotBeDeliveredWasNotSent() {
+  void anUndeliverableRequestIsReportedAsNotSent() {
     server.stop();
-    assertFalse(linkFailure(ask(WRITE)).sent());
+    assertFalse(connectionFailure(send(WRITE)).sent());
   }
 
   @Test
-  void anUnknownPeerWasNotAsked() {
-    assertFalse(linkFailure(links.ask("z", TERM, Deadline.after(Duration.ofSeconds(1)))).sent());
+  void aRequestToAnUnknownPeerIsReportedAsNotSent() {
+    assertFalse(
+        connectionFailure(connections.request("z", TERM, Deadline.after(Duration.ofSeconds(1))))
+            .sent());
   }
 
   @Test
-  void aStreamThatBreaksFailsAtOnceWhatWasSentOnIt() {
-    var answer = ask(WRITE);
+  void aBrokenStreamFailsItsRequestsImmediately() {
+    var response = send(WRITE);
     await().until(() -> server.writes.size() == 1);
     long stopped = System.nanoTime();
     server.stop();
-    assertTrue(linkFailure(answer).sent());
+    assertTrue(connectionFailure(response).sent());
     assertTrue(System.nanoTime() - stopped < Duration.ofSeconds(2).toNanos());
   }
 
   @Test
-  void theLinkIsOpenAgainWithin300MsOfTheServersReturn() {
-    ask(TERM).join();
+  void reconnectsWithin300MsOfAServerRestart() {
+    send(TERM).join();
     server.stop();
-    // Long enough for the back-off to have grown to its longest.
+    // Keep failing until the backoff has reached its maximum.
     AtomicInteger failed = new AtomicInteger();
     await()
         .pollInterval(Duration.ofMillis(20))
-        .until(() -> !linkFailure(ask(TERM)).sent() && failed.incrementAndGet() == 30);
-    server.startAgain();
+        .until(() -> !connectionFailure(send(TERM)).sent() && failed.incrementAndGet() == 30);
+    server.restart();
     await()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(5))
         .atMost(Duration.ofMillis(300))
-        .until(this::isAnswered);
+        .until(this::peerResponds);
   }
 
-  private boolean isAnswered() {
+  private boolean peerResponds() {
     try {
-      return ask(TERM).get(200, TimeUnit.MILLISECONDS).hasTerm();
+      return send(TERM).get(200, TimeUnit.MILLISECONDS).hasTerm();
     } catch (Exception e) {
       return false;
     }
   }
 
   @Test
-  void anotherNodeAtTheAddressIsNotAsked() {
-    listensAt("c", server.address());
+  void doesNotSendToADifferentNodeAtTheAddress() {
+    setPeerAddress("c", server.address());
     PeerConnectionException failure =
-        linkFailure(links.ask("c", WRITE, Deadline.after(Duration.ofSeconds(5))));
+        connectionFailure(connections.request("c", WRITE, Deadline.after(Duration.ofSeconds(5))));
     assertFalse(failure.sent());
     assertTrue(server.writes.isEmpty());
   }
 
   @Test
-  void aNodeOfAnotherGroupIsNotAsked() {
-    there.groupId = "00000000-0000-0000-0000-000000000001";
-    assertFalse(linkFailure(ask(WRITE)).sent());
+  void doesNotSendToANodeOfAnotherGroup() {
+    remote.groupId = "00000000-0000-0000-0000-000000000001";
+    assertFalse(connectionFailure(send(WRITE)).sent());
     assertTrue(server.writes.isEmpty());
   }
 
   @Test
-  void aDeadlineThatPassesUnansweredLeavesItUnknown() {
-    ask(TERM).join();
+  void aTimedOutRequestIsReportedAsSent() {
+    send(TERM).join();
     PeerConnectionException failure =
-        linkFailure(links.ask("b", WRITE, Deadline.after(Duration.ofMillis(50))));
+        connectionFailure(connections.request("b", WRITE, Deadline.after(Duration.ofMillis(50))));
     assertTrue(failure.sent());
     assertTrue(failure.timedOut());
-    assertEquals(7, ask(TERM).join().getTerm().getTerm(), "the link is in order");
+    assertEquals(7, send(TERM).join().getTerm().getTerm(), "the connection should still work");
   }
 
   @Test
-  void aPeerThatAcceptsAndSaysNothingIsGivenUpUnsent() throws IOException {
-    try (ServerSocket mute = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
-      listensAt("b", mute.getInetAddress().getHostAddress() + ":" + mute.getLocalPort());
-      PeerConnectionException failure = linkFailure(ask(WRITE));
+  void aHandshakeTimeoutFailsRequestsAsNotSent() throws IOException {
+    try (ServerSocket unresponsive = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      setPeerAddress(
+          "b", unresponsive.getInetAddress().getHostAddress() + ":" + unresponsive.getLocalPort());
+      PeerConnectionException failure = connectionFailure(send(WRITE));
       assertFalse(failure.sent());
-      assertFalse(failure.timedOut(), "given up long before the deadline");
+      assertFalse(failure.timedOut(), "the request should fail well before its deadline");
     }
   }
 
   @Test
-  void thePeerIsFollowedToItsNewAddress() {
-    ask(TERM).join();
+  void reconnectsWhenThePeerAddressChanges() {
+    send(TERM).join();
     server.stop();
-    try (TestPeerServer moved = new TestPeerServer(there)) {
-      listensAt("b", moved.address());
-      assertEquals(7, ask(TERM).join().getTerm().getTerm());
+    try (TestPeerServer moved = new TestPeerServer(remote)) {
+      setPeerAddress("b", moved.address());
+      assertEquals(7, send(TERM).join().getTerm().getTerm());
     }
   }
 
   @Test
-  void whatIsInFlightIsBounded() {
-    List<CompletableFuture<LinkFrame>> asked = new ArrayList<>();
-    for (int i = 0; i < PeerConnection.MAX_QUESTIONS; i++) {
-      asked.add(ask(READ_INDEX));
+  void limitsInFlightRequests() {
+    List<CompletableFuture<LinkFrame>> responses = new ArrayList<>();
+    for (int i = 0; i < PeerConnection.MAX_PENDING_REQUESTS; i++) {
+      responses.add(send(READ_INDEX));
     }
-    Error error = error(ask(READ_INDEX));
+    Error error = error(send(READ_INDEX));
     assertEquals(ErrorCode.OVERLOADED, error.getCode());
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
     await()
         .atMost(20, SECONDS)
-        .failFast(() -> asked.forEach(answer -> answer.getNow(null)))
-        .until(() -> server.readIndexes.size() == PeerConnection.MAX_QUESTIONS);
+        .failFast(() -> responses.forEach(response -> response.getNow(null)))
+        .until(() -> server.readIndexes.size() == PeerConnection.MAX_PENDING_REQUESTS);
     List.copyOf(server.readIndexes)
-        .forEach(answer -> answer.complete(ReadIndexReply.getDefaultInstance()));
-    asked.forEach(CompletableFuture::join);
-    assertEquals(7, ask(TERM).join().getTerm().getTerm());
+        .forEach(response -> response.complete(ReadIndexReply.getDefaultInstance()));
+    responses.forEach(CompletableFuture::join);
+    assertEquals(7, send(TERM).join().getTerm().getTerm());
   }
 
   @Test
-  void closingFailsWhatIsInFlight() {
-    var answer = ask(WRITE);
+  void closeFailsInFlightRequests() {
+    var response = send(WRITE);
     await().until(() -> server.writes.size() == 1);
-    links.close();
-    assertTrue(linkFailure(answer).sent());
-    assertFalse(linkFailure(ask(WRITE)).sent());
+    connections.close();
+    assertTrue(connectionFailure(response).sent());
+    assertFalse(connectionFailure(send(WRITE)).sent());
   }
 }

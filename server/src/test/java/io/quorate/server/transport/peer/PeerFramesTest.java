@@ -20,21 +20,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What frames between nodes say of themselves, as one sees it who sends them by hand. */
+/** Tests the group ID and protocol version in peer frames by sending handcrafted frames. */
 class PeerFramesTest {
-  private static final GroupFrames OURS = GroupFrames.of(FakeGroup.GROUP);
-  private static final GroupFrames OTHERS = GroupFrames.of("00000000-0000-0000-0000-000000000001");
+  private static final GroupFrames OWN_GROUP = GroupFrames.of(FakeGroup.GROUP);
+  private static final GroupFrames OTHER_GROUP =
+      GroupFrames.of("00000000-0000-0000-0000-000000000001");
 
-  private final TestPeerServer server = new TestPeerServer(new FakeGroup("b", "a", "b").leads(7));
+  private final TestPeerServer server =
+      new TestPeerServer(new FakeGroup("b", "a", "b").becomeLeader(7));
   private final ManagedChannel channel = Dialer.plaintext().dial(server.address());
-  private final List<LinkFrame> answers = new CopyOnWriteArrayList<>();
-  private final StreamObserver<LinkFrame> link =
+  private final List<LinkFrame> responses = new CopyOnWriteArrayList<>();
+  private final StreamObserver<LinkFrame> stream =
       NodeGrpc.newStub(channel)
           .link(
               new StreamObserver<>() {
                 @Override
                 public void onNext(LinkFrame frame) {
-                  answers.add(frame);
+                  responses.add(frame);
                 }
 
                 @Override
@@ -50,11 +52,11 @@ class PeerFramesTest {
     server.close();
   }
 
-  private LinkFrame answer(LinkFrame frame) {
-    int before = answers.size();
-    link.onNext(frame);
-    await().until(() -> answers.size() > before);
-    return answers.getLast();
+  private LinkFrame exchange(LinkFrame frame) {
+    int before = responses.size();
+    stream.onNext(frame);
+    await().until(() -> responses.size() > before);
+    return responses.getLast();
   }
 
   private static LinkFrame.Builder hello() {
@@ -67,38 +69,41 @@ class PeerFramesTest {
   }
 
   @Test
-  void eachAnswerNamesItsGroupAndProtocol() {
-    for (LinkFrame answer : List.of(answer(OURS.sign(hello())), answer(OURS.sign(term(1))))) {
-      assertEquals(GroupIdCodec.bytes(FakeGroup.GROUP), answer.getGroupId());
-      assertEquals(1, answer.getProtocol());
+  void everyResponseCarriesTheGroupIdAndProtocolVersion() {
+    for (LinkFrame response :
+        List.of(exchange(OWN_GROUP.stamp(hello())), exchange(OWN_GROUP.stamp(term(1))))) {
+      assertEquals(GroupIdCodec.bytes(FakeGroup.GROUP), response.getGroupId());
+      assertEquals(1, response.getProtocol());
     }
   }
 
   @Test
-  void framesOfOlderNodesNameNoneAndAreTaken() {
-    assertEquals("b", answer(hello().build()).getHello().getFrom());
-    assertEquals(7, answer(term(1).build()).getTerm().getTerm());
+  void acceptsFramesFromOlderNodesWithoutAGroupId() {
+    assertEquals("b", exchange(hello().build()).getHello().getFrom());
+    assertEquals(7, exchange(term(1).build()).getTerm().getTerm());
   }
 
   @Test
-  void aFrameForAnotherGroupIsAnsweredSoWhateverItIs() {
-    answer(OURS.sign(hello()));
-    LinkFrame refused = answer(OTHERS.sign(term(3)));
-    assertEquals(3, refused.getId());
-    assertEquals(ErrorCode.WRONG_CLUSTER, refused.getError().getCode());
-    assertEquals(Outcome.NOT_APPLIED, refused.getError().getOutcome());
-    var news = LinkFrame.newBuilder().setCommonLog(CommonLog.newBuilder().setMatchIndex(5));
-    assertEquals(ErrorCode.WRONG_CLUSTER, answer(OTHERS.sign(news)).getError().getCode());
-    assertEquals(List.of(), server.commonLogs);
-    assertEquals(7, answer(OURS.sign(term(4))).getTerm().getTerm(), "the link goes on");
+  void rejectsRequestsAndNotificationsForAnotherGroup() {
+    exchange(OWN_GROUP.stamp(hello()));
+    LinkFrame rejected = exchange(OTHER_GROUP.stamp(term(3)));
+    assertEquals(3, rejected.getId());
+    assertEquals(ErrorCode.WRONG_CLUSTER, rejected.getError().getCode());
+    assertEquals(Outcome.NOT_APPLIED, rejected.getError().getOutcome());
+    var notification = LinkFrame.newBuilder().setCommonLog(CommonLog.newBuilder().setMatchIndex(5));
+    assertEquals(
+        ErrorCode.WRONG_CLUSTER, exchange(OTHER_GROUP.stamp(notification)).getError().getCode());
+    assertEquals(List.of(), server.minMatchIndexes);
+    assertEquals(
+        7, exchange(OWN_GROUP.stamp(term(4))).getTerm().getTerm(), "the stream should stay open");
   }
 
   @Test
-  void aProtocolThatIsNotKnownIsRefused() {
-    answer(OURS.sign(hello()));
-    var newer = OURS.sign(term(1)).toBuilder().setProtocol(2).build();
-    assertEquals(ErrorCode.INVALID_ARGUMENT, answer(newer).getError().getCode());
-    var damaged = term(2).setGroupId(ByteString.copyFromUtf8("?")).build();
-    assertEquals(ErrorCode.WRONG_CLUSTER, answer(damaged).getError().getCode());
+  void rejectsAnUnknownProtocolVersion() {
+    exchange(OWN_GROUP.stamp(hello()));
+    var newer = OWN_GROUP.stamp(term(1)).toBuilder().setProtocol(2).build();
+    assertEquals(ErrorCode.INVALID_ARGUMENT, exchange(newer).getError().getCode());
+    var malformed = term(2).setGroupId(ByteString.copyFromUtf8("?")).build();
+    assertEquals(ErrorCode.WRONG_CLUSTER, exchange(malformed).getError().getCode());
   }
 }

@@ -28,10 +28,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** A node's answering side on a loopback port. */
+/**
+ * Serves peer streams on a loopback port, and records the requests and notifications that it
+ * receives.
+ */
 public final class TestPeerServer implements AutoCloseable {
   final AtomicInteger progressWanted = new AtomicInteger();
-  final List<Long> commonLogs = Collections.synchronizedList(new ArrayList<>());
+  final List<Long> minMatchIndexes = Collections.synchronizedList(new ArrayList<>());
   final List<Progress> progress = Collections.synchronizedList(new ArrayList<>());
   public final List<LeadershipIntent> intents = Collections.synchronizedList(new ArrayList<>());
   final List<FormerLeader> formerLeaders = Collections.synchronizedList(new ArrayList<>());
@@ -39,7 +42,7 @@ public final class TestPeerServer implements AutoCloseable {
       Collections.synchronizedList(new ArrayList<>());
   final List<CompletableFuture<ReadIndexReply>> readIndexes =
       Collections.synchronizedList(new ArrayList<>());
-  volatile boolean sound = true;
+  volatile boolean healthy = true;
 
   private final FakeGroup group;
   private final int port;
@@ -52,7 +55,9 @@ public final class TestPeerServer implements AutoCloseable {
     this(group, (from, lost) -> {}, intent -> {});
   }
 
-  /** With somebody who hears what becomes of leaders. */
+  /**
+   * Starts a server that passes leader-loss reports and leadership intents to the given callbacks.
+   */
   public TestPeerServer(
       FakeGroup group,
       BiConsumer<String, LeaderLost> leaderLost,
@@ -66,13 +71,13 @@ public final class TestPeerServer implements AutoCloseable {
 
   private Server start(int onPort) {
     WriteApi write =
-        (requests, call, answering) -> {
+        (requests, context, replyExecutor) -> {
           List<CompletableFuture<WriteReply>> replies =
               requests.stream().map(_ -> new CompletableFuture<WriteReply>()).toList();
           writes.addAll(replies);
           return replies;
         };
-    PeerRequestDispatcher handler =
+    PeerRequestDispatcher dispatcher =
         new PeerRequestDispatcher(
             group,
             new PeerRequestHandlers(
@@ -81,20 +86,20 @@ public final class TestPeerServer implements AutoCloseable {
                   readIndexes.add(new CompletableFuture<>());
                   return readIndexes.getLast();
                 },
-                () -> sound,
+                () -> healthy,
                 () -> NodeStatus.newBuilder().setId("status of " + group.self()).build(),
                 progress::add,
                 replicas -> {},
                 progressWanted::incrementAndGet,
-                commonLogs::add,
+                minMatchIndexes::add,
                 leaderLost,
-                each -> {
-                  intents.add(each);
-                  intent.accept(each);
+                received -> {
+                  intents.add(received);
+                  intent.accept(received);
                 },
-                (asking, question) ->
+                (requester, query) ->
                     CompletableFuture.completedFuture(
-                        ElectionAnswer.newBuilder().setVoted(true).setSight(asking).build()),
+                        ElectionAnswer.newBuilder().setVoted(true).setSight(requester).build()),
                 report -> {
                   formerLeaders.add(report);
                   return CompletableFuture.completedFuture(null);
@@ -110,7 +115,7 @@ public final class TestPeerServer implements AutoCloseable {
                 @Override
                 public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
                   ((ServerCallStreamObserver<LinkFrame>) replies).setOnCancelHandler(() -> {});
-                  return handler.serve(replies);
+                  return dispatcher.serve(replies);
                 }
               })
           .build()
@@ -133,8 +138,8 @@ public final class TestPeerServer implements AutoCloseable {
     }
   }
 
-  /** With another incarnation. */
-  public void startAgain() {
+  /** Restarts the server on the same port, with a new incarnation ID. */
+  public void restart() {
     server = start(port);
   }
 

@@ -20,16 +20,19 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class NodeChannelsTest {
-  /** Else a promotion is refused because a member that has just come back "does not answer". */
+  /**
+   * Without the redial, a promotion would be rejected because a member that has just restarted
+   * appears unreachable.
+   */
   @Test
-  void theFirstCallReachesANodeThatHasComeBack() throws Exception {
+  void theFirstCallAfterRedialReachesARestartedNode() throws Exception {
     try (NodeChannels channels = new NodeChannels()) {
       Server node = listen(0);
       int port = node.getPort();
       String address = "127.0.0.1:" + port;
       node.shutdownNow().awaitTermination();
       assertEquals(Status.Code.UNAVAILABLE, call(channels.to(address)));
-      // gRPC fails the call first, and changes the state afterwards.
+      // gRPC fails the call before it updates the channel's state.
       var channel = (ManagedChannel) channels.to(address);
       await().until(() -> channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE);
 

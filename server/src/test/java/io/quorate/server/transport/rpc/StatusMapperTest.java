@@ -24,7 +24,7 @@ class StatusMapperTest {
 
   @ParameterizedTest
   @EnumSource(value = ErrorCode.class, names = "UNRECOGNIZED", mode = EnumSource.Mode.EXCLUDE)
-  void everyErrorSurvivesTheWayThereAndBack(ErrorCode code) {
+  void everyErrorSurvivesARoundTrip(ErrorCode code) {
     Error error =
         Error.newBuilder()
             .setCode(code)
@@ -47,12 +47,12 @@ class StatusMapperTest {
   }
 
   @Test
-  void onlyErrorsWithoutANodeGetThisOnes() {
+  void addsTheNodeNameToErrorsWithoutOne() {
     assertEquals("n1", mapper.toError(RequestException.unavailable("x")).getNode());
   }
 
   @Test
-  void aDiskThatTakesNoWritesIsNoBug() {
+  void mapsAFullDiskToUnavailable() {
     Error error =
         mapper.toError(
             new CompletionException(new StorageFullException("no space left", new IOException())));
@@ -61,7 +61,7 @@ class StatusMapperTest {
   }
 
   @Test
-  void commandsThatCannotBeBuiltAreTheCallersFault() {
+  void mapsInvalidCommandsToClientErrors() {
     assertEquals(ErrorCode.TOO_LARGE, mapper.toError(new TooLargeException("big")).getCode());
     Error invalid = mapper.toError(new CompletionException(new InvalidCommandException("bad")));
     assertEquals(ErrorCode.INVALID_ARGUMENT, invalid.getCode());
@@ -69,7 +69,7 @@ class StatusMapperTest {
   }
 
   @Test
-  void whatNobodyForesawIsInternalAndUnknown() {
+  void mapsAnUnexpectedExceptionToInternalWithUnknownOutcome() {
     Error error =
         mapper.toError(new CompletionException(new IllegalStateException("a test's bug")));
     assertEquals(ErrorCode.INTERNAL, error.getCode());
@@ -79,14 +79,14 @@ class StatusMapperTest {
 
   @Test
   void withoutATrailerTheOutcomeIsUnknown() {
-    Error cut =
+    Error reset =
         StatusMapper.fromStatus(Status.UNAVAILABLE.withDescription("reset").asRuntimeException())
             .error();
-    assertEquals(ErrorCode.UNAVAILABLE, cut.getCode());
-    assertEquals(Outcome.UNKNOWN, cut.getOutcome());
-    Error late = StatusMapper.fromStatus(Status.DEADLINE_EXCEEDED.asRuntimeException()).error();
-    assertEquals(ErrorCode.TIMEOUT, late.getCode());
-    assertEquals(Outcome.UNKNOWN, late.getOutcome());
+    assertEquals(ErrorCode.UNAVAILABLE, reset.getCode());
+    assertEquals(Outcome.UNKNOWN, reset.getOutcome());
+    Error timedOut = StatusMapper.fromStatus(Status.DEADLINE_EXCEEDED.asRuntimeException()).error();
+    assertEquals(ErrorCode.TIMEOUT, timedOut.getCode());
+    assertEquals(Outcome.UNKNOWN, timedOut.getOutcome());
     assertEquals(
         Outcome.NOT_APPLIED,
         StatusMapper.fromStatus(Status.UNIMPLEMENTED.asRuntimeException()).error().getOutcome());

@@ -7,31 +7,37 @@ import java.time.Instant;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** The files of this node's Raft log: how big they are, and which may go. */
+/** Reports the size of this node's Raft log on disk and how much of it may be purged. */
 public final class LocalLog {
   private final Path directory;
   private final Supplier<LogRetention> retention;
-  private final LongSupplier commonIndex;
+  private final LongSupplier minMatchIndex;
 
   /**
-   * @param commonIndex every member has the log up to here; -1 = not known
+   * Creates a view of the log in the given directory.
+   *
+   * @param minMatchIndex a supplier of the highest index that every member has stored, or -1 if
+   *     unknown
    */
-  public LocalLog(Path directory, Supplier<LogRetention> retention, LongSupplier commonIndex) {
+  public LocalLog(Path directory, Supplier<LogRetention> retention, LongSupplier minMatchIndex) {
     this.directory = directory;
     this.retention = retention;
-    this.commonIndex = commonIndex;
+    this.minMatchIndex = minMatchIndex;
   }
 
-  /** The index up to which the log may be purged, as {@link LogRetention#purgeUpTo} says. */
-  public long purgeable(long durable, long surplus) {
+  /**
+   * Returns the index up to which the log may be purged, according to {@link
+   * LogRetention#purgeUpTo}.
+   */
+  public long purgeableIndex(long durableIndex, long operationLimitIndex) {
     try {
       return retention
           .get()
           .purgeUpTo(
               LogSegmentFile.scan(directory),
-              durable,
-              commonIndex.getAsLong(),
-              surplus,
+              durableIndex,
+              minMatchIndex.getAsLong(),
+              operationLimitIndex,
               Instant.now());
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -3,7 +3,7 @@ package io.quorate.server.raft.ratis.log;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A log segment or a metadata file does not contain what was written to it. */
+/** Thrown when a Raft log segment or metadata file is corrupt. */
 public final class LogDamagedException extends IOException {
   private static final long serialVersionUID = 1;
 
@@ -20,7 +20,7 @@ public final class LogDamagedException extends IOException {
     return file;
   }
 
-  /** Of the first byte that makes no sense. */
+  /** Returns the file offset of the first invalid byte. */
   public long offset() {
     return offset;
   }

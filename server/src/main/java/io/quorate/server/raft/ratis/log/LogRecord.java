@@ -8,23 +8,26 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * An entry in a segment: length as varint, that many bytes of Ratis' {@code LogEntryProto} (field 1
- * = term, field 2 = index), CRC32C of both, big-endian.
+ * One entry in a log segment file. On disk it consists of a varint length, a serialized Ratis
+ * {@code LogEntryProto} of that length (field 1 is the term, field 2 the index), and a big-endian
+ * CRC32C of both.
  *
- * @param endOffset of the byte after it in the segment
+ * @param endOffset the offset in the segment of the first byte after the record
  */
 record LogRecord(TermIndex position, int endOffset) {
   private static final int CHECKSUM_BYTES = 4;
   private static final int MAX_VARINT_BYTES = 5;
 
-  /** What a record at some place claims to be, before its checksum is looked at. */
+  /** The extent of a record according to its length prefix, before its checksum is verified. */
   record Frame(int dataOffset, int dataLength) {
     long endOffset() {
       return (long) dataOffset + dataLength + CHECKSUM_BYTES;
     }
   }
 
-  /** Empty when there is no length, or one that is not positive. */
+  /**
+   * Parses the length prefix at the offset. Returns empty if the length is missing or not positive.
+   */
   static Optional<Frame> frame(ByteBuffer segment, int offset) {
     int length = 0;
     for (int i = 0; i < MAX_VARINT_BYTES && offset + i < segment.limit(); i++) {
@@ -37,7 +40,7 @@ record LogRecord(TermIndex position, int endOffset) {
     return Optional.empty();
   }
 
-  /** The intact record at this offset. */
+  /** Returns the record at the offset, or empty if there is no intact record there. */
   static Optional<LogRecord> read(ByteBuffer segment, int offset) {
     Optional<Frame> frame = frame(segment, offset);
     if (frame.isEmpty() || frame.get().endOffset() > segment.limit()) {
@@ -53,7 +56,9 @@ record LogRecord(TermIndex position, int endOffset) {
     return position(data).map(position -> new LogRecord(position, end));
   }
 
-  /** The two leading fields; absent ones are 0. */
+  /**
+   * Parses the term and index, which are the first two fields of the entry. An absent field is 0.
+   */
   private static Optional<TermIndex> position(ByteBuffer data) {
     try {
       CodedInputStream in = CodedInputStream.newInstance(data);

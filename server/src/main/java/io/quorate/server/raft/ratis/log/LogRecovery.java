@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns whatever a power cut or a bad disk has left of a log into one that Ratis can open (design
- * 036). Damaged segments are moved to {@code damaged-log/} and never deleted. If entries are
- * removed that the node may have acknowledged, a {@link VoteFloor} is stored first. Every step can
+ * Repairs a Raft log after a power failure or disk corruption so that Ratis can open it (design
+ * 036). Damaged segments are moved to {@code damaged-log/} and never deleted. Before removing
+ * entries that the node may have acknowledged, recovery stores a {@link VoteFloor}. Every step can
  * be interrupted and repeated. The log must not be open.
  */
 public final class LogRecovery {
@@ -25,7 +25,10 @@ public final class LogRecovery {
   private final Path current;
   private final GroupSpec group;
 
-  /** Supplies the last index that the state has durably applied. Called only after damage. */
+  /**
+   * Supplies the last index that the state machine has durably applied. Called only if the log is
+   * damaged.
+   */
   @FunctionalInterface
   public interface AppliedIndex {
     long get() throws IOException;
@@ -52,15 +55,18 @@ public final class LogRecovery {
     while (true) {
       try {
         LogSummary log = LogVerifier.verify(current);
-        if (log.tear().isPresent()) {
-          LOG.info("removing a torn record from the end of the log: {}", log.tear().get());
-          LogVerifier.cut(log.tear().get());
+        if (log.tornRecord().isPresent()) {
+          LOG.info("removing a torn record from the end of the log: {}", log.tornRecord().get());
+          LogVerifier.truncate(log.tornRecord().get());
         }
         return log;
       } catch (LogDamagedException damage) {
         List<LogSegmentFile> segments = LogSegmentFile.scan(current);
         int damaged =
-            segments.stream().map(each -> each.file().toString()).toList().indexOf(damage.file());
+            segments.stream()
+                .map(segment -> segment.file().toString())
+                .toList()
+                .indexOf(damage.file());
         if (damaged < 0) {
           throw damage;
         }
@@ -69,20 +75,21 @@ public final class LogRecovery {
     }
   }
 
-  /** Records that the log has disappeared, so that its extent is unknown. */
+  /** Records that the entire log is missing, so that its last index is unknown. */
   public void markLost(String cause) throws IOException {
     var position = new TermIndex(RaftMeta.read(current).term(), VoteFloor.UNKNOWN_INDEX);
     raiseFloor(position, cause);
   }
 
   /**
-   * Removes a floor that has been reached, and raises the term where the log or the floor requires
-   * it. Must run after a pending change of epoch, which the stored term indicates.
+   * Removes the vote floor if it has been reached, and raises the stored term if the log or the
+   * floor requires it. Must run after any pending epoch change has completed, because the stored
+   * term indicates whether one is pending.
    *
-   * @param end the later of the last entry of the log and the last one that the state has applied
+   * @param end the last entry in the log or the last applied entry, whichever is later
    */
   public void repairMetadata(LogSummary log, TermIndex end) throws IOException {
-    // Earlier versions could lose the rename of raft-meta in a power cut.
+    // Earlier versions could lose the rename of raft-meta in a power failure.
     long term = Math.max(log.term(), log.last().term());
     Optional<VoteFloor> floor = VoteFloor.read(current);
     if (floor.isPresent() && !floor.get().isAbove(end, group)) {
@@ -101,7 +108,7 @@ public final class LogRecovery {
     }
   }
 
-  /** Repeats the rename of a segment that was rolled just before a power cut. */
+  /** Redoes the rename of any segment that was rolled just before a power failure. */
   private void closeRolledSegments() throws IOException {
     List<LogSegmentFile> segments = LogSegmentFile.scan(current);
     for (int i = 0; i + 1 < segments.size(); i++) {
@@ -113,16 +120,16 @@ public final class LogRecovery {
   }
 
   private void close(LogSegmentFile segment, long expectedEnd) throws IOException {
-    LogSegmentScan.Found found;
+    LogSegmentScan.Result found;
     try {
       found = LogSegmentScan.scan(segment, new TermIndex(0, segment.start() - 1));
-    } catch (LogDamagedException reportedByTheVerifier) {
+    } catch (LogDamagedException ignored) {
       return;
     }
     if (found.last().index() < segment.start() && expectedEnd < segment.start()) {
-      DurableFiles.delete(segment.file()); // It is empty.
+      DurableFiles.delete(segment.file()); // The segment is empty.
     } else if (found.last().index() == expectedEnd) {
-      LOG.info("closing {}, whose rename was lost in a power cut", segment.file());
+      LOG.info("closing log segment {}, whose rename was lost in a power failure", segment.file());
       DurableFiles.truncate(segment.file(), found.tornAt().orElse(segment.sizeBytes()));
       DurableFiles.rename(
           segment.file(), LogSegmentFile.closedPath(current, segment.start(), expectedEnd));
@@ -133,15 +140,17 @@ public final class LogRecovery {
       List<LogSegmentFile> segments, int damaged, LogDamagedException damage, long applied)
       throws IOException {
     long term = RaftMeta.read(current).term();
-    // If the state covers everything up to the gap or the end of the damaged segment, the log can
-    // start after it, as if it had been purged.
+    // If the state machine has applied everything up to the gap or the end of the damaged segment,
+    // the log can start after that point, as if it had been purged.
     for (int first = Math.max(1, damaged);
         first <= damaged + 1 && first < segments.size();
         first++) {
       long start = segments.get(first).start();
-      long before = LogSegmentScan.reach(segments.get(first - 1), term).index();
+      long before = LogSegmentScan.maxPosition(segments.get(first - 1), term).index();
       if (start <= applied + 1 && (first == damaged ? before < start - 1 : before < start)) {
-        LOG.warn("{}; no entry is lost, because the state covers it", damage.getMessage());
+        LOG.warn(
+            "{}; no entry is lost, because the affected entries have already been applied",
+            damage.getMessage());
         for (LogSegmentFile covered : segments.subList(0, damaged)) {
           DurableFiles.delete(covered.file());
         }
@@ -154,7 +163,7 @@ public final class LogRecovery {
 
     TermIndex floor = TermIndex.NONE;
     for (LogSegmentFile segment : segments.subList(damaged, segments.size())) {
-      TermIndex reach = LogSegmentScan.reach(segment, term);
+      TermIndex reach = LogSegmentScan.maxPosition(segment, term);
       floor = reach.compareTo(floor) > 0 ? reach : floor;
     }
     raiseFloor(floor, String.valueOf(damage.getMessage()));
@@ -166,8 +175,8 @@ public final class LogRecovery {
 
   private void raiseFloor(TermIndex position, String cause) throws IOException {
     LOG.warn(
-        "the Raft log is damaged: {}. Damaged files are kept in {}. This node does not campaign"
-            + " until it has fetched the missing entries from a leader",
+        "the Raft log is damaged: {}. Damaged files are kept in {}. This node will not start an"
+            + " election until it has fetched the missing entries from a leader",
         cause,
         quarantineDirectory());
     new VoteFloor(group.epoch(), position, cause.replace('\n', ' ')).raise(current);
@@ -183,11 +192,11 @@ public final class LogRecovery {
     try (InputStream in = Files.newInputStream(segment.file())) {
       prefix = in.readNBytes(Math.toIntExact(length));
     }
-    // A link needs no space and works even if a sector cannot be read.
+    // A hard link needs no space and works even if a sector cannot be read.
     Path kept = quarantinePath(segment.file());
     try {
       Files.createLink(kept, segment.file());
-    } catch (IOException | UnsupportedOperationException noLinks) {
+    } catch (IOException | UnsupportedOperationException e) {
       Files.copy(segment.file(), kept);
     }
     DurableFiles.syncAll(quarantineDirectory());
@@ -198,7 +207,10 @@ public final class LogRecovery {
     DurableFiles.rename(file, quarantinePath(file));
   }
 
-  /** Returns an unused name for the file in the quarantine directory, which it creates. */
+  /**
+   * Returns an unused path for the file in the quarantine directory, creating the directory if
+   * necessary.
+   */
   private Path quarantinePath(Path file) throws IOException {
     DurableFiles.createDirectories(quarantineDirectory());
     Path target = quarantineDirectory().resolve(file.getFileName());

@@ -5,52 +5,58 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * How much of the Raft log stays beyond what the state itself needs.
+ * The policy for how much of the Raft log is retained beyond what crash recovery needs.
  *
- * @param keepBytes for members that are away or behind, whom it saves a full sync: the log may grow
- *     to about this
- * @param sparedBytes of what every member has: about this stays
- * @param keepTime what is older goes, however small the log
+ * @param keepBytes the approximate size to which the log may grow so that offline or lagging
+ *     members can catch up without a full sync
+ * @param minKeepBytes the approximate size that is retained even though every member has the
+ *     entries
+ * @param keepTime the age after which a segment is purged regardless of the log's size
  */
-public record LogRetention(long keepBytes, long sparedBytes, Duration keepTime) {
-  /** Nothing may be deleted. */
+public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime) {
+  /** The purge index that means that nothing may be purged. */
   static final long NOTHING = -1;
 
-  private static final long SPARED_BYTES = 32L << 20;
+  private static final long MIN_KEEP_BYTES = 32L << 20;
 
   /**
-   * For a disk that is full: what every member has goes at once. What one lacks stays, for on disks
-   * that are full it would find no room for a checkpoint either.
+   * Returns the policy for a full disk, which immediately purges entries that every member has.
+   * Entries that a member lacks are retained, because a member with a full disk would have no room
+   * for a checkpoint either.
    */
-  public LogRetention least() {
+  public LogRetention forFullDisk() {
     return new LogRetention(keepBytes, 0, keepTime);
   }
 
   /**
-   * A node reads its whole log when it starts, so what nobody needs is kept short: 32 MiB, or two
-   * segments.
+   * Creates a policy from the configured limits. A node reads its entire log at startup, so entries
+   * that no member needs are limited to 32 MiB or two segments, whichever is larger.
    */
   public static LogRetention of(long keepBytes, Duration keepTime, long segmentBytes) {
     return new LogRetention(
-        keepBytes, Math.min(keepBytes, Math.max(SPARED_BYTES, 2 * segmentBytes)), keepTime);
+        keepBytes, Math.min(keepBytes, Math.max(MIN_KEEP_BYTES, 2 * segmentBytes)), keepTime);
   }
 
   /**
-   * The index up to which the log may be purged, the end of a closed segment, or {@link #NOTHING}.
-   * Always below the durable index: after a power cut the state is replayed from there, and a
-   * checkpoint has the first entry that is left. Below it a segment goes when it is older than
-   * {@link #keepTime}, when it is a surplus, or when the log from it on is bigger than {@link
-   * #keepBytes}, or {@link #sparedBytes} if all have it.
+   * Returns the index up to which the log may be purged: the end of a closed segment, or {@link
+   * #NOTHING}.
    *
-   * @param segments in order, as {@link LogSegmentFile#scan} gives them
-   * @param commonIndex every member has the log up to here; -1 = not known
-   * @param surplusIndex more operations than are kept have come after it; -1 = not known
+   * <p>The result is always below the durable index, because the log is replayed from there after a
+   * power failure, and a checkpoint must cover the first remaining entry. Below that index, a
+   * segment is purged if it is older than {@link #keepTime}, if it is beyond the operation limit,
+   * or if the log from that segment onward exceeds {@link #keepBytes} ({@link #minKeepBytes} if
+   * every member has the segment).
+   *
+   * @param segments the segments in order, as returned by {@link LogSegmentFile#scan}
+   * @param minMatchIndex the highest index that every member has stored, or -1 if unknown
+   * @param operationLimitIndex the highest index that is beyond the operation limit, or -1 if
+   *     unknown
    */
   long purgeUpTo(
       List<LogSegmentFile> segments,
       long durableIndex,
-      long commonIndex,
-      long surplusIndex,
+      long minMatchIndex,
+      long operationLimitIndex,
       Instant now) {
     long bytes = segments.stream().mapToLong(LogSegmentFile::sizeBytes).sum();
     long purge = NOTHING;
@@ -59,16 +65,16 @@ public record LogRetention(long keepBytes, long sparedBytes, Duration keepTime) 
         break;
       }
       long end = segment.end().getAsLong();
-      boolean unwanted =
-          end <= surplusIndex
-              || bytes > (end <= commonIndex ? sparedBytes : keepBytes)
+      boolean exceedsRetention =
+          end <= operationLimitIndex
+              || bytes > (end <= minMatchIndex ? minKeepBytes : keepBytes)
               || segment.modified().plus(keepTime).isBefore(now);
-      if (end >= durableIndex || !unwanted) {
+      if (end >= durableIndex || !exceedsRetention) {
         break;
       }
-      // Ratis appends after an entry that its log still has: a member that has all up to here would
-      // need a checkpoint.
-      if (end != commonIndex) {
+      // Ratis needs the previous entry in its log to send an append, so purging through a member's
+      // last entry would force that member to install a checkpoint.
+      if (end != minMatchIndex) {
         purge = end;
       }
       bytes -= segment.sizeBytes();

@@ -16,11 +16,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A file of the Raft log.
+ * A segment file of the Raft log.
  *
- * @param start index of its first entry
- * @param end index of its last entry; empty for the one that is still written to
- * @param modified when it was last written to
+ * @param start the index of the first entry
+ * @param end the index of the last entry, or empty if the segment is still open for writing
+ * @param modified the file's last modification time
  */
 public record LogSegmentFile(
     Path file, long start, OptionalLong end, long sizeBytes, Instant modified) {
@@ -28,8 +28,8 @@ public record LogSegmentFile(
       Pattern.compile("log_(?:(\\d{1,18})-(\\d{1,18})|inprogress_(\\d{1,18}))");
 
   /**
-   * The segments in order of their start; empty when the directory is absent. A file that goes away
-   * meanwhile is left out.
+   * Lists the segments ordered by start index. Returns an empty list if the directory does not
+   * exist, and skips files that are deleted during the scan.
    */
   public static List<LogSegmentFile> scan(Path current) throws IOException {
     List<LogSegmentFile> segments = new ArrayList<>();
@@ -50,8 +50,8 @@ public record LogSegmentFile(
   }
 
   /**
-   * Deletes the finished segments that hold nothing above the index; of a log that is not open. The
-   * oldest first: a crash leaves no gap.
+   * Deletes the closed segments that contain no entry above {@code upTo}. Deletes the oldest first,
+   * so that a crash leaves no gap. The log must not be open.
    */
   public static void delete(Path current, long upTo) throws IOException {
     for (LogSegmentFile segment : scan(current)) {
@@ -61,7 +61,7 @@ public record LogSegmentFile(
     }
   }
 
-  /** Deletes all segments, the unfinished one, too; of a log that is not open. */
+  /** Deletes all segments, including the open one. The log must not be open. */
   public static void deleteAll(Path current) throws IOException {
     delete(current, Long.MAX_VALUE);
   }

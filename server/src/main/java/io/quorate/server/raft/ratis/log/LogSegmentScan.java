@@ -11,14 +11,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /*
- * The open segment is extended with zeros and filled with records, which are acknowledged after an
- * fsync. A crash can leave the data written since the last fsync cut off by the end of the file, or
- * with sectors that read as zeros. If no intact record follows, the tail is torn and can be removed
- * (etcd's WAL uses the same rule).
+ * The open segment is preallocated with zeros and filled with records, which are acknowledged
+ * after an fsync. After a crash, the data written since the last fsync may be cut off by the end
+ * of the file, or contain sectors that read as zeros. If no intact record follows, the tail is
+ * torn and can be removed (etcd's WAL uses the same rule).
  *
- * Anything else that cannot be read is reported as damage, because it may have been acknowledged.
- * That includes a hole with intact records after it. A power cut leaves one when later pages reach
- * the disk first, but so does a disk that loses a sector, and the file does not tell which it was.
+ * Any other unreadable data is reported as damage, because it may have been acknowledged. That
+ * includes a hole followed by intact records. A power failure leaves such a hole when later pages
+ * reach the disk first, but so does a disk that loses a sector, and the two cases are
+ * indistinguishable.
  */
 /** Reads one segment of the Raft log and determines where its intact records end. */
 final class LogSegmentScan {
@@ -26,7 +27,10 @@ final class LogSegmentScan {
   static final int HEADER_BYTES = HEADER.length;
   private static final int SECTOR_BYTES = 512;
 
-  /** Far above what a segment is configured to be; it is read into memory. */
+  /**
+   * The largest file that is read into memory as a segment. This is far above any configured
+   * segment size.
+   */
   private static final int MAX_BYTES = 1 << 30;
 
   private final LogSegmentFile segment;
@@ -34,13 +38,14 @@ final class LogSegmentScan {
   private TermIndex last;
 
   /**
-   * What was found.
+   * The result of scanning a segment.
    *
-   * @param last of the records; the given previous one when there is none
-   * @param tornAt offset of a half-written record, which Ratis would stumble over: cut the file
-   *     there
+   * @param last the position of the last intact record, or the given previous position if there is
+   *     none
+   * @param tornAt the offset of a partially written record, if any; the file must be truncated
+   *     there before Ratis can open it
    */
-  record Found(TermIndex last, OptionalLong tornAt) {}
+  record Result(TermIndex last, OptionalLong tornAt) {}
 
   private LogSegmentScan(LogSegmentFile segment, ByteBuffer bytes, TermIndex previous) {
     this.segment = segment;
@@ -49,27 +54,29 @@ final class LogSegmentScan {
   }
 
   /**
-   * Reads the whole file.
+   * Reads and verifies the entire segment.
    *
-   * @param previous position of the entry before the segment's first; its term may be unknown (0)
-   * @throws LogDamagedException naming the offset
+   * @param previous the position of the entry that precedes the segment; its term is 0 if unknown
+   * @throws LogDamagedException if the segment is corrupt; the exception gives the offset
    */
-  static Found scan(LogSegmentFile segment, TermIndex previous) throws IOException {
+  static Result scan(LogSegmentFile segment, TermIndex previous) throws IOException {
     return new LogSegmentScan(segment, read(segment.file()), previous).scan();
   }
 
   /**
-   * Not mapped: a sector that cannot be read would be an error of the JVM then, not an exception.
+   * Reads the file into the heap. With a memory-mapped file, an unreadable sector would cause a JVM
+   * error instead of an exception.
    */
   private static ByteBuffer read(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       if (channel.size() > MAX_BYTES) {
-        throw new LogDamagedException(file, 0, "longer than any segment: " + channel.size());
+        throw new LogDamagedException(
+            file, 0, "too large for a log segment: " + channel.size() + " bytes");
       }
       ByteBuffer bytes = ByteBuffer.allocate((int) channel.size());
       try {
         while (bytes.hasRemaining() && channel.read(bytes) >= 0) {
-          // Until it is full or the file ends.
+          // Read until the buffer is full or the file ends.
         }
       } catch (IOException e) {
         throw new LogDamagedException(file, bytes.position(), "cannot be read: " + e.getMessage());
@@ -79,10 +86,11 @@ final class LogSegmentScan {
   }
 
   /**
-   * Where the first entry begins that is above the position by its index or its term; empty = none
-   * is.
+   * Returns the offset of the first entry whose index or term is greater than that of {@code end},
+   * or empty if there is none.
    */
-  static OptionalLong startAbove(LogSegmentFile segment, TermIndex end) throws IOException {
+  static OptionalLong offsetOfFirstEntryAbove(LogSegmentFile segment, TermIndex end)
+      throws IOException {
     ByteBuffer bytes = read(segment.file());
     int offset = Math.min(HEADER.length, bytes.limit());
     while (offset < bytes.limit()) {
@@ -100,21 +108,22 @@ final class LogSegmentScan {
   }
 
   /**
-   * Returns the highest position that a possibly damaged segment may have held. The index is {@link
-   * VoteFloor#UNKNOWN_INDEX} if an open segment ends in an unknown number of damaged records.
+   * Returns the highest position that a possibly damaged segment may have contained. The index is
+   * {@link VoteFloor#UNKNOWN_INDEX} if an open segment ends in an unknown number of damaged
+   * records.
    *
-   * @param currentTerm the term in {@code raft-meta}, assumed when no record can be read
+   * @param currentTerm the term in {@code raft-meta}, which is assumed if no record can be read
    */
-  static TermIndex reach(LogSegmentFile segment, long currentTerm) throws IOException {
+  static TermIndex maxPosition(LogSegmentFile segment, long currentTerm) throws IOException {
     try {
       var before = new TermIndex(0, segment.start() - 1);
-      return new LogSegmentScan(segment, read(segment.file()), before).reach(currentTerm);
-    } catch (LogDamagedException unreadable) {
+      return new LogSegmentScan(segment, read(segment.file()), before).maxPosition(currentTerm);
+    } catch (LogDamagedException e) {
       return new TermIndex(currentTerm, segment.end().orElse(VoteFloor.UNKNOWN_INDEX));
     }
   }
 
-  private TermIndex reach(long currentTerm) {
+  private TermIndex maxPosition(long currentTerm) {
     int end = Math.min(HEADER.length, bytes.limit());
     boolean contiguous = true;
     for (int offset = end; offset < bytes.limit(); ) {
@@ -142,8 +151,8 @@ final class LogSegmentScan {
     return new TermIndex(term, endIsKnown ? last.index() : VoteFloor.UNKNOWN_INDEX);
   }
 
-  private Found scan() throws LogDamagedException {
-    int offset = header();
+  private Result scan() throws LogDamagedException {
+    int offset = verifyHeader();
     while (offset < bytes.limit()) {
       Optional<LogRecord> record = LogRecord.read(bytes, offset);
       if (record.isEmpty()) {
@@ -153,21 +162,21 @@ final class LogSegmentScan {
       offset = record.get().endOffset();
     }
     if (!segment.isOpen()) {
-      closedEndsAt(offset);
-      return new Found(last, OptionalLong.empty());
+      verifyClosedSegmentEnd(offset);
+      return new Result(last, OptionalLong.empty());
     }
     if (isZero(offset, bytes.limit())) {
-      return new Found(last, OptionalLong.empty());
+      return new Result(last, OptionalLong.empty());
     }
     checkTorn(offset);
-    return new Found(last, OptionalLong.of(offset));
+    return new Result(last, OptionalLong.of(offset));
   }
 
   /**
-   * Returns the offset of the first record; the end of the file when a crash came before the header
-   * was whole.
+   * Verifies the header and returns the offset of the first record, or the end of the file if a
+   * crash left the header incomplete.
    */
-  private int header() throws LogDamagedException {
+  private int verifyHeader() throws LogDamagedException {
     int match =
         bytes.slice(0, Math.min(HEADER.length, bytes.limit())).mismatch(ByteBuffer.wrap(HEADER));
     if (match < 0) {
@@ -181,31 +190,33 @@ final class LogSegmentScan {
 
   private void accept(TermIndex position, int offset) throws LogDamagedException {
     if (position.index() != last.index() + 1 || position.term() < last.term()) {
-      throw damaged(offset, "after %s comes %s".formatted(last, position));
+      throw damaged(
+          offset, "entries are out of order: %s is followed by %s".formatted(last, position));
     }
     last = position;
   }
 
-  private void closedEndsAt(int offset) throws LogDamagedException {
+  private void verifyClosedSegmentEnd(int offset) throws LogDamagedException {
     long expected = segment.end().getAsLong();
-    // A power cut can undo the removal of the padding.
+    // A power failure can undo the removal of the padding.
     if (last.index() != expected || !isZero(offset, bytes.limit())) {
       throw damaged(
           offset,
-          "a closed segment up to %d reads to %s and has %d bytes left"
+          "closed segment should end at index %d, but its last intact record is %s, followed by %d bytes"
               .formatted(expected, last, bytes.limit() - offset));
     }
   }
 
-  /** Returns when the tail from here on looks like one that was never fsynced. */
+  /** Throws unless the data from this offset onward looks like a write that was never fsynced. */
   private void checkTorn(int offset) throws LogDamagedException {
     for (int later = offset + 1; later < bytes.limit(); later++) {
       if (isRecordAfter(later)) {
-        throw damaged(offset, "unreadable, and an intact record follows at byte " + later);
+        throw damaged(
+            offset, "the record is unreadable, but an intact record follows at byte " + later);
       }
     }
     if (!isTorn(offset)) {
-      throw damaged(offset, "the record after %s has a wrong CRC32C".formatted(last));
+      throw damaged(offset, "the record after %s has a CRC32C checksum mismatch".formatted(last));
     }
   }
 
@@ -227,8 +238,9 @@ final class LogSegmentScan {
   }
 
   /**
-   * Cheap enough for every offset: most fail at the first byte of the data, which is the tag of the
-   * term.
+   * Returns whether an intact record with a higher index than the last one starts at this offset.
+   * The check is cheap enough to run at every offset, because most offsets fail on the first data
+   * byte, which must be the protobuf tag of the term.
    */
   private boolean isRecordAfter(int offset) {
     Optional<LogRecord.Frame> frame =

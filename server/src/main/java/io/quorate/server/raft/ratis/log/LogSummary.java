@@ -5,28 +5,32 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A log that was found in order.
+ * The result of successfully verifying a Raft log.
  *
- * @param first index of its first entry; one after the last when it is empty
- * @param last position of its last entry; {@link TermIndex#NONE} when it is empty
- * @param term the highest that this node has seen
- * @param tear where a crash cut the last, never acknowledged record off
+ * @param first the index of the first entry, or one past the last index if the log is empty
+ * @param last the position of the last entry, or {@link TermIndex#NONE} if the log is empty
+ * @param term the highest term that this node has seen
+ * @param tornRecord the location of a final record that a crash left incomplete and that was never
+ *     acknowledged, if any
  */
-public record LogSummary(long first, TermIndex last, long term, Optional<Tear> tear) {
+public record LogSummary(long first, TermIndex last, long term, Optional<TornRecord> tornRecord) {
   static final LogSummary EMPTY = new LogSummary(0, TermIndex.NONE, 0, Optional.empty());
 
-  /** A half-written record. Ratis does not open a log that has one: see {@link LogVerifier#cut}. */
-  public record Tear(Path file, long offset) {}
+  /**
+   * The location of a partially written record. Ratis cannot open the log until {@link
+   * LogVerifier#truncate} removes the record.
+   */
+  public record TornRecord(Path file, long offset) {}
 
   public boolean isEmpty() {
     return last.index() < first;
   }
 
   /**
-   * Whether a state that is durable up to this index can be brought up to date from the log: there
-   * is no gap after it. If not, fetch a checkpoint; Ratis would wait for ever.
+   * Returns whether the log can be replayed without a gap onto a state that is durable up to the
+   * given index. If not, the caller must fetch a checkpoint, because Ratis would wait indefinitely.
    */
-  public boolean carriesOnFrom(long durableIndex) {
+  public boolean canReplayFrom(long durableIndex) {
     return isEmpty() || first <= durableIndex + 1;
   }
 }

@@ -10,18 +10,18 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Judges the files of a Raft group before Ratis opens them: each byte of the log is read and its
- * checksums are compared.
+ * Verifies the files of a Raft group before Ratis opens them, by reading the entire log and
+ * checking every checksum.
  */
 public final class LogVerifier {
   private LogVerifier() {}
 
   /**
-   * Verifies the segments, that they follow each other without a gap, and the metadata. Reads about
-   * as fast as the disk; changes nothing.
+   * Verifies the metadata and the segments, including that there is no gap between segments. Runs
+   * at about the disk's read speed and modifies nothing.
    *
-   * @param current the group's {@code current} directory; empty or absent = a new member
-   * @throws LogDamagedException naming file and offset
+   * @param current the group's {@code current} directory, which is empty or absent on a new member
+   * @throws LogDamagedException if a file is corrupt; the exception gives the file and offset
    */
   public static LogSummary verify(Path current) throws IOException {
     if (isUnused(current)) {
@@ -34,25 +34,28 @@ public final class LogVerifier {
     }
     long first = segments.getFirst().start();
     TermIndex last = new TermIndex(0, first - 1);
-    Optional<LogSummary.Tear> tear = Optional.empty();
-    boolean ended = false;
+    Optional<LogSummary.TornRecord> tornRecord = Optional.empty();
+    boolean sawOpenSegment = false;
     for (LogSegmentFile segment : segments) {
-      if (ended || segment.start() != last.index() + 1) {
+      if (sawOpenSegment || segment.start() != last.index() + 1) {
         throw new LogDamagedException(
-            segment.file(), 0, "expected a segment from index %d on".formatted(last.index() + 1));
+            segment.file(),
+            0,
+            "expected a segment that starts at index %d".formatted(last.index() + 1));
       }
-      LogSegmentScan.Found found = LogSegmentScan.scan(segment, last);
-      last = found.last();
-      ended = segment.isOpen();
-      tear = tear(segment, found.tornAt());
+      LogSegmentScan.Result result = LogSegmentScan.scan(segment, last);
+      last = result.last();
+      sawOpenSegment = segment.isOpen();
+      tornRecord = tornRecord(segment, result.tornAt());
     }
     boolean empty = last.index() < first;
-    return new LogSummary(first, empty ? TermIndex.NONE : last, meta.term(), tear);
+    return new LogSummary(first, empty ? TermIndex.NONE : last, meta.term(), tornRecord);
   }
 
-  private static Optional<LogSummary.Tear> tear(LogSegmentFile segment, OptionalLong offset) {
+  private static Optional<LogSummary.TornRecord> tornRecord(
+      LogSegmentFile segment, OptionalLong offset) {
     return offset.isPresent()
-        ? Optional.of(new LogSummary.Tear(segment.file(), offset.getAsLong()))
+        ? Optional.of(new LogSummary.TornRecord(segment.file(), offset.getAsLong()))
         : Optional.empty();
   }
 
@@ -65,8 +68,8 @@ public final class LogVerifier {
     }
   }
 
-  /** Removes the half-written record, so that Ratis opens the log. */
-  public static void cut(LogSummary.Tear tear) throws IOException {
-    DurableFiles.truncate(tear.file(), tear.offset());
+  /** Removes a partially written record so that Ratis can open the log. */
+  public static void truncate(LogSummary.TornRecord tornRecord) throws IOException {
+    DurableFiles.truncate(tornRecord.file(), tornRecord.offset());
   }
 }

@@ -19,14 +19,17 @@ import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.util.SizeInBytes;
 
-/** Reads and shortens a log that is not open. */
+/** Reads and truncates the files of a Raft log while Ratis does not have it open. */
 public final class LoggedEntries {
-  /** Far above the largest entry. */
-  private static final SizeInBytes MOST = SizeInBytes.valueOf("64MB");
+  /** The size limit for reading an entry, which is far above the largest possible entry. */
+  private static final SizeInBytes MAX_ENTRY_SIZE = SizeInBytes.valueOf("64MB");
 
   private LoggedEntries() {}
 
-  /** Position of the last entry of any kind; {@link TermIndex#NONE} when there is none. */
+  /**
+   * Returns the position of the last entry of any type, or {@link TermIndex#NONE} if the log is
+   * empty.
+   */
   public static TermIndex end(Path current) throws IOException {
     for (LogSegmentFile segment : LogSegmentFile.scan(current).reversed()) {
       TermIndex before = new TermIndex(0, segment.start() - 1);
@@ -38,7 +41,7 @@ public final class LoggedEntries {
     return TermIndex.NONE;
   }
 
-  /** The last entry of any kind. */
+  /** Returns the last entry of any type, or empty if the log is empty. */
   public static Optional<LogEntryProto> last(Path current) throws IOException {
     AtomicReference<LogEntryProto> last = new AtomicReference<>();
     for (LogSegmentFile segment : LogSegmentFile.scan(current).reversed()) {
@@ -50,7 +53,10 @@ public final class LoggedEntries {
     return Optional.ofNullable(last.get());
   }
 
-  /** As Ratis has written it down; empty when the group was never open. */
+  /**
+   * Returns the committed configuration that Ratis stored in {@code raft-meta.conf}, or empty if
+   * the group has never been opened.
+   */
   public static Optional<LogEntryProto> committedConfiguration(Path current) throws IOException {
     Path file = current.resolve("raft-meta.conf");
     return Files.exists(file)
@@ -58,7 +64,10 @@ public final class LoggedEntries {
         : Optional.empty();
   }
 
-  /** The last one that is known: committed, or in the log after that. */
+  /**
+   * Returns the latest Raft configuration: the last one in the log after the committed one, or else
+   * the committed one.
+   */
   public static Optional<RaftConfigurationProto> configuration(Path current) throws IOException {
     AtomicReference<LogEntryProto> last = new AtomicReference<>();
     committedConfiguration(current).ifPresent(last::set);
@@ -77,60 +86,61 @@ public final class LoggedEntries {
     return Optional.ofNullable(last.get()).map(LogEntryProto::getConfigurationEntry);
   }
 
-  /** Gives the entries above the index that hold commands, oldest first. */
-  public static void after(Path current, long index, BiConsumer<TermIndex, Entry> taker)
+  /** Passes each command entry above the index to the consumer, oldest first. */
+  public static void forEachAfter(Path current, long index, BiConsumer<TermIndex, Entry> consumer)
       throws IOException {
     for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
       if (segment.end().orElse(Long.MAX_VALUE) > index) {
-        read(segment, entry -> give(entry, index, taker));
+        read(segment, entry -> acceptIfAfter(entry, index, consumer));
       }
     }
   }
 
-  private static void give(LogEntryProto entry, long after, BiConsumer<TermIndex, Entry> taker) {
+  private static void acceptIfAfter(
+      LogEntryProto entry, long after, BiConsumer<TermIndex, Entry> consumer) {
     if (entry.getIndex() > after && entry.hasStateMachineLogEntry()) {
-      taker.accept(
+      consumer.accept(
           new TermIndex(entry.getTerm(), entry.getIndex()), QuorateStateMachine.decode(entry));
     }
   }
 
-  private static void read(LogSegmentFile segment, Consumer<LogEntryProto> taker)
+  private static void read(LogSegmentFile segment, Consumer<LogEntryProto> consumer)
       throws IOException {
     LogSegment.readSegmentFile(
         segment.file().toFile(),
         LogSegmentPath.matchLogSegment(segment.file()).getStartEnd(),
-        MOST,
+        MAX_ENTRY_SIZE,
         RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION,
         null,
-        taker);
+        consumer);
   }
 
   /** Finishes an interrupted truncation and removes a torn final record. */
-  public static void mend(Path current) throws IOException {
+  public static void repairTail(Path current) throws IOException {
     TruncationMarker.finish(current);
     for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
       if (segment.isOpen()) {
-        OptionalLong tear =
+        OptionalLong tornAt =
             LogSegmentScan.scan(segment, new TermIndex(0, segment.start() - 1)).tornAt();
-        if (tear.isPresent()) {
-          LogVerifier.cut(new LogSummary.Tear(segment.file(), tear.getAsLong()));
+        if (tornAt.isPresent()) {
+          LogVerifier.truncate(new LogSummary.TornRecord(segment.file(), tornAt.getAsLong()));
         }
       }
     }
   }
 
-  /** Cuts off what is above the position by its index or its term; durable on return. */
-  public static void cut(Path current, TermIndex end) throws IOException {
+  /** Durably removes all entries whose index or term is greater than that of {@code end}. */
+  public static void truncateAfter(Path current, TermIndex end) throws IOException {
     for (LogSegmentFile segment : LogSegmentFile.scan(current).reversed()) {
       if (segment.start() > end.index()) {
         DurableFiles.delete(segment.file());
         continue;
       }
-      OptionalLong start = LogSegmentScan.startAbove(segment, end);
+      OptionalLong start = LogSegmentScan.offsetOfFirstEntryAbove(segment, end);
       if (start.isEmpty() && segment.end().orElse(-1) <= end.index()) {
         break; // Earlier segments have nothing above the position either.
       }
-      // The name of an open segment does not say where it ends, so a crash here does no harm.
+      // An open segment's name has no end index, so a crash between these two steps is harmless.
       Path open = segment.reopen();
       DurableFiles.truncate(open, start.orElse(segment.sizeBytes()));
     }

@@ -4,42 +4,49 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * Up to where the log has more operations than it is to keep. An entry takes many operations and
- * does not say how many came before it, so the count is marked now and then: it begins anew with
- * each start of the node. For one thread.
+ * Determines how much of the log can be purged while still retaining a configured number of
+ * operations. An entry contains many operations and carries no running total, so this class
+ * periodically samples the operation count. The samples are lost when the node restarts. Not
+ * thread-safe.
  */
 public final class OperationRetention {
-  private static final int MARKS = 64;
+  private static final int MAX_SAMPLES = 64;
 
-  private record Mark(long index, long operations) {}
+  private record Sample(long index, long operations) {}
 
-  private final long kept;
+  private final long retainedOperations;
   private final LongSupplier index;
   private final LongSupplier operations;
-  private final ArrayDeque<Mark> marks = new ArrayDeque<>();
-  private long surplus = LogRetention.NOTHING;
+  private final ArrayDeque<Sample> samples = new ArrayDeque<>();
+  private long purgeableIndex = LogRetention.NOTHING;
 
   /**
-   * @param kept operations
-   * @param index of the last applied entry
-   * @param operations applied so far, with all before them
+   * Creates a tracker without any samples.
+   *
+   * @param retainedOperations the number of operations to retain
+   * @param index a supplier of the index of the last applied entry
+   * @param operations a supplier of the total number of operations applied so far
    */
-  public OperationRetention(long kept, LongSupplier index, LongSupplier operations) {
-    this.kept = kept;
+  public OperationRetention(long retainedOperations, LongSupplier index, LongSupplier operations) {
+    this.retainedOperations = retainedOperations;
     this.index = index;
     this.operations = operations;
   }
 
-  /** The last entry after which more operations than are kept have come; -1 = not known. */
-  public long upTo() {
-    long last = index.getAsLong(); // first: what is applied meanwhile keeps more, not less
+  /**
+   * Returns the highest sampled index that is followed by at least the number of operations to
+   * retain, or -1 if none is known.
+   */
+  public long purgeableUpTo() {
+    long last = index.getAsLong(); // read first, so that a race retains more, not less
     long count = operations.getAsLong();
-    while (!marks.isEmpty() && count - marks.getFirst().operations >= kept) {
-      surplus = marks.removeFirst().index;
+    while (!samples.isEmpty() && count - samples.getFirst().operations >= retainedOperations) {
+      purgeableIndex = samples.removeFirst().index;
     }
-    if (marks.isEmpty() || count - marks.getLast().operations >= kept / MARKS) {
-      marks.addLast(new Mark(last, count));
+    if (samples.isEmpty()
+        || count - samples.getLast().operations >= retainedOperations / MAX_SAMPLES) {
+      samples.addLast(new Sample(last, count));
     }
-    return surplus;
+    return purgeableIndex;
   }
 }

@@ -11,28 +11,29 @@ import java.util.Properties;
 import java.util.Set;
 
 /**
- * What Ratis must never forget, from its file {@code raft-meta}: a property file with exactly two
- * keys.
+ * The persistent Raft state that Ratis stores in {@code raft-meta}, a properties file with exactly
+ * two keys.
  *
- * @param term the highest that this node has seen
- * @param votedFor peer id that got its vote in that term; empty = nobody
+ * @param term the highest term that this node has seen
+ * @param votedFor the peer id that this node voted for in that term, or an empty string if it has
+ *     not voted
  */
 record RaftMeta(long term, String votedFor) {
   private static final String FILE = "raft-meta";
   private static final String CONFIGURATION_FILE = "raft-meta.conf";
 
-  /** The field of Ratis' {@code LogEntryProto} that holds a configuration. */
+  /** The number of the field in Ratis' {@code LogEntryProto} that contains a configuration. */
   private static final int CONFIGURATION_FIELD = 4;
 
   /**
-   * Reads it, and looks whether the configuration beside it, if there is one, can be read.
+   * Reads {@code raft-meta}, and verifies that {@code raft-meta.conf} is readable if it exists.
    *
-   * @throws LogDamagedException when it is missing or says something else
+   * @throws LogDamagedException if {@code raft-meta} is missing or either file is malformed
    */
   static RaftMeta read(Path current) throws IOException {
     Path file = current.resolve(FILE);
     if (Files.notExists(file)) {
-      throw new LogDamagedException(file, 0, "missing");
+      throw new LogDamagedException(file, 0, "the file is missing");
     }
     Properties properties = new Properties();
     try {
@@ -44,18 +45,18 @@ record RaftMeta(long term, String votedFor) {
           new RaftMeta(
               Long.parseLong(properties.getProperty("term")), properties.getProperty("votedFor"));
       if (meta.term < 0) {
-        throw new LogDamagedException(file, 0, "term " + meta.term);
+        throw new LogDamagedException(file, 0, "invalid term " + meta.term);
       }
       checkConfiguration(current.resolve(CONFIGURATION_FILE));
       return meta;
     } catch (IllegalArgumentException | java.nio.charset.CharacterCodingException e) {
-      throw new LogDamagedException(file, 0, "not readable: " + e.getMessage());
+      throw new LogDamagedException(file, 0, "cannot be parsed: " + e.getMessage());
     }
   }
 
   /**
-   * Durably sets the term. The node may have voted in it, so it grants no further vote in that
-   * term.
+   * Durably sets the term. The node may already have voted in that term, so the file is written
+   * such that it grants no further vote in it.
    */
   static void setTerm(Path current, long term) throws IOException {
     String content = "term=" + term + "\nvotedFor=unknown\n";
@@ -68,10 +69,10 @@ record RaftMeta(long term, String votedFor) {
     }
     try {
       if (!UnknownFieldSet.parseFrom(Files.readAllBytes(file)).hasField(CONFIGURATION_FIELD)) {
-        throw new LogDamagedException(file, 0, "holds no configuration");
+        throw new LogDamagedException(file, 0, "the file contains no Raft configuration");
       }
     } catch (com.google.protobuf.InvalidProtocolBufferException e) {
-      throw new LogDamagedException(file, 0, "not readable: " + e.getMessage());
+      throw new LogDamagedException(file, 0, "cannot be parsed: " + e.getMessage());
     }
   }
 }

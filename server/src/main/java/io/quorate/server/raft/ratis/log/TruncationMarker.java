@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An empty file, {@code truncate-after_<index>}, that exists while Ratis truncates the log. A
- * truncation deletes, shortens and renames several files. Without the marker, the states in between
- * could not be told from damage.
+ * Manages the empty marker file {@code truncate-after_<index>}, which exists while Ratis truncates
+ * the log. A truncation deletes, shortens and renames several files. Without the marker, an
+ * interrupted truncation would be indistinguishable from corruption.
  */
 public final class TruncationMarker {
   private static final String PREFIX = "truncate-after_";
@@ -38,7 +38,7 @@ public final class TruncationMarker {
     List<Path> markers = markers(current);
     for (Path marker : markers) {
       long lastKept = Long.parseLong(marker.getFileName().toString().substring(PREFIX.length()));
-      LoggedEntries.cut(current, new TermIndex(Long.MAX_VALUE, lastKept));
+      LoggedEntries.truncateAfter(current, new TermIndex(Long.MAX_VALUE, lastKept));
     }
     if (!markers.isEmpty()) {
       end(current);

@@ -15,16 +15,19 @@ import java.util.Optional;
  * The position that a log may have reached before a damaged part of it was removed.
  *
  * <p>The node may have acknowledged entries up to the floor. Until its log reaches the floor again,
- * it does not campaign, and it votes only for candidates whose logs reach it. This preserves leader
- * completeness (Raft dissertation, section 3.6.1). The floor is stored in the file {@code
- * vote-floor} next to the log.
+ * it does not start elections, and it votes only for candidates whose logs reach the floor. This
+ * preserves leader completeness (Raft dissertation, section 3.6.1). The floor is stored in the file
+ * {@code vote-floor} next to the log.
  *
  * @param epoch the epoch in which the damage was found
  * @param position an upper bound for the last entry that the log had
  * @param cause a description of the damage, on one line
  */
 public record VoteFloor(long epoch, TermIndex position, String cause) {
-  /** The index of a floor that only an entry of a later term reaches. */
+  /**
+   * The index that is used when the end of the damaged log is unknown. Only an entry of a later
+   * term reaches such a floor.
+   */
   public static final long UNKNOWN_INDEX = Long.MAX_VALUE;
 
   private static final String FILE = "vote-floor";
@@ -65,9 +68,11 @@ public record VoteFloor(long epoch, TermIndex position, String cause) {
    * settled which entries survive, so nothing beyond its starting point is required.
    */
   public TermIndex requiredIn(GroupSpec group) {
-    EpochHistory lineage = group.lineage();
-    return lineage != null && group.epoch() > epoch && lineage.begins().compareTo(position) < 0
-        ? lineage.begins()
+    EpochHistory history = group.lineage();
+    return history != null
+            && group.epoch() > epoch
+            && history.startPosition().compareTo(position) < 0
+        ? history.startPosition()
         : position;
   }
 

@@ -1,8 +1,8 @@
 /**
- * The files of the Raft log. They are verified ({@link
+ * Direct access to the files of the Raft log. The files are verified ({@link
  * io.quorate.server.raft.ratis.log.LogVerifier}) and repaired ({@link
  * io.quorate.server.raft.ratis.log.LogRecovery}) before Ratis opens them, because Ratis drops a
- * tail that it cannot read, refuses a torn one, and waits forever at a gap. {@link
+ * tail that it cannot read, fails on a torn record, and waits indefinitely at a gap. {@link
  * io.quorate.server.raft.ratis.log.LogRetention} decides which segments may be purged.
  */
 @NullMarked

@@ -22,82 +22,98 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.slf4j.Logger;
 
 /**
- * Lets a follower acknowledge only entries that its log holds, fsynced, in the term in which it was
- * asked. Ratis 3.3.0 acknowledges others, too, so that an acknowledged write can be lost.
+ * Ensures that a follower acknowledges only entries that are in its log and fsynced, and only while
+ * it is still in the request's term. Ratis 3.3.0 also acknowledges other entries, which can lose an
+ * acknowledged write. Thread-safe.
  *
- * <p>No issue is known. Held by {@code DurableAppendsTest} and {@code AcknowledgedAppendsTest}.
+ * <p>No upstream issue is known. Tested by {@code DurableAppendsTest} and {@code
+ * AcknowledgedAppendsTest}.
  */
 /*
- * Ratis 3.3.0 acknowledges more than that (docs/design/007-durable-appends.md):
+ * Ratis 3.3.0 sends false acknowledgments in three cases (docs/design/007-durable-appends.md).
  *
- * - An append that begins at the same index as one under way counts as the same one, however many
- *   entries it has (NavigableIndices.alreadyExists): entries are acknowledged that were never
- *   appended. The leader then believes in them for the whole term, and sends heartbeats for ever.
- *   Switching the composition of appends off avoids that; what follows is true without it.
- * - An append of entries that are all in the log already is acknowledged at once, fsynced or not.
- * - The term is checked under a lock and the entries are appended after it was released. A vote for
- *   a later leader that lacks the entries, or entries of that leader, may come between.
+ * First, an append that starts at the same index as an in-flight append is treated as a duplicate,
+ * regardless of its length (NavigableIndices.alreadyExists), so entries are acknowledged that were
+ * never appended. The leader then assumes for the whole term that the follower has them, and sends
+ * only heartbeats. Disabling append composition avoids this case, but not the other two.
  *
- * So appends with entries are let in one after the other, whichever connection they come by, and a
- * success is looked at once more on its way out. A success that is not true (yet) becomes
- * INCONSISTENCY, upon which the leader sends again.
+ * Second, an append whose entries are all in the log already is acknowledged immediately, whether
+ * or not they have been fsynced.
+ *
+ * Third, the term is checked under a lock, but the entries are appended after the lock is
+ * released. In between, the follower may vote for a later leader that lacks the entries, or accept
+ * that leader's entries.
+ *
+ * This class therefore admits appends with entries one at a time across all connections, and
+ * verifies every successful reply before it is sent. A reply that fails the check becomes
+ * INCONSISTENCY, which makes the leader resend the entries.
  */
 public final class DurableAppends implements ServerInterceptor {
-  /** So few entries that are not on the disk yet leave Ratis' queue of writes far from full. */
-  private static final int FEW = 8;
+  /** The number of unflushed entries up to which Ratis' write queue is definitely far from full. */
+  private static final int MAX_UNFLUSHED_ENTRIES = 8;
 
   private final FollowerLog log;
-  private final Logger words;
-  private final Object appending = new Object();
+  private final Logger logger;
+  private final Object appendLock = new Object();
 
-  /** Of appends with entries, in the order in which they were let in. */
-  @GuardedBy("appending")
-  private long lastNumber;
+  /**
+   * The sequence number of the latest admitted append. Appends with entries are numbered in
+   * admission order.
+   */
+  @GuardedBy("appendLock")
+  private long lastSequence;
 
   private final AtomicLong receivedBytes = new AtomicLong();
 
-  /** The last append that replaces entries of an older term. */
-  private volatile long truncatedBy;
+  /** The sequence number of the latest append that overwrites entries of an older term. */
+  private volatile long lastTruncationSequence;
 
-  /** What was let in up to this one has cut off on the disk what it replaces. */
-  private volatile long settled;
+  /**
+   * The sequence number up to which the log truncations caused by admitted appends have reached the
+   * disk.
+   */
+  private volatile long settledSequence;
 
-  /** The last entry of the last append that was let in. */
+  /** The index of the last entry in the most recently admitted append. */
   private volatile long lastIndex;
 
   /**
-   * @param words for what it refuses
+   * Creates the interceptor.
+   *
+   * @param logger the logger for rejected acknowledgments
    */
-  public DurableAppends(FollowerLog log, Logger words) {
+  public DurableAppends(FollowerLog log, Logger logger) {
     this.log = log;
-    this.words = words;
+    this.logger = logger;
   }
 
   /**
-   * An append that was let in.
+   * An AppendEntries request that has been passed to Ratis and awaits its reply.
    *
-   * @param extendsLog whether some of its entries were new; Ratis then acknowledges it after their
-   *     fsync, and all that was let in before is written before them
+   * @param extendsLog whether the request contains new entries. If so, Ratis replies only after
+   *     they are fsynced, which implies that all earlier requests have been written too.
    */
-  private record Asked(long number, long term, TermIndex last, boolean extendsLog) {}
+  private record AdmittedAppend(long sequence, long term, TermIndex last, boolean extendsLog) {}
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Answers<Q, R> answers = new Answers<>(call);
-    return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
+    VerifyingCall<Q, R> verifyingCall = new VerifyingCall<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(verifyingCall, headers)) {
       private boolean startsElection;
 
       @Override
       public void onMessage(Q message) {
         startsElection = message instanceof StartLeaderElectionRequestProto;
         if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
-          synchronized (appending) {
-            Asked asked = letIn(append);
-            answers.asked(append.getServerRequest().getCallId(), asked);
+          synchronized (appendLock) {
+            AdmittedAppend admitted = admit(append);
+            verifyingCall.track(append.getServerRequest().getCallId(), admitted);
             super.onMessage(message);
-            if (truncatedBy > settled) { // its reply would tell, but is lost with a broken stream
-              log.afterQueuedWrites(() -> settle(asked.number()));
+            // The reply would also show that the truncation is done, but it is lost if the stream
+            // breaks.
+            if (lastTruncationSequence > settledSequence) {
+              log.afterQueuedWrites(() -> settle(admitted.sequence()));
             }
           }
         } else {
@@ -105,11 +121,11 @@ public final class DurableAppends implements ServerInterceptor {
         }
       }
 
-      // A unary call runs here.
+      // gRPC invokes the handler of a unary call from this callback.
       @Override
       public void onHalfClose() {
         if (startsElection) {
-          whileNothingIsAppended(
+          withAppendsBlocked(
               () -> {
                 super.onHalfClose();
                 return true;
@@ -122,88 +138,97 @@ public final class DurableAppends implements ServerInterceptor {
   }
 
   /**
-   * For an election of this node: it must not begin between the check and the append of another.
+   * Runs the task while no append is being processed. Used to start an election on this node, which
+   * must not happen between Ratis' term check and its append of another leader's entries.
    */
-  public <T> T whileNothingIsAppended(Supplier<T> task) {
-    synchronized (appending) {
+  public <T> T withAppendsBlocked(Supplier<T> task) {
+    synchronized (appendLock) {
       return task.get();
     }
   }
 
-  /** Whether the disk does: then the log takes the next append without waiting for it. */
-  public boolean keepsUp() {
-    return lastIndex - log.flushedIndex() <= FEW;
+  /**
+   * Returns whether the disk is keeping up, so that the log can accept the next append without
+   * blocking.
+   */
+  public boolean isDiskKeepingUp() {
+    return lastIndex - log.flushedIndex() <= MAX_UNFLUSHED_ENTRIES;
   }
 
-  /** Bytes of log entries that leaders have sent to this node since it started. */
+  /**
+   * Returns the number of bytes of log entries that this node has received from leaders since it
+   * started.
+   */
   public long receivedBytes() {
     return receivedBytes.get();
   }
 
-  @GuardedBy("appending")
-  private Asked letIn(AppendEntriesRequestProto append) {
+  @GuardedBy("appendLock")
+  private AdmittedAppend admit(AppendEntriesRequestProto append) {
     receivedBytes.addAndGet(append.getSerializedSize());
-    long number = ++lastNumber;
+    long sequence = ++lastSequence;
     long next = log.nextIndex();
     for (LogEntryProto entry : append.getEntriesList()) {
       if (entry.getIndex() >= next) {
         break;
       }
       if (!log.contains(TermIndex.valueOf(entry))) {
-        truncatedBy = number;
+        lastTruncationSequence = sequence;
         next = entry.getIndex();
         break;
       }
     }
     TermIndex last = TermIndex.valueOf(append.getEntries(append.getEntriesCount() - 1));
     lastIndex = last.getIndex();
-    return new Asked(number, append.getLeaderTerm(), last, last.getIndex() >= next);
+    return new AdmittedAppend(sequence, append.getLeaderTerm(), last, last.getIndex() >= next);
   }
 
-  private boolean isTrue(Asked asked) {
-    if (asked.extendsLog()) {
-      settle(asked.number());
-    } else if (truncatedBy > settled || log.flushedIndex() < asked.last().getIndex()) {
+  private boolean isDurable(AdmittedAppend admitted) {
+    if (admitted.extendsLog()) {
+      settle(admitted.sequence());
+    } else if (lastTruncationSequence > settledSequence
+        || log.flushedIndex() < admitted.last().getIndex()) {
       return false;
     }
-    return log.contains(asked.last()) && log.isInTerm(asked.term());
+    return log.contains(admitted.last()) && log.isInTerm(admitted.term());
   }
 
-  private void settle(long number) {
+  private void settle(long sequence) {
     synchronized (this) {
-      settled = Math.max(settled, number);
+      settledSequence = Math.max(settledSequence, sequence);
     }
   }
 
-  /** What is said on one call. */
-  private final class Answers<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private final Map<Long, Asked> asked = new ConcurrentHashMap<>();
+  /** A server call that verifies each successful AppendEntries reply before sending it. */
+  private final class VerifyingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final Map<Long, AdmittedAppend> admitted = new ConcurrentHashMap<>();
 
-    Answers(ServerCall<Q, R> call) {
+    VerifyingCall(ServerCall<Q, R> call) {
       super(call);
     }
 
-    void asked(long callId, Asked append) {
-      asked.put(callId, append);
+    void track(long callId, AdmittedAppend append) {
+      admitted.put(callId, append);
     }
 
     @Override
     public void sendMessage(R message) {
       super.sendMessage(
           message instanceof AppendEntriesReplyProto reply && !reply.getIsHearbeat()
-              ? truth(reply)
+              ? verified(reply)
               : message);
     }
 
-    @SuppressWarnings("unchecked") // a reply stays a reply
-    private R truth(AppendEntriesReplyProto reply) {
-      Asked append = asked.remove(reply.getServerReply().getCallId());
-      if (reply.getResult() != AppendResult.SUCCESS || (append != null && isTrue(append))) {
+    @SuppressWarnings("unchecked") // The reply keeps its type.
+    private R verified(AppendEntriesReplyProto reply) {
+      AdmittedAppend append = admitted.remove(reply.getServerReply().getCallId());
+      if (reply.getResult() != AppendResult.SUCCESS || (append != null && isDurable(append))) {
         return (R) reply;
       }
       long flushed = log.flushedIndex();
-      words.info(
-          "not acknowledged: {} is not (yet) held by this node, whose log is written up to {}",
+      logger.info(
+          "not acknowledging entry {}: it is not durable on this node, whose log is flushed up to"
+              + " index {}",
           append == null ? reply.getMatchIndex() : append.last(),
           flushed);
       return (R)
@@ -216,7 +241,7 @@ public final class DurableAppends implements ServerInterceptor {
 
     @Override
     public void close(Status status, Metadata trailers) {
-      asked.clear();
+      admitted.clear();
       super.close(status, trailers);
     }
   }

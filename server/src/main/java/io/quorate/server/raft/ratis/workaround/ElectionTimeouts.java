@@ -6,55 +6,63 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Election time-outs that can be stretched: how long a follower waits before it stands for
- * election, and a leader for its majority. How long a follower believes in a leader that it has
- * heard, which leases rely on, stays as it is.
+ * Election timeouts that can be scaled at run time. Scaling affects how long a follower waits
+ * before it starts an election, and how long a leader waits for its majority. It does not affect
+ * how long a follower considers a leader valid after hearing from it, which leader leases depend
+ * on.
  *
- * <p>In Ratis 3.3.0 they are fixed for the life of a division, and on a machine that is too busy no
- * leader lasts (design 022). No issue is known. Held by {@code ElectionTimeoutsTest}. Can go when
- * Ratis reads {@code raft.server.rpc.timeout} anew for each election.
+ * <p>In Ratis 3.3.0 the timeouts are fixed for the lifetime of a division, so no leader survives on
+ * an overloaded machine (design 022). No upstream issue is known. Tested by {@code
+ * ElectionTimeoutsTest}. This class can be removed when Ratis rereads {@code
+ * raft.server.rpc.timeout} for each election.
  */
 public final class ElectionTimeouts implements DivisionProperties {
   private final DivisionProperties configured;
-  private volatile int stretch = 1;
+  private volatile int multiplier = 1;
 
   /**
-   * By which factor this thread was last told the minimum. Ratis draws a time-out between that and
-   * the maximum, which it asks for next: they must not cross when the factor shrinks in between.
+   * The multiplier that the current thread last used for the minimum timeout. Ratis reads the
+   * minimum, then the maximum, and picks a random timeout between them, so the maximum must not
+   * fall below the minimum if the multiplier shrinks between the two reads.
    */
-  private final ThreadLocal<Integer> told = ThreadLocal.withInitial(() -> 1);
+  private final ThreadLocal<Integer> multiplierOfLastMin = ThreadLocal.withInitial(() -> 1);
 
   ElectionTimeouts(DivisionProperties configured) {
     this.configured = configured;
   }
 
-  /** For a division that has not begun to take part in elections. */
+  /**
+   * Installs scalable timeouts in a division. Call before the division takes part in any election.
+   */
   public static void install(RaftServer.Division division) {
     PrivateField.<DivisionProperties>replace(
         division, division.getClass(), "divisionProperties", ElectionTimeouts::new);
   }
 
-  /** They are so many times as long from the next one on; at least 1. */
-  public static void stretch(RaftServer.Division division, int times) {
-    ((ElectionTimeouts) division.properties()).stretch(times);
+  /**
+   * Sets the multiplier for the division's election timeouts, starting with the next timeout. The
+   * multiplier must be at least 1.
+   */
+  public static void setMultiplier(RaftServer.Division division, int factor) {
+    ((ElectionTimeouts) division.properties()).setMultiplier(factor);
   }
 
-  void stretch(int times) {
-    stretch = times;
+  void setMultiplier(int factor) {
+    multiplier = factor;
   }
 
   @Override
   public int minRpcTimeoutMs() {
-    int times = stretch;
-    told.set(times);
-    return minRpcTimeout().toIntExact(TimeUnit.MILLISECONDS) * times;
+    int factor = multiplier;
+    multiplierOfLastMin.set(factor);
+    return minRpcTimeout().toIntExact(TimeUnit.MILLISECONDS) * factor;
   }
 
   @Override
   public int maxRpcTimeoutMs() {
-    int times = Math.max(told.get(), stretch);
-    told.remove();
-    return maxRpcTimeout().toIntExact(TimeUnit.MILLISECONDS) * times;
+    int factor = Math.max(multiplierOfLastMin.get(), multiplier);
+    multiplierOfLastMin.remove();
+    return maxRpcTimeout().toIntExact(TimeUnit.MILLISECONDS) * factor;
   }
 
   @Override

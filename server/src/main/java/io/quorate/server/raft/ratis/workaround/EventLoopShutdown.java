@@ -8,36 +8,40 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 
 /**
- * Ends the threads of Ratis' sockets when a server closes: Ratis 3.3.0 closes what uses them first,
- * and yet waits until they have had nothing to do for two seconds. No issue is known. Held by
- * {@code SingleVoterTest}. Can go when Ratis shuts its event loops down with a shorter quiet
- * period.
+ * Speeds up the shutdown of Ratis' Netty event loops when a server closes. Ratis 3.3.0 waits until
+ * they have been idle for two seconds, although it has already closed everything that uses them. No
+ * upstream issue is known. Tested by {@code SingleVoterTest}. This class can be removed when Ratis
+ * uses a shorter quiet period.
  */
 public final class EventLoopShutdown {
-  /** For the last answers of what this node was asked. */
-  private static final long QUIET_MS = 100;
+  /** The quiet period that allows the last responses to be sent before the event loops stop. */
+  private static final long QUIET_PERIOD_MS = 100;
 
-  private static final long PATIENCE_MS = 5000;
+  private static final long SHUTDOWN_TIMEOUT_MS = 5000;
 
   private EventLoopShutdown() {}
 
-  /** Before the server closes. */
+  /** Shortens the quiet period of the server's event loops. Call before the server is closed. */
   public static void install(RaftServer server) {
-    RaftServerRpc sockets = server.getServerRpc();
-    for (String threads : List.of("serverWorkers", "serverBosses")) {
-      PrivateField.replace(sockets, sockets.getClass(), threads, EventLoopShutdown::soon);
+    RaftServerRpc rpc = server.getServerRpc();
+    for (String fieldName : List.of("serverWorkers", "serverBosses")) {
+      PrivateField.replace(rpc, rpc.getClass(), fieldName, EventLoopShutdown::withShortQuietPeriod);
     }
   }
 
-  /** Ratis keeps the field for the end alone. */
-  private static EventLoopGroup soon(EventLoopGroup threads) {
+  /**
+   * Returns a proxy for the event loop group that shuts down with a short quiet period. Ratis uses
+   * the replaced field only at shutdown.
+   */
+  private static EventLoopGroup withShortQuietPeriod(EventLoopGroup group) {
     return (EventLoopGroup)
         Proxy.newProxyInstance(
             EventLoopShutdown.class.getClassLoader(),
             new Class<?>[] {EventLoopGroup.class},
             (proxy, method, arguments) ->
                 method.getName().equals("shutdownGracefully")
-                    ? threads.shutdownGracefully(QUIET_MS, PATIENCE_MS, TimeUnit.MILLISECONDS)
-                    : method.invoke(threads, arguments));
+                    ? group.shutdownGracefully(
+                        QUIET_PERIOD_MS, SHUTDOWN_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    : method.invoke(group, arguments));
   }
 }

@@ -8,29 +8,38 @@ import org.apache.ratis.server.raftlog.segmented.LogBarrier;
 import org.apache.ratis.util.DataQueue;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link DurableAppends} asks of this node's log. */
+/** The view of the local Raft log that {@link DurableAppends} needs to verify acknowledgments. */
 public interface FollowerLog {
-  /** The index after the last entry, written or not. */
+  /** Returns the index that follows the last entry, whether or not that entry is on disk. */
   long nextIndex();
 
-  /** Whether exactly this entry is in the log, written or not. */
+  /**
+   * Returns whether the log contains an entry with this term and index, whether or not it is on
+   * disk.
+   */
   boolean contains(TermIndex entry);
 
-  /** The last index that was fsynced; while a truncation is queued it may still say what was. */
+  /**
+   * Returns the last index that was fsynced. While a truncation is queued, the index may still
+   * refer to the entries that are being replaced.
+   */
   long flushedIndex();
 
   /**
-   * Runs the task on the log's writer, after what is queued; never, if the log fails or is busy.
+   * Runs the task on the log writer thread after all queued writes. The task never runs if the log
+   * fails or its queue is full.
    */
   void afterQueuedWrites(Runnable task);
 
   /**
-   * Whether the node is in that term. What the log contained before a yes was there when a later
-   * term's vote was granted.
+   * Returns whether this node is still in the given term. If it is, every entry that was in the log
+   * before this call is also there when the node votes in a later term.
    */
   boolean isInTerm(long term);
 
-  /** Of the division, as long as it runs; empty otherwise. */
+  /**
+   * Returns a view of the division's log. The log appears empty while the division is not running.
+   */
   static FollowerLog of(Supplier<RaftServer.@Nullable Division> division) {
     return new FollowerLog() {
       @Override
@@ -66,8 +75,9 @@ public interface FollowerLog {
         if (current == null) {
           return false;
         }
-        // Ratis grants a vote and raises its term under this lock. It goes on in a term that it
-        // could not write down, and would be back in the old one after a restart.
+        // Ratis grants votes and raises its term under this lock. Also check the vote file: Ratis
+        // continues in a term that it failed to persist, and would return to the old term after a
+        // restart.
         synchronized (current) {
           return current.getInfo().getCurrentTerm() == term && VoteFile.isCurrent(current);
         }

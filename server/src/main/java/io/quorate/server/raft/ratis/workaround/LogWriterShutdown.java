@@ -7,40 +7,44 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Ends the thread that writes a group's log when the group closes: Ratis 3.3.0 waits until the
- * thread looks around by itself, up to a second. No issue is known. Held by {@code PromotionTest}.
- * Can go when Ratis wakes that thread.
+ * Interrupts the idle log writer thread when its group closes. Ratis 3.3.0 waits up to a second for
+ * the thread's queue poll to time out. No upstream issue is known. Tested by {@code PromotionTest}.
+ * This class can be removed when Ratis wakes the thread itself.
  */
 public final class LogWriterShutdown {
-  private static final long LOOK_MS = 2;
-  private static final long PATIENCE_MS = 2000;
+  private static final long POLL_INTERVAL_MS = 2;
+  private static final long TIMEOUT_MS = 2000;
 
   private LogWriterShutdown() {}
 
-  /** Before the group is closed; does not block. */
-  public static void expect(RaftServer.Division division) {
-    NodeThreads.platform().name("quorate-end-log").start(() -> end(division));
+  /**
+   * Starts a background thread that interrupts the division's log writer once it has been told to
+   * stop. Call before the group is closed. Does not block.
+   */
+  public static void interruptOnClose(RaftServer.Division division) {
+    NodeThreads.platform().name("quorate-end-log").start(() -> interruptWhenIdle(division));
   }
 
   private static boolean isRunning(RaftLog log) {
     return (Boolean) PrivateField.of(PrivateField.of(log, "fileLogWorker"), "running");
   }
 
-  private static void end(RaftServer.Division division) {
+  private static void interruptWhenIdle(RaftServer.Division division) {
     String name = division.getMemberId() + "-SegmentedRaftLogWorker";
     Optional<Thread> writer =
         Thread.getAllStackTraces().keySet().stream()
             .filter(thread -> thread.getName().startsWith(name))
             .findAny();
     try {
-      for (long waited = 0; writer.isPresent() && waited < PATIENCE_MS; waited += LOOK_MS) {
-        // Never one that writes: the log would wait for that for ever.
+      for (long waited = 0; writer.isPresent() && waited < TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
+        // Never interrupt the thread during a write, because the log would wait for that write
+        // indefinitely.
         if (!isRunning(division.getRaftLog())
             && writer.get().getState() == Thread.State.TIMED_WAITING) {
           writer.get().interrupt();
           return;
         }
-        TimeUnit.MILLISECONDS.sleep(LOOK_MS);
+        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

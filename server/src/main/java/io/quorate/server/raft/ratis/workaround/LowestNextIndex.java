@@ -9,10 +9,10 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Makes a follower whose log does not match ask for the entry after its commit index. In Ratis
- * 3.3.0 it asks for the entry before the one that it rejected, even below its own checkpoint. The
- * leader pauses after each rejection, so it walked back through the log at ten entries per second
- * while the follower received nothing.
+ * Makes a follower whose log does not match the leader's request the entry after its commit index.
+ * In Ratis 3.3.0 the follower requests the entry before the one that it rejected, even if that lies
+ * below its own checkpoint. The leader pauses after each rejection, so it would walk back through
+ * the log at ten entries per second while the follower receives nothing.
  *
  * <p>No upstream issue is known. Tested by {@code LowestNextIndexTest} and {@code
  * FollowerMismatchTest}.
@@ -30,7 +30,7 @@ public final class LowestNextIndex implements ServerInterceptor {
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
-          @SuppressWarnings("unchecked") // a reply stays a reply
+          @SuppressWarnings("unchecked") // The reply keeps its type.
           public void sendMessage(R message) {
             super.sendMessage(
                 message instanceof AppendEntriesReplyProto reply
@@ -42,7 +42,10 @@ public final class LowestNextIndex implements ServerInterceptor {
         headers);
   }
 
-  /** Leaves only a request for the end of a log that is merely too short unchanged. */
+  /**
+   * Returns the rejection with its next index set to the entry after the follower's commit index.
+   * The reply is unchanged if the follower's log is merely too short.
+   */
   static AppendEntriesReplyProto corrected(AppendEntriesReplyProto reply, long logNextIndex) {
     return reply.getNextIndex() < logNextIndex || reply.getNextIndex() <= reply.getFollowerCommit()
         ? reply.toBuilder().setNextIndex(reply.getFollowerCommit() + 1).build()

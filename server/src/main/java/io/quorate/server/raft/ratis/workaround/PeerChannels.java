@@ -10,60 +10,72 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps Ratis' connections to the other members usable: they lead to where the membership says that
- * a member is, whatever address Ratis heard first, and gRPC's back-off stays out of elections.
- * Ratis asks for votes on a channel that fails at once while it backs off (1 s at first, up to 120
- * s) after its peer was down, so that for seconds after a restart nobody can win an election with
- * that peer's vote. Ratis itself resets the back-off only in a leader's appender, after an error;
- * this does for every peer: now and then, and often while no leader is heard.
+ * Keeps Ratis' gRPC channels to the other members usable. It points each channel at the member's
+ * current address instead of the first one that Ratis saw, and keeps gRPC's reconnect backoff from
+ * delaying elections.
  *
- * <p>RATIS-1072 gave it to the appenders only. Held by {@code MovedNodesIT}.
+ * <p>After a peer was down, its channel fails immediately while it backs off (from 1 s up to 120
+ * s), so for several seconds after the peer restarts no candidate can obtain its vote. Ratis resets
+ * the backoff only in the leader's log appender, after an error (RATIS-1072). This class resets it
+ * for every peer periodically, and more often while there is no responsive leader. Tested by {@code
+ * MovedNodesIT}.
  */
 public final class PeerChannels {
   private static final Logger LOG = LoggerFactory.getLogger(PeerChannels.class);
-  private static final Duration URGENT = Duration.ofMillis(20);
+  private static final Duration LEADERLESS_INTERVAL = Duration.ofMillis(20);
 
-  /** A peer that came back is reachable again after this long at the latest. */
-  private static final Duration CALM = Duration.ofMillis(500);
+  /**
+   * The reset interval while there is a leader. A restarted peer becomes reachable within this
+   * time.
+   */
+  private static final Duration NORMAL_INTERVAL = Duration.ofMillis(500);
 
   private final Replicator replicator;
   private final PeerConnections connections;
-  private final Duration late;
+  private final Duration leaderOverdueAfter;
 
-  private long lastNanos;
+  private long lastResetNanos;
 
   public PeerChannels(Replicator replicator, PeerConnections connections) {
     this.replicator = replicator;
     this.connections = connections;
-    this.late = replicator.minElectionTimeout().dividedBy(2);
+    this.leaderOverdueAfter = replicator.minElectionTimeout().dividedBy(2);
   }
 
-  /** Called every few milliseconds, always by the same thread. */
-  public void look(long nowNanos) {
-    Leadership now = replicator.leadership();
-    boolean leaderless = !now.leads() && (now.leader().isEmpty() || leaderIsLate());
-    if (nowNanos - lastNanos >= (leaderless ? URGENT : CALM).toNanos()) {
-      lastNanos = nowNanos;
+  /**
+   * Refreshes the channels if the reset interval has elapsed. Called every few milliseconds, always
+   * from the same thread.
+   */
+  public void poll(long nowNanos) {
+    Leadership leadership = replicator.leadership();
+    boolean leaderless =
+        !leadership.isLeader() && (leadership.leader().isEmpty() || isLeaderOverdue());
+    if (nowNanos - lastResetNanos
+        >= (leaderless ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
+      lastResetNanos = nowNanos;
       for (PeerAddress peer : replicator.membership().peers()) {
         if (!peer.id().equals(replicator.self())) {
-          look(peer);
+          poll(peer);
         }
       }
     }
   }
 
-  private boolean leaderIsLate() {
-    return replicator.sinceLeaderHeard().filter(since -> since.compareTo(late) > 0).isPresent();
+  private boolean isLeaderOverdue() {
+    return replicator
+        .sinceLeaderContact()
+        .filter(since -> since.compareTo(leaderOverdueAfter) > 0)
+        .isPresent();
   }
 
-  private void look(PeerAddress peer) {
-    if (connections.moveTo(peer.id(), peer.raft())) {
-      LOG.info("{} is dialled at {} from now on", peer.name(), peer.raft());
+  private void poll(PeerAddress peer) {
+    if (connections.updateAddress(peer.id(), peer.raft())) {
+      LOG.info("connecting to {} at its new address {}", peer.name(), peer.raft());
     }
     reset(peer.id());
   }
 
-  /** The next call to that peer dials at once. */
+  /** Resets the reconnect backoff, so that the next call to the peer connects immediately. */
   public void reset(String peer) {
     try {
       connections.resetBackoff(peer);

@@ -20,22 +20,25 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings every full sync to an end. In Ratis 3.3.0 a member that has fetched a checkpoint installs
- * it at the leader's next notice, and refuses all entries until then. It stands still for good when
- * no such notice gets through:
+ * Ensures that every full sync terminates. In Ratis 3.3.0 a member that has fetched a checkpoint
+ * installs it on the leader's next InstallSnapshot notification, and rejects all entries until
+ * then. The member stalls permanently if no such notification succeeds, which happens in three
+ * cases:
  *
  * <ul>
- *   <li>A later leader has the entries and sends no notice. Here the checkpoint is discarded.
- *   <li>A later leader's log begins earlier, and its notice fails an assertion. Here it counts as
- *       the first notice once more.
- *   <li>The member's refusals name the end of its log. If that is a former leader's tail, the
- *       leader goes back to sending entries. Here they name the end of what is committed.
+ *   <li>A later leader still has the entries and sends no notification. This class discards the
+ *       checkpoint.
+ *   <li>A later leader's log starts earlier, and its notification fails an assertion. This class
+ *       rewrites it to match the first notification.
+ *   <li>The member's rejections report the end of its log. If that is a former leader's uncommitted
+ *       tail, the leader reverts to sending entries. This class reports the end of the committed
+ *       entries instead.
  * </ul>
  *
- * <p>A member does not install by itself, because only a notice tells it of the changes of members
- * that the checkpoint skips.
+ * <p>A member cannot install the checkpoint on its own, because only the notification carries the
+ * membership changes that the checkpoint skips.
  *
- * <p>No issue is known. Held by {@code PendingCheckpointTest}.
+ * <p>No upstream issue is known. Tested by {@code PendingCheckpointTest}.
  */
 public final class PendingCheckpoint implements ServerInterceptor {
   private static final long NONE = RaftLog.INVALID_LOG_INDEX;
@@ -43,11 +46,14 @@ public final class PendingCheckpoint implements ServerInterceptor {
 
   private final Supplier<RaftServer.@Nullable Division> division;
   private final LongConsumer discard;
-  private volatile @Nullable Installation known;
+  private volatile @Nullable Installation cached;
 
   /**
-   * @param division null while it does not run
-   * @param discard deletes the fetched checkpoint that ends at this index; may block
+   * Creates the interceptor.
+   *
+   * @param division a supplier of the division, or of null while it is not running
+   * @param discard the action that deletes the fetched checkpoint ending at the given index; it may
+   *     block
    */
   public PendingCheckpoint(Supplier<RaftServer.@Nullable Division> division, LongConsumer discard) {
     this.division = division;
@@ -55,14 +61,14 @@ public final class PendingCheckpoint implements ServerInterceptor {
   }
 
   /**
-   * Ratis' own fields.
+   * References to the private fields in which Ratis tracks a snapshot installation.
    *
-   * @param first the index that the first notice has named
-   * @param fetched where the checkpoint ends, once it is here
+   * @param first the index from the leader's first notification
+   * @param fetched the last position in the checkpoint, once it has been fetched
    */
   private record Installation(
       RaftServer.Division division, AtomicLong first, AtomicReference<TermIndex> fetched) {
-    @SuppressWarnings("unchecked") // as Ratis declares it
+    @SuppressWarnings("unchecked") // matches the field's type in Ratis
     static Installation of(RaftServer.Division division) {
       Object handler = PrivateField.of(division, "snapshotInstallationHandler");
       return new Installation(
@@ -72,7 +78,7 @@ public final class PendingCheckpoint implements ServerInterceptor {
     }
   }
 
-  /** Whether a checkpoint is being fetched, or waits to be installed. */
+  /** Returns whether a checkpoint is being fetched or is waiting to be installed. */
   public boolean exists() {
     return pending() != null;
   }
@@ -82,10 +88,10 @@ public final class PendingCheckpoint implements ServerInterceptor {
     if (current == null) {
       return null;
     }
-    Installation installation = known;
+    Installation installation = cached;
     if (installation == null || !installation.division().equals(current)) {
       installation = Installation.of(current);
-      known = installation;
+      cached = installation;
     }
     return installation.first().get() == NONE ? null : installation;
   }
@@ -94,31 +100,36 @@ public final class PendingCheckpoint implements ServerInterceptor {
   @SuppressWarnings("unchecked") // each message keeps its type
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    ServerCall<Q, R> answers =
+    ServerCall<Q, R> correctingCall =
         new SimpleForwardingServerCall<>(call) {
           @Override
           public void sendMessage(R message) {
             super.sendMessage(
-                message instanceof AppendEntriesReplyProto reply ? (R) mended(reply) : message);
+                message instanceof AppendEntriesReplyProto reply ? (R) corrected(reply) : message);
           }
         };
-    return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
+    return new SimpleForwardingServerCallListener<>(next.startCall(correctingCall, headers)) {
       @Override
       public void onMessage(Q message) {
         if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
-          giveWayTo(append);
+          discardIfSuperseded(append);
         }
         super.onMessage(
-            message instanceof InstallSnapshotRequestProto notice ? (Q) mended(notice) : message);
+            message instanceof InstallSnapshotRequestProto notification
+                ? (Q) corrected(notification)
+                : message);
       }
     };
   }
 
-  /** A leader that wants a checkpoint installed sends no entries. */
-  private void giveWayTo(AppendEntriesRequestProto entries) {
+  /**
+   * Discards a fetched checkpoint when the current leader sends entries, because a leader that
+   * wants the checkpoint installed would not send any.
+   */
+  private void discardIfSuperseded(AppendEntriesRequestProto request) {
     Installation pending = pending();
     if (pending == null
-        || entries.getLeaderTerm() < pending.division().getInfo().getCurrentTerm()) {
+        || request.getLeaderTerm() < pending.division().getInfo().getCurrentTerm()) {
       return;
     }
     long end = pending.fetched().getAndSet(NOT_FETCHED).getIndex();
@@ -126,7 +137,7 @@ public final class PendingCheckpoint implements ServerInterceptor {
       return;
     }
     try {
-      discard.accept(end); // first: no other fetch begins meanwhile
+      discard.accept(end); // first, so that no new fetch can start
     } finally {
       synchronized (pending.division()) {
         pending.first().set(NONE);
@@ -134,18 +145,18 @@ public final class PendingCheckpoint implements ServerInterceptor {
     }
   }
 
-  private InstallSnapshotRequestProto mended(InstallSnapshotRequestProto notice) {
+  private InstallSnapshotRequestProto corrected(InstallSnapshotRequestProto notification) {
     Installation pending = pending();
     if (pending == null) {
-      return notice;
+      return notification;
     }
-    var mended = notice.toBuilder();
-    var first = mended.getNotificationBuilder().getFirstAvailableTermIndexBuilder();
+    var corrected = notification.toBuilder();
+    var first = corrected.getNotificationBuilder().getFirstAvailableTermIndexBuilder();
     first.setIndex(Math.max(first.getIndex(), pending.first().get()));
-    return mended.build();
+    return corrected.build();
   }
 
-  private AppendEntriesReplyProto mended(AppendEntriesReplyProto reply) {
+  private AppendEntriesReplyProto corrected(AppendEntriesReplyProto reply) {
     return reply.getResult() == AppendResult.INCONSISTENCY && exists()
         ? reply.toBuilder()
             .setNextIndex(Math.min(reply.getNextIndex(), reply.getFollowerCommit() + 1))

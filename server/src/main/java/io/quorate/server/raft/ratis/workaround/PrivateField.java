@@ -5,14 +5,17 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The last way into Ratis, where it has neither a setting nor a method. */
+/**
+ * Reads and replaces private fields of Ratis by reflection. This is the last resort where Ratis
+ * offers neither a setting nor a method.
+ */
 public final class PrivateField {
   private PrivateField() {}
 
   /**
-   * The present value.
+   * Returns the current value of a private field.
    *
-   * @throws IllegalStateException after an upgrade of Ratis that has no such field
+   * @throws IllegalStateException if this version of Ratis has no such field
    */
   public static @Nullable Object read(Object owner, Class<?> type, String name) {
     try {
@@ -20,20 +23,22 @@ public final class PrivateField {
       field.setAccessible(true);
       return field.get(owner);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this version of Ratis is not the one that is mended", e);
+      throw new IllegalStateException("unsupported Ratis version: cannot access field " + name, e);
     }
   }
 
-  /** As {@link #read}, of a field that the owner's own class declares and that is never null. */
+  /**
+   * Returns the value of a non-null private field that is declared by the owner's runtime class.
+   */
   public static Object of(Object owner, String name) {
     return Objects.requireNonNull(read(owner, owner.getClass(), name));
   }
 
   /**
-   * Puts another value in the place of the present one.
+   * Replaces the value of a private field with the result of applying a function to it.
    *
-   * @param type declares the field; the value must be of type T
-   * @throws IllegalStateException after an upgrade of Ratis that has no such field
+   * @param type the class that declares the field, whose value must be of type {@code T}
+   * @throws IllegalStateException if this version of Ratis has no such field
    */
   @SuppressWarnings("unchecked")
   public static <T> void replace(
@@ -43,7 +48,7 @@ public final class PrivateField {
       field.setAccessible(true);
       field.set(owner, replacement.apply((T) field.get(owner)));
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this version of Ratis is not the one that is mended", e);
+      throw new IllegalStateException("unsupported Ratis version: cannot access field " + name, e);
     }
   }
 }

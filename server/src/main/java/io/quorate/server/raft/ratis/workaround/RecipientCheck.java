@@ -19,23 +19,31 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses what is not of Ratis' protocol between servers: its services for clients and for
- * administrators answer at the same port, and would let anybody write past the engine's sessions or
- * change the members. Refuses Raft requests that are meant for another peer id, or for a group that
- * is not open, and hands the others to the filters of their group. Ratis 3.3.0 looks at the group
- * only: a wiped voter that returns under a new id at its old address would take the old id's
- * appends and votes, be counted as the voter that it no longer is, and so break the rule that a
- * wiped node never votes under its old identity. And it lets a request into a division that is just
- * being started, which then fails to start for good: its storage stays locked.
+ * Validates incoming calls on the Raft port and passes them to the interceptors of their group. It
+ * rejects three kinds of calls:
  *
- * <p>No issue is known. Held by {@code RecipientCheckTest} and {@code RatisHostTest}.
+ * <ul>
+ *   <li>Calls to Ratis' client and admin services, which share the port. They would let any caller
+ *       change the membership or write without a session.
+ *   <li>Requests addressed to another peer ID. Ratis 3.3.0 checks only the group, so a wiped voter
+ *       that returns with a new ID at its old address would accept appends and vote requests for
+ *       the old ID and be counted as that voter. A wiped node must never vote under its old
+ *       identity.
+ *   <li>Requests for a group that is not open. Ratis lets a request reach a division that is still
+ *       starting, after which the start fails permanently because the storage stays locked.
+ * </ul>
+ *
+ * <p>No upstream issue is known. Tested by {@code RecipientCheckTest} and {@code RatisHostTest}.
  */
 public final class RecipientCheck implements ServerInterceptor {
   private final ByteString self;
   private final Function<ByteString, Optional<List<ServerInterceptor>>> groups;
 
   /**
-   * @param groups id of a group → what sees its calls, the last one first; empty = it is not open
+   * Creates the interceptor.
+   *
+   * @param groups a function that returns the interceptors for a group ID, or empty if the group is
+   *     not open; the last interceptor in the list sees a call first
    */
   public RecipientCheck(
       String self, Function<ByteString, Optional<List<ServerInterceptor>>> groups) {
@@ -49,23 +57,27 @@ public final class RecipientCheck implements ServerInterceptor {
     if (!RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(
         call.getMethodDescriptor().getServiceName())) {
       call.close(
-          Status.PERMISSION_DENIED.withDescription("this port is for Raft between nodes"),
+          Status.PERMISSION_DENIED.withDescription(
+              "this port only accepts Raft traffic between nodes"),
           new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    call.request(1); // only a message says which group a call is for
-    return new Arrival<>(call, headers, next);
+    call.request(1); // the group ID is in the first message
+    return new CheckingListener<>(call, headers, next);
   }
 
-  /** A call, which is for one group and begins for it with its first message. */
-  private final class Arrival<Q, R> extends ServerCall.Listener<Q> {
+  /**
+   * Defers starting a call until its first message identifies the group, and checks the recipient
+   * of every message.
+   */
+  private final class CheckingListener<Q, R> extends ServerCall.Listener<Q> {
     private final ServerCall<Q, R> call;
     private final Metadata headers;
     private final ServerCallHandler<Q, R> next;
-    private ServerCall.@Nullable Listener<Q> begun;
-    private boolean refused;
+    private ServerCall.@Nullable Listener<Q> delegate;
+    private boolean rejected;
 
-    Arrival(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    CheckingListener(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       this.call = call;
       this.headers = headers;
       this.next = next;
@@ -73,12 +85,12 @@ public final class RecipientCheck implements ServerInterceptor {
 
     @Override
     public void onMessage(Q message) {
-      if (refused) {
+      if (rejected) {
         return;
       }
       RaftRpcRequestProto header = header(message);
       if (!header.getReplyId().equals(self)) {
-        refuse(
+        reject(
             Status.FAILED_PRECONDITION.withDescription(
                 "this is peer "
                     + self.toStringUtf8()
@@ -86,63 +98,64 @@ public final class RecipientCheck implements ServerInterceptor {
                     + header.getReplyId().toStringUtf8()));
         return;
       }
-      Optional<List<ServerInterceptor>> filters = groups.apply(header.getRaftGroupId().getId());
-      if (filters.isEmpty()) {
-        refuse(Status.UNAVAILABLE.withDescription("this peer's part of the group is not open"));
+      Optional<List<ServerInterceptor>> interceptors =
+          groups.apply(header.getRaftGroupId().getId());
+      if (interceptors.isEmpty()) {
+        reject(Status.UNAVAILABLE.withDescription("the group is not open on this peer"));
         return;
       }
-      if (begun == null) {
-        begun = begin(filters.get());
+      if (delegate == null) {
+        delegate = startCall(interceptors.get());
       }
-      begun.onMessage(message);
+      delegate.onMessage(message);
     }
 
-    private ServerCall.Listener<Q> begin(List<ServerInterceptor> filters) {
+    private ServerCall.Listener<Q> startCall(List<ServerInterceptor> interceptors) {
       ServerCallHandler<Q, R> handler = next;
-      for (ServerInterceptor filter : filters) {
-        ServerCallHandler<Q, R> behind = handler;
-        handler = (mine, metadata) -> filter.interceptCall(mine, metadata, behind);
+      for (ServerInterceptor interceptor : interceptors) {
+        ServerCallHandler<Q, R> inner = handler;
+        handler = (serverCall, metadata) -> interceptor.interceptCall(serverCall, metadata, inner);
       }
       return handler.startCall(call, headers);
     }
 
-    private void refuse(Status why) {
-      refused = true;
-      call.close(why, new Metadata());
-      if (begun != null) {
-        begun.onCancel();
+    private void reject(Status status) {
+      rejected = true;
+      call.close(status, new Metadata());
+      if (delegate != null) {
+        delegate.onCancel();
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (refused) {
+      if (rejected) {
         return;
       }
-      if (begun == null) { // without a message
-        begun = begin(List.of());
+      if (delegate == null) { // the call had no messages
+        delegate = startCall(List.of());
       }
-      begun.onHalfClose();
+      delegate.onHalfClose();
     }
 
     @Override
     public void onCancel() {
-      if (!refused && begun != null) {
-        begun.onCancel();
+      if (!rejected && delegate != null) {
+        delegate.onCancel();
       }
     }
 
     @Override
     public void onComplete() {
-      if (begun != null) {
-        begun.onComplete();
+      if (delegate != null) {
+        delegate.onComplete();
       }
     }
 
     @Override
     public void onReady() {
-      if (begun != null) {
-        begun.onReady();
+      if (delegate != null) {
+        delegate.onReady();
       }
     }
   }
@@ -154,7 +167,9 @@ public final class RecipientCheck implements ServerInterceptor {
       case InstallSnapshotRequestProto snapshot -> snapshot.getServerRequest();
       case StartLeaderElectionRequestProto election -> election.getServerRequest();
       case ReadIndexRequestProto read -> read.getServerRequest();
-      default -> throw new IllegalArgumentException("not between servers: " + message.getClass());
+      default ->
+          throw new IllegalArgumentException(
+              "not a Raft server-to-server request: " + message.getClass());
     };
   }
 }

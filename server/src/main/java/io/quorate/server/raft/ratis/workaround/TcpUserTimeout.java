@@ -6,34 +6,37 @@ import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollSocketChannelConfig;
 
 /**
- * Ends connections to other nodes whose packets vanish. Ratis 3.3.0 has no setting for that and
- * trusts them for a quarter of an hour, in which two followers cannot elect a leader (design 022).
- * No issue is known. Held by {@code SilentConnectionsIT}. Can go when Ratis lets its channels to
- * other servers be configured.
+ * Sets {@code TCP_USER_TIMEOUT} on Ratis' outgoing connections, so that a connection whose packets
+ * are being dropped closes quickly. Ratis 3.3.0 has no such setting and keeps the connection for
+ * about 15 minutes, during which two followers cannot elect a leader (design 022). No upstream
+ * issue is known. Tested by {@code SilentConnectionsIT}. This class can be removed when Ratis makes
+ * its channels to other servers configurable.
  *
- * <p>Netty finds it as a service.
+ * <p>Netty loads this class through {@code ServiceLoader}.
  */
 public final class TcpUserTimeout extends ChannelInitializerExtension {
-  private static volatile int silenceMs;
+  private static volatile int timeoutMs;
 
   /**
-   * For all connections that Ratis opens in this process; the first call counts. Must come before
-   * there is one.
+   * Sets the timeout for all connections that Ratis opens in this process. Only the first call has
+   * an effect, and it must precede the first connection.
    */
-  public static synchronized void install(Duration silence) {
-    if (silenceMs == 0) {
+  public static synchronized void install(Duration timeout) {
+    if (timeoutMs == 0) {
       System.setProperty(EXTENSIONS_SYSTEM_PROPERTY, "serviceload");
-      silenceMs = Math.toIntExact(silence.toMillis());
+      timeoutMs = Math.toIntExact(timeout.toMillis());
     }
   }
 
   @Override
   public void postInitializeClientChannel(Channel channel) {
-    // A new attempt sends a new packet; the kernel's own wait grows.
-    channel.config().setConnectTimeoutMillis(silenceMs);
+    // Time out and reconnect, which sends a new SYN, instead of waiting for the kernel's growing
+    // retransmission delay.
+    channel.config().setConnectTimeoutMillis(timeoutMs);
     if (channel.config() instanceof EpollSocketChannelConfig socket) {
-      // The kernel looks after it: it answers for a process that gets no processor, too.
-      socket.setTcpUserTimeout(silenceMs).setTcpKeepIdle(1).setTcpKeepIntvl(1);
+      // The peer's kernel responds to keepalive probes, so a process that is starved of CPU is not
+      // disconnected.
+      socket.setTcpUserTimeout(timeoutMs).setTcpKeepIdle(1).setTcpKeepIntvl(1);
     }
   }
 }

@@ -1,14 +1,15 @@
 /**
- * What Ratis 3.3.0 does otherwise than a group needs: a class for each defect, which names the
- * issue and the tests that fail without it. On an upgrade, class after class goes when they pass
- * without it.
+ * Workarounds for defects and limitations of Ratis 3.3.0. Each class addresses one of them, and
+ * names the upstream issue and the tests that fail without the workaround. After a Ratis upgrade,
+ * remove each class whose tests pass without it.
  *
- * <p>Those that need what Ratis keeps to a package are in packages of that name: {@link
- * org.apache.ratis.server.impl.DurableStorage}, {@link org.apache.ratis.server.impl.CaughtUp},
- * {@link org.apache.ratis.server.impl.PromotedLearner}, {@link
- * org.apache.ratis.server.impl.VoteFile}, {@link org.apache.ratis.server.leader.CheckpointNotice},
- * {@link org.apache.ratis.server.raftlog.segmented.LogBarrier}, {@link
- * org.apache.ratis.grpc.server.PeerConnections}, {@link org.apache.ratis.util.AwaitForSignal}.
+ * <p>Workarounds that need package-private access are in Ratis' own packages: {@link
+ * org.apache.ratis.server.impl.DurableStorage}, {@link
+ * org.apache.ratis.server.impl.CaughtUpMarker}, {@link
+ * org.apache.ratis.server.impl.PromotedLearner}, {@link org.apache.ratis.server.impl.VoteFile},
+ * {@link org.apache.ratis.server.leader.CheckpointNotice}, {@link
+ * org.apache.ratis.server.raftlog.segmented.LogBarrier}, {@link
+ * org.apache.ratis.grpc.server.PeerConnections} and {@link org.apache.ratis.util.AwaitForSignal}.
  */
 @NullMarked
 package io.quorate.server.raft.ratis.workaround;

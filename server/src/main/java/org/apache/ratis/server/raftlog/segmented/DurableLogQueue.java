@@ -24,7 +24,10 @@ import org.apache.ratis.util.TimeDuration;
  * polls the queue.
  */
 public final class DurableLogQueue extends DataBlockingQueue<Task> {
-  /** Still holds the tasks, because a gauge and the writer's first poll refer to it. */
+  /**
+   * The original queue, which still stores the tasks because a gauge and the writer's first poll
+   * refer to it.
+   */
   private final DataBlockingQueue<Task> queue;
 
   private final Path directory;
@@ -47,7 +50,8 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     Object writer = PrivateField.of(log, "fileLogWorker");
     PrivateField.<DataBlockingQueue<Task>>replace(
         writer, writer.getClass(), "queue", queue -> new DurableLogQueue(queue, directory));
-    // The writer may already be waiting on the wrapped queue, and would run its next task as it is.
+    // The writer may already be polling the original queue and would run its next task unwrapped,
+    // so make that task a no-op.
     LogBarrier.offer((DataQueue<?>) PrivateField.of(writer, "queue"), () -> {});
   }
 
@@ -86,7 +90,10 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     return task instanceof LogBarrier || kind(task).equals("WriteLog");
   }
 
-  /** Returns the name of the task's class, which is private. */
+  /**
+   * Returns the simple name of the task's class. The classes are private, so {@code instanceof}
+   * cannot be used.
+   */
   private static String kind(Task task) {
     return task.getClass().getSimpleName();
   }
@@ -150,8 +157,8 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     }
 
     /**
-     * The writer ignores the failure of a task whose index is below the last one written. That is
-     * harmless only for a purge.
+     * Returns the maximum index for every task except a purge. The writer ignores the failure of a
+     * task whose index is below the last one written, which is harmless only for a purge.
      */
     @Override
     long getEndIndex() {

@@ -3,30 +3,31 @@ package org.apache.ratis.server.raftlog.segmented;
 import org.apache.ratis.util.DataQueue;
 
 /**
- * A task for the log's writer that writes nothing: when it runs, all that was queued before is
- * done. Lives here because Ratis 3.3.0 shows its tasks to nobody.
+ * A log writer task that writes nothing and runs a callback once all previously queued tasks have
+ * completed. This class is in Ratis' package because the task class is not public in Ratis 3.3.0.
  */
 public final class LogBarrier extends SegmentedRaftLog.Task {
-  private final Runnable reached;
+  private final Runnable onReached;
 
-  private LogBarrier(Runnable reached) {
-    this.reached = reached;
+  private LogBarrier(Runnable onReached) {
+    this.onReached = onReached;
   }
 
   /**
-   * Does nothing when the queue is full.
+   * Enqueues a barrier. Does nothing if the queue is full.
    *
-   * @param queue the writer's
-   * @param reached runs on the writer's thread, unless the log has failed before
+   * @param queue the log writer's task queue
+   * @param onReached the callback to run on the writer thread; it is skipped if the log has already
+   *     failed
    */
-  @SuppressWarnings("unchecked") // as Ratis declares it
-  public static void offer(DataQueue<?> queue, Runnable reached) {
-    ((DataQueue<SegmentedRaftLog.Task>) queue).offer(new LogBarrier(reached));
+  @SuppressWarnings("unchecked") // matches the queue's type in Ratis
+  public static void offer(DataQueue<?> queue, Runnable onReached) {
+    ((DataQueue<SegmentedRaftLog.Task>) queue).offer(new LogBarrier(onReached));
   }
 
   @Override
   void execute() {
-    reached.run();
+    onReached.run();
   }
 
   @Override

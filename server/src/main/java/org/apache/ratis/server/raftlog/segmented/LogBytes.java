@@ -3,11 +3,17 @@ package org.apache.ratis.server.raftlog.segmented;
 import java.util.OptionalLong;
 import org.apache.ratis.server.raftlog.RaftLog;
 
-/** Lives here because Ratis 3.3.0 tells nobody where an entry begins in its file. */
+/**
+ * Computes the size of part of the Raft log. This class is in Ratis' package because Ratis 3.3.0
+ * does not expose the file offsets of entries.
+ */
 public final class LogBytes {
   private LogBytes() {}
 
-  /** Of the files from the entry after this one on; empty when that one is not in the log. */
+  /**
+   * Returns the size on disk of all entries after the given index, or empty if the first of them is
+   * not in the log.
+   */
   public static OptionalLong after(RaftLog log, long index) {
     if (index + 1 >= log.getNextIndex()) {
       return OptionalLong.of(0);
@@ -19,7 +25,8 @@ public final class LogBytes {
       return OptionalLong.empty();
     }
     long bytes = segment.getTotalFileSize() - first.getOffset();
-    while (segment != null && !segment.isOpen()) { // which stands for all that comes after it
+    // Stop at the open segment, because Ratis returns it for every later index.
+    while (segment != null && !segment.isOpen()) {
       segment = segments.getSegment(segment.getEndIndex() + 1);
       bytes += segment == null ? 0 : segment.getTotalFileSize();
     }

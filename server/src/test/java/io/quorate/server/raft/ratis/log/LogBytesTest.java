@@ -14,8 +14,7 @@ class LogBytesTest {
   private static final int BYTES = 10_000;
 
   @Test
-  void theBytesAfterAnEntryAreThoseOfAllLaterSegmentsAndOfTheOpenOne(@TempDir Path directory)
-      throws Exception {
+  void countsBytesInAllLaterSegmentsIncludingTheOpenOne(@TempDir Path directory) throws Exception {
     try (RatisLog log = new RatisLog(directory, 64 << 10)) {
       long first = log.append(BYTES);
       long last = first;
@@ -26,7 +25,9 @@ class LogBytesTest {
           assertTimeoutPreemptively(
               Duration.ofSeconds(30), () -> LogBytes.after(log.log(), first).orElseThrow());
       assertTrue(after >= ENTRIES * BYTES && after < (ENTRIES + 1) * BYTES, "found " + after);
-      assertTrue(LogBytes.after(log.log(), last).orElseThrow() < BYTES, "Ratis adds small ones");
+      assertTrue(
+          LogBytes.after(log.log(), last).orElseThrow() < BYTES,
+          "only Ratis' small metadata entries may follow");
     }
   }
 }

@@ -20,8 +20,8 @@ class LogRetentionTest {
   private static final Instant NOW = Instant.parse("2026-01-02T00:00:00Z");
 
   /**
-   * Three closed segments of 100 entries and 1000 bytes, 3, 2 and 1 hours old, and an open one with
-   * entries 300 to 349.
+   * A log with three closed segments of 100 entries and 1000 bytes each, which are 3, 2 and 1 hours
+   * old, and an open segment with entries 300 to 349.
    */
   private static final List<LogSegmentFile> LOG =
       List.of(closed(0, 99, 3), closed(100, 199, 2), closed(200, 299, 1), open(300, 1000, NOW));
@@ -40,47 +40,53 @@ class LogRetentionTest {
         Path.of("log_inprogress_" + start), start, OptionalLong.empty(), bytes, modified);
   }
 
-  @ParameterizedTest(name = "{5}: durable {0}, all have {1}, keep {2} bytes, {3} min -> {4}")
+  @ParameterizedTest(name = "{5}: durable {0}, min match index {1}, keep {2} bytes, {3} min -> {4}")
   @CsvSource({
-    "349,  -1, 10000, 600,  -1, small and young stays",
+    "349,  -1, 10000, 600,  -1, a small and recent log is retained",
     "349,  -1,  3999, 600,  99, too big by a byte",
-    "349,  -1,  4000, 600,  -1, just not too big",
+    "349,  -1,  4000, 600,  -1, exactly at the size limit",
     "349,  -1,  1000, 600, 299, too big by three segments",
-    "349,  -1,     0, 600, 299, the open one always stays",
+    "349,  -1,     0, 600, 299, the open segment is always retained",
     "349,  -1, 10000, 150,  99, too old",
     "349,  -1, 10000,  30, 299, all too old",
     "300,  -1,     0,   0, 299, durable beyond the end of a segment",
-    "299,  -1,     0,   0, 199, a checkpoint would lack the first entry that is left",
-    " 50,  -1,     0,   0,  -1, nothing is wholly durable",
+    "299,  -1,     0,   0, 199, a checkpoint would lack the first remaining entry",
+    " 50,  -1,     0,   0,  -1, no segment is entirely durable",
     " -1,  -1,     0,   0,  -1, nothing is durable",
-    "349, 349, 10000, 600, 199, all have it: two thousand bytes are spared",
-    "349, 200, 10000, 600, 199, all have what goes",
-    "349, 199, 10000, 600,  99, the last entry that all have stays",
-    "349, 199,  1500, 600, 299, or goes with more that one lacks",
-    "349, 198, 10000, 600,  99, one lacks the end of a segment",
-    "349, 198,  2500, 600, 199, it lacks more than is kept for it",
-    "100, 349, 10000, 600,  99, all have it but it is not durable here",
+    "349, 349, 10000, 600, 199, fully replicated: 2000 bytes are retained",
+    "349, 200, 10000, 600, 199, every member has the purged entries",
+    "349, 199, 10000, 600,  99, the last fully replicated entry is retained",
+    "349, 199,  1500, 600, 299, the size limit overrides a lagging member",
+    "349, 198, 10000, 600,  99, a member lacks the end of a segment",
+    "349, 198,  2500, 600, 199, a member lags by more than the size limit",
+    "100, 349, 10000, 600,  99, fully replicated but not durable on this node",
   })
-  void decides(long durable, long common, long bytes, long minutes, long expected, String why) {
+  void computesThePurgeIndex(
+      long durable,
+      long minMatchIndex,
+      long bytes,
+      long minutes,
+      long expected,
+      String description) {
     LogRetention retention = new LogRetention(bytes, 2000, Duration.ofMinutes(minutes));
-    assertEquals(expected, retention.purgeUpTo(LOG, durable, common, -1, NOW), why);
+    assertEquals(expected, retention.purgeUpTo(LOG, durable, minMatchIndex, -1, NOW), description);
   }
 
   @Test
-  void operationsBeyondThoseKeptGoWithTheirWholeSegments() {
-    LogRetention roomy = new LogRetention(10_000, 10_000, Duration.ofDays(1));
-    assertEquals(LogRetention.NOTHING, roomy.purgeUpTo(LOG, 349, -1, 98, NOW));
-    assertEquals(99, roomy.purgeUpTo(LOG, 349, -1, 198, NOW));
-    assertEquals(199, roomy.purgeUpTo(LOG, 250, -1, 349, NOW), "durable only up to 250");
+  void purgesWholeSegmentsBeyondTheOperationLimit() {
+    LogRetention generous = new LogRetention(10_000, 10_000, Duration.ofDays(1));
+    assertEquals(LogRetention.NOTHING, generous.purgeUpTo(LOG, 349, -1, 98, NOW));
+    assertEquals(99, generous.purgeUpTo(LOG, 349, -1, 198, NOW));
+    assertEquals(199, generous.purgeUpTo(LOG, 250, -1, 349, NOW), "durable only up to 250");
   }
 
   @Test
-  void theLogKeepsAtLeastAsManyOperationsAsItIsTo() {
+  void retainsAtLeastTheConfiguredNumberOfOperations() {
     AtomicLong index = new AtomicLong();
-    OperationRetention surplus = new OperationRetention(1000, index::get, () -> 10 * index.get());
+    OperationRetention retention = new OperationRetention(1000, index::get, () -> 10 * index.get());
     long known = 0;
     for (; index.get() < 1000; index.addAndGet(7)) {
-      long upTo = surplus.upTo();
+      long upTo = retention.purgeableUpTo();
       assertTrue(
           upTo <= Math.max(-1, index.get() - 100),
           "only " + (index.get() - upTo) + " entries are kept");
@@ -97,7 +103,7 @@ class LogRetentionTest {
   }
 
   @Test
-  void theDirectoryIsReadInOrderAndOtherFilesAreLeftOut(@TempDir Path current) throws IOException {
+  void scanSortsSegmentsAndIgnoresOtherFiles(@TempDir Path current) throws IOException {
     for (String name :
         List.of(
             "log_inprogress_12", "log_0-9", "log_10-11", "raft-meta", "log_x", "log_1-2.corrupt")) {

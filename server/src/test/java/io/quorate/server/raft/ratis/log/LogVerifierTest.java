@@ -23,7 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Judges files that Ratis wrote, damaged in the ways of crashes and of disks. */
+/**
+ * Tests verification and recovery of logs that Ratis wrote and that were then damaged as a crash or
+ * a faulty disk would damage them.
+ */
 class LogVerifierTest {
   private static final int SEGMENT_BYTES = 20_000;
   private static final int PAYLOAD_BYTES = 3_000;
@@ -58,7 +61,7 @@ class LogVerifierTest {
   }
 
   @Test
-  void aLogThatRatisWroteIsInOrderAndItsOpenSegmentEndsInZeros() throws IOException {
+  void acceptsALogThatRatisWroteWithAZeroPaddedOpenSegment() throws IOException {
     byte[] content = Files.readAllBytes(open().file());
     assertEquals(0, content[content.length - 1]);
 
@@ -68,19 +71,19 @@ class LogVerifierTest {
     assertTrue(summary.last().index() >= appended, summary.toString());
     assertTrue(summary.last().term() >= 1);
     assertEquals(summary.last().term(), summary.term());
-    assertEquals(Optional.empty(), summary.tear());
-    assertTrue(summary.carriesOnFrom(-1));
+    assertEquals(Optional.empty(), summary.tornRecord());
+    assertTrue(summary.canReplayFrom(-1));
   }
 
   @Test
-  void nothingThereIsANewMember() throws IOException {
+  void treatsAMissingDirectoryAsAnEmptyLog() throws IOException {
     LogSummary summary = LogVerifier.verify(temp.resolve("absent"));
     assertTrue(summary.isEmpty());
-    assertTrue(summary.carriesOnFrom(17));
+    assertTrue(summary.canReplayFrom(17));
   }
 
   @Test
-  void aPurgedStartIsFineAndLeavesAGapForAnOlderState() throws IOException {
+  void acceptsAPurgedLogButReportsAGapForAnOlderState() throws IOException {
     LogSegmentFile first = closed().getFirst();
     Files.delete(first.file());
     long start = first.end().getAsLong() + 1;
@@ -88,15 +91,15 @@ class LogVerifierTest {
     LogSummary summary = LogVerifier.verify(log);
 
     assertEquals(start, summary.first());
-    assertTrue(summary.carriesOnFrom(start - 1));
-    assertFalse(summary.carriesOnFrom(start - 2));
+    assertTrue(summary.canReplayFrom(start - 1));
+    assertFalse(summary.canReplayFrom(start - 2));
   }
 
   @Test
   void aMissingSegmentInTheMiddleIsDamage() throws IOException {
     LogSegmentFile second = closed().get(1);
     Files.delete(second.file());
-    damaged(LogSegmentFile.scan(log).get(1).file(), 0);
+    assertDamagedAt(LogSegmentFile.scan(log).get(1).file(), 0);
   }
 
   @Test
@@ -104,19 +107,19 @@ class LogVerifierTest {
     Path file = closed().getFirst().file();
     long second = recordOffset(file, 1);
     flip(file, second + 20);
-    damaged(file, second);
+    assertDamagedAt(file, second);
   }
 
   @Test
-  void aClosedSegmentCutAnywhereIsDamage() throws IOException {
+  void aTruncatedClosedSegmentIsDamage() throws IOException {
     Path file = closed().getFirst().file();
     long second = recordOffset(file, 1);
     truncate(file, second + 10);
-    damaged(file, second);
+    assertDamagedAt(file, second);
     truncate(file, second);
-    damaged(file, second);
+    assertDamagedAt(file, second);
     truncate(file, 0);
-    damaged(file, 0);
+    assertDamagedAt(file, 0);
   }
 
   @Test
@@ -124,7 +127,7 @@ class LogVerifierTest {
     Path file = open().file();
     long offset = recordOffset(file, 0);
     flip(file, offset + 20);
-    damaged(file, offset);
+    assertDamagedAt(file, offset);
   }
 
   @Test
@@ -132,7 +135,7 @@ class LogVerifierTest {
     Path file = open().file();
     long offset = recordOffset(file, 0);
     overwrite(file, offset, new byte[] {(byte) 0xff, (byte) 0xff, (byte) 0xff, 0x07});
-    damaged(file, offset);
+    assertDamagedAt(file, offset);
   }
 
   @Test
@@ -140,7 +143,7 @@ class LogVerifierTest {
     Path file = open().file();
     long offset = recordOffset(file, records(file) - 1);
     flip(file, offset + 5);
-    damaged(file, offset);
+    assertDamagedAt(file, offset);
   }
 
   @Test
@@ -148,33 +151,33 @@ class LogVerifierTest {
     Path file = open().file();
     long offset = recordOffset(file, 0);
     overwrite(file, offset, new byte[600]);
-    damaged(file, offset);
+    assertDamagedAt(file, offset);
   }
 
   @Test
   void aDamagedHeaderIsDamage() throws IOException {
     Path file = open().file();
     flip(file, 3);
-    damaged(file, 3);
+    assertDamagedAt(file, 3);
   }
 
   @Test
-  void aRecordCutOffByTheEndOfTheFileIsATearThatCanBeCut() throws IOException {
+  void aRecordCutOffByTheEndOfTheFileIsARemovableTornWrite() throws IOException {
     Path file = open().file();
     int last = largeRecord(file);
     long offset = recordOffset(file, last);
     truncate(file, offset + 100);
-    assertTornAndCut(file, offset);
+    assertTornAndTruncate(file, offset);
   }
 
   @Test
-  void aRecordWhoseSectorsDidNotReachTheDiskIsATearThatCanBeCut() throws IOException {
+  void aRecordWithUnwrittenSectorsIsARemovableTornWrite() throws IOException {
     Path file = open().file();
     int last = largeRecord(file);
     long offset = recordOffset(file, last);
     long rest = Files.size(file) - (offset + 600);
     overwrite(file, offset + 600, new byte[(int) rest]);
-    assertTornAndCut(file, offset);
+    assertTornAndTruncate(file, offset);
   }
 
   @Test
@@ -190,13 +193,13 @@ class LogVerifierTest {
     Path meta = log.resolve("raft-meta");
     String content = Files.readString(meta);
     Files.writeString(meta, "");
-    damaged(meta, 0);
+    assertDamagedAt(meta, 0);
     Files.writeString(meta, content.replace("term=", "tern="));
-    damaged(meta, 0);
+    assertDamagedAt(meta, 0);
     Files.writeString(meta, content.replaceAll("term=\\d+", "term=x"));
-    damaged(meta, 0);
+    assertDamagedAt(meta, 0);
     Files.delete(meta);
-    damaged(meta, 0);
+    assertDamagedAt(meta, 0);
   }
 
   @Test
@@ -204,13 +207,13 @@ class LogVerifierTest {
     Path conf = log.resolve("raft-meta.conf");
     assertTrue(Files.exists(conf));
     Files.write(conf, new byte[] {(byte) 0xff, 1, 2});
-    damaged(conf, 0);
+    assertDamagedAt(conf, 0);
     Files.write(conf, new byte[0]);
-    damaged(conf, 0);
+    assertDamagedAt(conf, 0);
   }
 
   @Test
-  void recoveryRaisesATermThatAPowerCutRolledBack() throws IOException {
+  void recoveryRaisesATermThatAPowerFailureRolledBack() throws IOException {
     Path meta = log.resolve("raft-meta");
     Files.writeString(meta, Files.readString(meta).replaceAll("term=\\d+", "term=0"));
 
@@ -260,16 +263,16 @@ class LogVerifierTest {
     overwrite(open.file(), recordOffset(open.file(), 0), new byte[600]);
     byte[] damaged = Files.readAllBytes(open.file());
 
-    TermIndex left = recover(-1).last();
+    TermIndex remainingEnd = recover(-1).last();
 
-    assertEquals(open.start() - 1, left.index());
+    assertEquals(open.start() - 1, remainingEnd.index());
     assertEquals(end, VoteFloor.read(log).orElseThrow().position());
     Path kept = temp.resolve("damaged-log").resolve(open.file().getFileName());
     assertArrayEquals(damaged, Files.readAllBytes(kept));
-    assertEquals(left, recover(-1).last());
-    assertEquals(end, VoteFloor.read(log).orElseThrow().position(), "it survives a restart");
+    assertEquals(remainingEnd, recover(-1).last());
+    assertEquals(end, VoteFloor.read(log).orElseThrow().position(), "the floor survives a restart");
     recover(end.index());
-    assertEquals(Optional.empty(), VoteFloor.read(log), "the state has reached it");
+    assertEquals(Optional.empty(), VoteFloor.read(log), "the applied index has reached the floor");
   }
 
   @Test
@@ -287,7 +290,7 @@ class LogVerifierTest {
   }
 
   @Test
-  void damageThatTheStateCoversLosesNothing() throws IOException {
+  void damageToAppliedEntriesLosesNothing() throws IOException {
     TermIndex end = LogVerifier.verify(log).last();
     LogSegmentFile first = closed().getFirst();
     flip(first.file(), 100);
@@ -299,7 +302,10 @@ class LogVerifierTest {
     assertEquals(Optional.empty(), VoteFloor.read(log));
   }
 
-  /** Whatever is damaged, the log or its floor reaches as far as the log did. */
+  /**
+   * After any damage, either the recovered log or its vote floor reaches at least the end of the
+   * original log.
+   */
   @Test
   void recoveryNeverUnderstatesHowFarTheLogReached() throws IOException {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
@@ -319,9 +325,9 @@ class LogVerifierTest {
         default -> Files.delete(victim.file());
       }
 
-      TermIndex left = recover(-1).last();
+      TermIndex remainingEnd = recover(-1).last();
 
-      TermIndex reached = VoteFloor.read(log).map(VoteFloor::position).orElse(left);
+      TermIndex reached = VoteFloor.read(log).map(VoteFloor::position).orElse(remainingEnd);
       assertTrue(reached.compareTo(end) >= 0, "round " + round + " of -Dquorate.seed=" + seed);
     }
   }
@@ -343,19 +349,19 @@ class LogVerifierTest {
     }
   }
 
-  private void damaged(Path file, long offset) {
+  private void assertDamagedAt(Path file, long offset) {
     LogDamagedException e = assertThrows(LogDamagedException.class, () -> LogVerifier.verify(log));
     assertEquals(file.toString(), e.file(), e.getMessage());
     assertEquals(offset, e.offset(), e.getMessage());
   }
 
-  private void assertTornAndCut(Path file, long offset) throws IOException {
+  private void assertTornAndTruncate(Path file, long offset) throws IOException {
     LogSummary torn = LogVerifier.verify(log);
-    assertEquals(Optional.of(new LogSummary.Tear(file, offset)), torn.tear());
-    LogVerifier.cut(torn.tear().get());
-    LogSummary whole = LogVerifier.verify(log);
-    assertEquals(Optional.empty(), whole.tear());
-    assertEquals(torn.last(), whole.last());
+    assertEquals(Optional.of(new LogSummary.TornRecord(file, offset)), torn.tornRecord());
+    LogVerifier.truncate(torn.tornRecord().get());
+    LogSummary repaired = LogVerifier.verify(log);
+    assertEquals(Optional.empty(), repaired.tornRecord());
+    assertEquals(torn.last(), repaired.last());
     assertEquals(offset, Files.size(file));
   }
 
@@ -386,7 +392,7 @@ class LogVerifierTest {
     return count;
   }
 
-  /** Number of the last record that has a payload; what follows it is removed. */
+  /** Zeroes everything after the last record with a payload and returns that record's number. */
   private static int largeRecord(Path file) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
     for (int i = records(file) - 1; i >= 0; i--) {
@@ -420,7 +426,7 @@ class LogVerifierTest {
   }
 
   @Test
-  void aCutLogIsOpenedByRatisAgain() throws Exception {
+  void ratisReopensATruncatedLog() throws Exception {
     Path storage = temp.resolve("storage");
     Path current;
     try (RatisLog ratisLog = new RatisLog(storage, SEGMENT_BYTES)) {
@@ -432,7 +438,7 @@ class LogVerifierTest {
     int last = largeRecord(file);
     long offset = recordOffset(file, last);
     overwrite(file, offset + 600, new byte[(int) (Files.size(file) - offset - 600)]);
-    LogVerifier.cut(LogVerifier.verify(current).tear().orElseThrow());
+    LogVerifier.truncate(LogVerifier.verify(current).tornRecord().orElseThrow());
     TermIndex before = LogVerifier.verify(current).last();
     try (RatisLog ratisLog = new RatisLog(storage, SEGMENT_BYTES)) {
       assertTrue(ratisLog.append(1) > before.index());

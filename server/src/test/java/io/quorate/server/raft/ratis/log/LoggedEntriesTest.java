@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cuts logs that Ratis wrote. */
+/** Tests the truncation of logs that Ratis wrote. */
 class LoggedEntriesTest {
   @TempDir static Path ratis;
   private static Path written;
@@ -46,19 +46,19 @@ class LoggedEntriesTest {
   }
 
   @Test
-  void aLogIsCutAnywhereAndStaysInOrder() throws IOException {
+  void theLogStaysValidAfterTruncationAtAnyIndex() throws IOException {
     for (long index = last.index(); index >= 0; index--) {
-      LoggedEntries.cut(log, new TermIndex(last.term(), index));
-      LogSummary left = LogVerifier.verify(log);
-      assertEquals(index, left.last().index());
-      assertEquals(Optional.empty(), left.tear());
+      LoggedEntries.truncateAfter(log, new TermIndex(last.term(), index));
+      LogSummary remaining = LogVerifier.verify(log);
+      assertEquals(index, remaining.last().index());
+      assertEquals(Optional.empty(), remaining.tornRecord());
       assertEquals(index, LoggedEntries.last(log).orElseThrow().getIndex());
     }
   }
 
   @Test
-  void entriesOfALaterTermGo() throws IOException {
-    LoggedEntries.cut(log, new TermIndex(last.term() - 1, last.index()));
+  void removesEntriesOfALaterTerm() throws IOException {
+    LoggedEntries.truncateAfter(log, new TermIndex(last.term() - 1, last.index()));
     assertTrue(LoggedEntries.end(log).term() < last.term());
   }
 }

@@ -27,7 +27,10 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.awaitility.Awaitility;
 
-/** A Raft log that Ratis itself wrote: one voter, without a state machine of its own. */
+/**
+ * Produces a real Raft log for tests by running a single-voter Ratis server with a no-op state
+ * machine.
+ */
 final class RatisLog implements AutoCloseable {
   static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(1, 2));
 
@@ -44,9 +47,9 @@ final class RatisLog implements AutoCloseable {
     RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
     GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
     GrpcConfigKeys.Server.setPort(properties, port);
-    TimeDuration soon = TimeDuration.valueOf(50, TimeUnit.MILLISECONDS);
-    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, soon);
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, soon.multiply(2));
+    TimeDuration electionTimeout = TimeDuration.valueOf(50, TimeUnit.MILLISECONDS);
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, electionTimeout);
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, electionTimeout.multiply(2));
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
     RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
     RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("1MB"));
@@ -84,17 +87,17 @@ final class RatisLog implements AutoCloseable {
     return reply.getLogIndex();
   }
 
-  /** As Ratis has it in memory. */
+  /** Returns Ratis' in-memory view of the log. */
   RaftLog log() throws IOException {
     return server.getDivision(GROUP).getRaftLog();
   }
 
-  /** Where the files are while Ratis runs. */
+  /** Returns the directory that contains the live log files. */
   Path directory() {
     return directory;
   }
 
-  /** The files as a crash at this moment would leave them. */
+  /** Copies the log files to {@code target}, as a crash at this moment would leave them. */
   Path copy(Path target) throws IOException {
     Files.createDirectories(target);
     try (Stream<Path> files = Files.list(directory)) {

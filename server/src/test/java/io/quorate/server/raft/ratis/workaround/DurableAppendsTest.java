@@ -30,9 +30,9 @@ class DurableAppendsTest {
   private final Connection connection = new Connection();
 
   @Test
-  void passesOnWhatIsTrue() {
+  void forwardsAValidAcknowledgment() {
     log.add(TERM, 0, 4);
-    connection.asks(1, TERM, 5, 7);
+    connection.sendAppend(1, TERM, 5, 7);
     log.add(TERM, 5, 7);
     log.flushed = 7;
 
@@ -42,10 +42,10 @@ class DurableAppendsTest {
   }
 
   @Test
-  void refusesWhatWasNeverAppended() {
+  void rejectsEntriesThatWereNeverAppended() {
     log.add(TERM, 0, 4);
-    connection.asks(1, TERM, 5, 9);
-    log.add(TERM, 5, 7); // of another append, which began at the same index
+    connection.sendAppend(1, TERM, 5, 9);
+    log.add(TERM, 5, 7); // from another append with the same start index
     log.flushed = 7;
 
     connection.success(1, 9);
@@ -56,10 +56,10 @@ class DurableAppendsTest {
   }
 
   @Test
-  void refusesEntriesOfAnotherTermAtTheSameIndex() {
+  void rejectsEntriesOfAnotherTermAtTheSameIndex() {
     log.add(1, 0, 9);
     log.flushed = 9;
-    connection.asks(1, TERM, 5, 9);
+    connection.sendAppend(1, TERM, 5, 9);
 
     connection.success(1, 9);
 
@@ -67,8 +67,8 @@ class DurableAppendsTest {
   }
 
   @Test
-  void refusesWhenTheTermHasMovedOn() {
-    connection.asks(1, TERM, 0, 3);
+  void rejectsAfterTheTermHasAdvanced() {
+    connection.sendAppend(1, TERM, 0, 3);
     log.add(TERM, 0, 3);
     log.flushed = 3;
     log.term = TERM + 1;
@@ -79,67 +79,68 @@ class DurableAppendsTest {
   }
 
   @Test
-  void refusesAnAppendWithoutNewEntriesUntilTheyAreFsynced() {
+  void rejectsADuplicateAppendUntilItsEntriesAreFsynced() {
     log.add(TERM, 0, 3);
     log.flushed = 1;
-    connection.asks(1, TERM, 0, 3);
+    connection.sendAppend(1, TERM, 0, 3);
     connection.success(1, 3);
     assertEquals(AppendResult.INCONSISTENCY, connection.lastSent().getResult());
     assertEquals(2, connection.lastSent().getNextIndex());
 
     log.flushed = 3;
-    connection.asks(2, TERM, 0, 3);
+    connection.sendAppend(2, TERM, 0, 3);
     connection.success(2, 3);
     assertEquals(AppendResult.SUCCESS, connection.lastSent().getResult());
   }
 
   @Test
-  void saysWhetherTheDiskKeepsUp() {
-    assertTrue(appends.keepsUp());
+  void reportsWhetherTheDiskKeepsUp() {
+    assertTrue(appends.isDiskKeepingUp());
     log.flushed = 3;
-    connection.asks(1, TERM, 4, 11);
-    assertTrue(appends.keepsUp());
-    connection.asks(2, TERM, 12, 12);
-    assertFalse(appends.keepsUp());
+    connection.sendAppend(1, TERM, 4, 11);
+    assertTrue(appends.isDiskKeepingUp());
+    connection.sendAppend(2, TERM, 12, 12);
+    assertFalse(appends.isDiskKeepingUp());
     log.flushed = 4;
-    assertTrue(appends.keepsUp());
+    assertTrue(appends.isDiskKeepingUp());
   }
 
   @Test
   void doesNotTrustTheFsyncedIndexWhileATruncationIsQueued() {
     log.add(1, 0, 9);
     log.flushed = 9;
-    connection.asks(1, TERM, 5, 6);
+    connection.sendAppend(1, TERM, 5, 6);
     log.truncateTo(5);
     log.add(TERM, 5, 6);
-    // The same once more, by another connection; the index fsynced is still that of old entries.
+    // The same request arrives on another connection while the flushed index still refers to the
+    // old entries.
     Connection other = new Connection();
-    other.asks(1, TERM, 5, 6);
+    other.sendAppend(1, TERM, 5, 6);
     other.success(1, 6);
     assertEquals(AppendResult.INCONSISTENCY, other.lastSent().getResult());
 
     log.flushed = 6;
     connection.success(1, 6);
     assertEquals(AppendResult.SUCCESS, connection.lastSent().getResult());
-    other.asks(2, TERM, 5, 6);
+    other.sendAppend(2, TERM, 5, 6);
     other.success(2, 6);
     assertEquals(AppendResult.SUCCESS, other.lastSent().getResult());
   }
 
   @Test
-  void leavesHeartbeatsAndRefusalsAlone() {
+  void forwardsHeartbeatsAndRejectionsUnchanged() {
     AppendEntriesReplyProto heartbeat =
         reply(1, AppendResult.SUCCESS, -1).setIsHearbeat(true).build();
-    connection.answers.sendMessage(heartbeat);
+    connection.responses.sendMessage(heartbeat);
     assertSame(heartbeat, connection.lastSent());
 
-    AppendEntriesReplyProto refusal = reply(2, AppendResult.NOT_LEADER, -1).build();
-    connection.answers.sendMessage(refusal);
-    assertSame(refusal, connection.lastSent());
+    AppendEntriesReplyProto rejection = reply(2, AppendResult.NOT_LEADER, -1).build();
+    connection.responses.sendMessage(rejection);
+    assertSame(rejection, connection.lastSent());
   }
 
   @Test
-  void doesNotBelieveAnAnswerToNoQuestion() {
+  void rejectsASuccessWithoutAMatchingRequest() {
     log.add(TERM, 0, 3);
     log.flushed = 3;
     connection.success(5, 3);
@@ -155,21 +156,24 @@ class DurableAppendsTest {
         .setNextIndex(match + 1);
   }
 
-  /** A connection of a leader, with Ratis behind it, which does nothing by itself. */
+  /**
+   * One connection from a leader to a stubbed Ratis server, whose replies the test sends
+   * explicitly.
+   */
   private final class Connection {
     private final List<AppendEntriesReplyProto> sent = new ArrayList<>();
-    private ServerCall<Object, Object> answers = new Outgoing(sent);
-    private final ServerCall.Listener<Object> questions =
+    private ServerCall<Object, Object> responses = new Outgoing(sent);
+    private final ServerCall.Listener<Object> requests =
         appends.interceptCall(
-            answers,
+            responses,
             new Metadata(),
             (call, _) -> {
-              answers = call;
+              responses = call;
               return new ServerCall.Listener<>() {};
             });
 
-    void asks(long call, long term, long first, long last) {
-      questions.onMessage(
+    void sendAppend(long call, long term, long first, long last) {
+      requests.onMessage(
           AppendEntriesRequestProto.newBuilder()
               .setServerRequest(RaftRpcRequestProto.newBuilder().setCallId(call))
               .setLeaderTerm(term)
@@ -181,10 +185,10 @@ class DurableAppendsTest {
               .build());
     }
 
-    /** Ratis says that the append has succeeded. */
+    /** Sends a successful reply as Ratis would. */
     AppendEntriesReplyProto success(long call, long match) {
       AppendEntriesReplyProto reply = reply(call, AppendResult.SUCCESS, match).build();
-      answers.sendMessage(reply);
+      responses.sendMessage(reply);
       return reply;
     }
 
@@ -261,8 +265,8 @@ class DurableAppendsTest {
     public void afterQueuedWrites(Runnable task) {}
 
     @Override
-    public boolean isInTerm(long asked) {
-      return term == asked;
+    public boolean isInTerm(long expected) {
+      return term == expected;
     }
   }
 }

@@ -35,19 +35,22 @@ class ElectionTimeoutsTest {
   private final ElectionTimeouts timeouts = new ElectionTimeouts(CONFIGURED);
 
   @Test
-  void electionsWaitLongerAndALeaderIsBelievedInAsBefore() {
-    timeouts.stretch(4);
+  void scalesElectionTimeoutsButNotLeaderValidity() {
+    timeouts.setMultiplier(4);
     assertEquals(600, timeouts.minRpcTimeoutMs());
     assertEquals(1200, timeouts.maxRpcTimeoutMs());
     assertEquals(CONFIGURED.minRpcTimeout(), timeouts.minRpcTimeout());
   }
 
-  /** As Ratis reads them; it fails for good to stand for election when they cross. */
+  /**
+   * Reads the bounds in the same order as Ratis, which permanently stops starting elections if the
+   * maximum is below the minimum.
+   */
   @Test
-  void whoReadsBothWhileTheyShrinkGetsNoMaximumBelowTheMinimum() {
-    timeouts.stretch(16);
+  void keepsTheMaximumAboveTheMinimumWhileShrinking() {
+    timeouts.setMultiplier(16);
     int min = timeouts.minRpcTimeoutMs();
-    timeouts.stretch(1);
+    timeouts.setMultiplier(1);
     assertTrue(timeouts.maxRpcTimeoutMs() >= min);
     assertEquals(300, timeouts.maxRpcTimeoutMs());
   }

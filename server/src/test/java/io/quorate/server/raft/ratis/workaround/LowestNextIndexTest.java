@@ -8,23 +8,23 @@ import org.junit.jupiter.api.Test;
 
 class LowestNextIndexTest {
   @Test
-  void aFollowerAsksForNothingThatItsCheckpointHas() {
-    assertEquals(547, asked(545, 546));
-    assertEquals(547, asked(546, 546));
+  void doesNotRequestEntriesCoveredByTheCheckpoint() {
+    assertEquals(547, requestedIndex(545, 546));
+    assertEquals(547, requestedIndex(546, 546));
   }
 
   @Test
-  void aFollowerStillAsksForWhatIsNotCommitted() {
-    assertEquals(600, asked(600, 546));
-    assertEquals(0, asked(0, -1));
+  void stillRequestsUncommittedEntries() {
+    assertEquals(600, requestedIndex(600, 546));
+    assertEquals(0, requestedIndex(0, -1));
   }
 
-  private static long asked(long next, long committed) {
-    var refusal =
+  private static long requestedIndex(long next, long committed) {
+    var rejection =
         AppendEntriesReplyProto.newBuilder()
             .setResult(AppendResult.INCONSISTENCY)
             .setNextIndex(next)
             .setFollowerCommit(committed);
-    return LowestNextIndex.corrected(refusal.build(), next).getNextIndex();
+    return LowestNextIndex.corrected(rejection.build(), next).getNextIndex();
   }
 }

@@ -26,9 +26,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** At peer "new", which took over the address of peer "old". */
+/** Tests the check on peer "new", which has reused the address of peer "old". */
 class RecipientCheckTest {
-  /** The filter asks for its service only. */
+  /** A Raft method descriptor. Any would do, because the check reads only the service name. */
   @SuppressWarnings("unchecked")
   private static final MethodDescriptor<Object, Object> ANY =
       (MethodDescriptor<Object, Object>)
@@ -37,26 +37,26 @@ class RecipientCheckTest {
   private boolean running = true;
   private final RecipientCheck filter =
       new RecipientCheck("new", group -> running ? Optional.of(List.of()) : Optional.empty());
-  private final List<String> heard = new ArrayList<>();
+  private final List<String> received = new ArrayList<>();
   private final RecordedCall call = new RecordedCall();
   private final ServerCall.Listener<Object> stream =
       filter.interceptCall(call, new Metadata(), (_, _) -> new Service());
 
-  /** What Ratis would hear. */
+  /** Records the callbacks that would reach Ratis. */
   private final class Service extends ServerCall.Listener<Object> {
     @Override
     public void onMessage(Object message) {
-      heard.add(message.getClass().getSimpleName());
+      received.add(message.getClass().getSimpleName());
     }
 
     @Override
     public void onHalfClose() {
-      heard.add("half-closed");
+      received.add("half-closed");
     }
 
     @Override
     public void onCancel() {
-      heard.add("cancelled");
+      received.add("cancelled");
     }
   }
 
@@ -111,7 +111,7 @@ class RecipientCheckTest {
   }
 
   @Test
-  void whatIsMeantForThisPeerArrives() {
+  void forwardsRequestsAddressedToThisPeer() {
     requests("new").forEach(stream::onMessage);
     stream.onHalfClose();
     assertEquals(
@@ -122,57 +122,57 @@ class RecipientCheckTest {
             "StartLeaderElectionRequestProto",
             "ReadIndexRequestProto",
             "half-closed"),
-        heard);
+        received);
     assertNull(call.closed);
   }
 
   @Test
-  void whatIsMeantForAnotherPeerIsRefusedWhateverItAsks() {
+  void rejectsEveryRequestTypeAddressedToAnotherPeer() {
     for (Object request : requests("old")) {
-      heard.clear();
-      RecordedCall refused = new RecordedCall();
+      received.clear();
+      RecordedCall rejected = new RecordedCall();
       ServerCall.Listener<Object> one =
-          filter.interceptCall(refused, new Metadata(), (_, _) -> new Service());
+          filter.interceptCall(rejected, new Metadata(), (_, _) -> new Service());
       one.onMessage(request);
-      assertEquals(List.of(), heard, request.getClass().getSimpleName());
-      Status status = refused.closed;
+      assertEquals(List.of(), received, request.getClass().getSimpleName());
+      Status status = rejected.closed;
       assertTrue(status != null && status.getCode() == Status.Code.FAILED_PRECONDITION);
       assertEquals("this is peer new, not old", status.getDescription());
     }
   }
 
   @Test
-  void aRefusedStreamIsOverAndEndsOnce() {
+  void ignoresFurtherEventsOnARejectedStream() {
     stream.onMessage(append("old", 1));
     stream.onMessage(append("new", 1));
     stream.onHalfClose();
     stream.onCancel();
-    assertEquals(List.of(), heard);
+    assertEquals(List.of(), received);
   }
 
   @Test
-  void aStreamEndsWhenItsFirstStrayRequestComes() {
+  void cancelsAStreamOnItsFirstMisaddressedRequest() {
     stream.onMessage(append("new", 0));
     stream.onMessage(append("old", 0));
-    assertEquals(List.of("AppendEntriesRequestProto", "cancelled"), heard);
+    assertEquals(List.of("AppendEntriesRequestProto", "cancelled"), received);
   }
 
   @Test
-  void aDivisionThatIsBeingStartedHearsNothing() {
+  void rejectsRequestsWhileTheDivisionIsStarting() {
     running = false;
     for (Object request : requests("new")) {
-      RecordedCall refused = new RecordedCall();
-      filter.interceptCall(refused, new Metadata(), (_, _) -> new Service()).onMessage(request);
-      assertTrue(refused.closed != null && refused.closed.getCode() == Status.Code.UNAVAILABLE);
+      RecordedCall rejected = new RecordedCall();
+      filter.interceptCall(rejected, new Metadata(), (_, _) -> new Service()).onMessage(request);
+      assertTrue(rejected.closed != null && rejected.closed.getCode() == Status.Code.UNAVAILABLE);
     }
-    assertEquals(List.of(), heard);
+    assertEquals(List.of(), received);
     running = true;
     stream.onMessage(append("new", 1));
-    assertEquals("AppendEntriesRequestProto", heard.getLast());
+    assertEquals("AppendEntriesRequestProto", received.getLast());
   }
 
   @Test
-  void aCallIsSeenByTheFiltersOfItsGroup() {
+  void passesACallThroughTheInterceptorsOfItsGroup() {
     var one = RaftGroupIdProto.newBuilder().setId(ByteString.copyFromUtf8("one"));
     var groups =
         new RecipientCheck(
@@ -184,7 +184,7 @@ class RecipientCheckTest {
             RequestVoteRequestProto.newBuilder()
                 .setServerRequest(to("new").setRaftGroupId(one))
                 .build());
-    assertEquals(List.of("last", "one", "RequestVoteRequestProto"), heard);
+    assertEquals(List.of("last", "one", "RequestVoteRequestProto"), received);
   }
 
   private final class Named implements ServerInterceptor {
@@ -197,7 +197,7 @@ class RecipientCheckTest {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> filtered, Metadata headers, ServerCallHandler<Q, R> next) {
-      heard.add(name);
+      received.add(name);
       return next.startCall(filtered, headers);
     }
   }

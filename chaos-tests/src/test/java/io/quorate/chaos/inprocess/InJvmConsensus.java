@@ -14,12 +14,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** What the server's read index needs to know of a server in this JVM. */
-final class InJvmReplicator implements Consensus {
+/**
+ * Adapts an {@link InJvmServer} to the part of {@link Consensus} that the server's read index uses.
+ */
+final class InJvmConsensus implements Consensus {
   private final InJvmGroup group;
   private final InJvmServer server;
 
-  InJvmReplicator(InJvmGroup group, InJvmServer server) {
+  InJvmConsensus(InJvmGroup group, InJvmServer server) {
     this.group = group;
     this.server = server;
   }
@@ -46,8 +48,8 @@ final class InJvmReplicator implements Consensus {
   }
 
   @Override
-  public boolean isTakingOver() {
-    return leadership().leads() && !leadership().ready();
+  public boolean isBecomingLeader() {
+    return leadership().isLeader() && !leadership().ready();
   }
 
   @Override
@@ -68,7 +70,7 @@ final class InJvmReplicator implements Consensus {
 
   @Override
   public void onLeadershipChange(Runnable listener) {
-    // The read index asks anew in each round.
+    // No notification is needed, because the read index checks leadership in every round.
   }
 
   @Override

@@ -5,13 +5,17 @@ import java.util.Optional;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Lives here because Ratis 3.3.0 tells it to others only as a part of a message that takes longer
- * to build than all else that is looked at a hundred times a second.
+ * Reads the time since a follower's last contact with the leader. This class is in Ratis' package
+ * because Ratis 3.3.0 exposes the value only inside a protobuf message, which is more expensive to
+ * build than everything else that is polled 100 times per second.
  */
-public final class LeaderHeard {
-  private LeaderHeard() {}
+public final class LastLeaderContact {
+  private LastLeaderContact() {}
 
-  /** How long ago a follower or learner last heard of a leader; empty in other roles. */
+  /**
+   * Returns the time since this follower or learner last received a request from a leader, or empty
+   * in any other role.
+   */
   public static Optional<Duration> since(RaftServer.Division division) {
     return switch (division.getInfo().getCurrentRole()) {
       case FOLLOWER, LISTENER ->
@@ -20,7 +24,7 @@ public final class LeaderHeard {
                   .getRole()
                   .getFollowerState()
                   .map(state -> Duration.ofMillis(state.getLastRpcTime().elapsedTimeMs()))
-                  // On its way from or to another role.
+                  // The division is in the middle of a role change.
                   .orElse(Duration.ZERO));
       default -> Optional.empty();
     };

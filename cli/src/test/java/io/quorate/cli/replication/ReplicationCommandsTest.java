@@ -9,7 +9,7 @@ import io.quorate.cli.JsonDocument;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class ReplicationVerbsTest {
+class ReplicationCommandsTest {
   private final FakeCluster cluster = new FakeCluster();
 
   @AfterEach
@@ -18,19 +18,19 @@ class ReplicationVerbsTest {
   }
 
   @Test
-  void replicasAreCheckedOnlyWhenAsked() {
+  void laggingReplicaFailsOnlyWithTheCheckOption() {
     var check = new String[] {"replication", "replicas", "--check"};
-    assertEquals(ExitCode.DONE, cluster.run(check).code());
+    assertEquals(ExitCode.OK, cluster.run(check).code());
     cluster.admin().lag("n3");
-    var ran = cluster.run(check);
-    assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
-    assertTrue(ran.out().contains("n3       Lagging"), ran::toString);
-    assertEquals(ExitCode.DONE, cluster.run("replication", "replicas").code());
+    var result = cluster.run(check);
+    assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
+    assertTrue(result.out().contains("n3       Lagging"), result::toString);
+    assertEquals(ExitCode.OK, cluster.run("replication", "replicas").code());
   }
 
   @Test
-  void whoDoesNotAnswerIsNotConnected() {
-    cluster.admin().lose("n2");
+  void unreachableReplicaDoesNotCountAsConnected() {
+    cluster.admin().disconnect("n2");
     assertEquals(ExitCode.UNHEALTHY, cluster.run("replication", "replicas", "--check").code());
     var status = JsonDocument.of(cluster.run("replication", "status", "-o", "json").out());
     assertEquals("1", String.valueOf(status.get("connected_replicas")));
@@ -46,19 +46,19 @@ class ReplicationVerbsTest {
   @Test
   void statusReportsALeaderThatOnlyTheClientCanReach() {
     cluster.admin().isolate("n1");
-    var ran = cluster.run("status");
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
+    var result = cluster.run("status");
+    assertEquals(ExitCode.OK, result.code(), result::toString);
     assertTrue(
-        ran.out().contains("n1 answers and accepts writes, but n2, n3 cannot reach it"),
-        ran::toString);
-    assertTrue(ran.out().contains("n2 answers, but n1 cannot reach it"), ran::toString);
+        result.out().contains("n1 answers and accepts writes, but n2, n3 cannot reach it"),
+        result::toString);
+    assertTrue(result.out().contains("n2 answers, but n1 cannot reach it"), result::toString);
     var status = JsonDocument.of(cluster.run("status", "-o", "json").out());
     assertEquals("n1", status.get("leader"));
     assertEquals("cut_off", status.get("nodes.1.state"));
   }
 
   @Test
-  void everyFieldOfTheGuidesIsThere() {
+  void jsonHasEveryFieldThatTheGuidesUse() {
     var replicas = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
     for (var name :
         "id host port status lag_ms last_heartbeat operations_synced address offset lag_operations"
@@ -76,28 +76,28 @@ class ReplicationVerbsTest {
   }
 
   @Test
-  void withoutAPrimaryItIsUnhealthy() {
+  void statusExitsWith3WithoutAPrimary() {
     cluster.admin().loseQuorum();
-    var ran = cluster.run("replication", "status");
-    assertEquals(ExitCode.UNHEALTHY, ran.code());
-    assertTrue(ran.out().contains("NO PRIMARY: no leader"), ran::toString);
+    var result = cluster.run("replication", "status");
+    assertEquals(ExitCode.UNHEALTHY, result.code());
+    assertTrue(result.out().contains("NO PRIMARY: no leader"), result::toString);
   }
 
   @Test
-  void oneNodeIsConfiguredForItsNextStart() {
-    var ran =
+  void configureSendsTheSettingsToTheNode() {
+    var result =
         cluster.run(
             "replication configure ADDRESS --role replica --primary 10.0.0.1:7400 --heartbeat 5s"
                 .replace("ADDRESS", cluster.address(1))
                 .split(" ", -1));
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
-    assertEquals("replica of 10.0.0.1:7400, heartbeat 5 s" + System.lineSeparator(), ran.out());
+    assertEquals(ExitCode.OK, result.code(), result::toString);
+    assertEquals("replica of 10.0.0.1:7400, heartbeat 5 s" + System.lineSeparator(), result.out());
   }
 
   @Test
-  void aWrongRoleIsNamedBeforeAnythingIsSent() {
-    var ran = cluster.run("replication", "configure", cluster.address(1), "--role", "master");
-    assertEquals(ExitCode.USAGE, ran.code());
-    assertTrue(ran.err().contains("--role"), ran::toString);
+  void configureRejectsAnInvalidRole() {
+    var result = cluster.run("replication", "configure", cluster.address(1), "--role", "master");
+    assertEquals(ExitCode.USAGE, result.code());
+    assertTrue(result.err().contains("--role"), result::toString);
   }
 }

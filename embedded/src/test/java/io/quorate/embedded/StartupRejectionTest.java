@@ -20,22 +20,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Data directories that must not serve after a start. */
+/** Tests that a node fails to start from a data directory that is unsafe to serve from. */
 @Timeout(60)
 @Tag("integration")
-class RefusedStartTest {
+class StartupRejectionTest {
   @TempDir private Path root;
 
   private EmbeddedNodeBuilder node(String directory) {
     return Quorate.embedded().name("n1").dataDir(root.resolve(directory)).set("preset", "lan");
   }
 
-  private static String refusal(EmbeddedNodeBuilder node) {
+  private static String startupError(EmbeddedNodeBuilder node) {
     return assertThrows(StartupException.class, () -> node.start().close()).toString();
   }
 
   @Test
-  void aCopyIsRefusedWhileTheOriginalRuns() throws IOException {
+  void rejectsACopiedDirectoryWhileTheOriginalRuns() throws IOException {
     try (var nodes = new ReplicatedNodes(root, "async", 1)) {
       nodes.start("n1");
       try (var client = nodes.client("n1").build()) {
@@ -46,10 +46,11 @@ class RefusedStartTest {
       nodes.start("n1");
       var original = nodes.address("n1");
 
-      var asReplica = refusal(node("copy").replicaOf(original));
+      var asReplica = startupError(node("copy").replicaOf(original));
       assertTrue(asReplica.contains("already running at " + original), asReplica);
-      // Only the directory names the original's address now: a refusal must not overwrite it.
-      var asPrimary = refusal(node("copy").primary());
+      // Now only the data directory records the original's address, so the failed start must not
+      // have overwritten it.
+      var asPrimary = startupError(node("copy").primary());
       assertTrue(asPrimary.contains("already running at " + original), asPrimary);
     }
     try (var moved = node("copy").primary().start()) {
@@ -58,7 +59,7 @@ class RefusedStartTest {
   }
 
   @Test
-  void aHaltForADamagedFileLastsUntilTheOperatorClearsIt() throws IOException {
+  void haltAfterFileCorruptionLastsUntilTheOperatorClearsIt() throws IOException {
     var value = new byte[1 << 18];
     new Random(1).nextBytes(value); // incompressible, so that it fills most of the file
     try (var node = node("data").start()) {
@@ -78,8 +79,8 @@ class RefusedStartTest {
     }
 
     flipOneBit(tables); // intact again, so only the recorded halt can stop the node
-    var why = refusal(node("data"));
-    assertTrue(why.contains(".sst"), why);
+    var error = startupError(node("data"));
+    assertTrue(error.contains(".sst"), error);
 
     Files.delete(marker);
     try (var node = node("data").start()) {

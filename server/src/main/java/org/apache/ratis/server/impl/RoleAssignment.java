@@ -11,36 +11,41 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Begins a reign by decision instead of by election: a group's members agree elsewhere on who has
- * its only vote from now on. Lives here because in Ratis 3.3.0 only a leader changes the members,
- * and a role in memory changes with a restart only. Held by {@code PromotionTest}.
+ * Assigns Raft roles for a new epoch directly, without an election, after the members have agreed
+ * outside Raft on the group's only voter. This class is in Ratis' package because in Ratis 3.3.0
+ * only a leader can change the membership, and the in-memory role changes only on a restart. Tested
+ * by {@code PromotionTest}.
  */
-public final class Appointment {
-  private Appointment() {}
+public final class RoleAssignment {
+  private RoleAssignment() {}
 
   /**
-   * The member leads the next term, with the only vote. Blocks for a moment.
+   * Makes this member the only voter and the leader of the next term. Blocks briefly.
    *
-   * @param members all, each with its role; this one's is FOLLOWER, the others' LISTENER
-   * @param term the one before
+   * @param members all members with their roles: FOLLOWER for this member and LISTENER for the
+   *     others
+   * @param term the term that precedes the new leader's term
    */
-  public static void lead(RaftServer.Division division, Collection<RaftPeer> members, long term)
-      throws IOException {
+  public static void becomeLeader(
+      RaftServer.Division division, Collection<RaftPeer> members, long term) throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
-    leave(server, term).join(); // without the lock
+    stopRole(server, term).join(); // must not hold the lock here
     synchronized (server) {
       configure(server, members);
       server.getState().updateCurrentTerm(term);
       server.getRole().transitionRole(RaftPeerRole.FOLLOWER);
-      server.changeToCandidate(true); // writes the term down
+      server.changeToCandidate(true); // persists the term
     }
   }
 
-  /** The member is a learner from now on, of whoever leads a term after this one. Blocks. */
-  public static void follow(RaftServer.Division division, Collection<RaftPeer> members, long term)
-      throws IOException {
+  /**
+   * Makes this member a learner that follows the leader of any term after the given one. Blocks
+   * until the role has changed.
+   */
+  public static void becomeLearner(
+      RaftServer.Division division, Collection<RaftPeer> members, long term) throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
-    leave(server, term).join();
+    stopRole(server, term).join();
     synchronized (server) {
       configure(server, members);
       server.getRole().transitionRole(RaftPeerRole.LISTENER);
@@ -48,21 +53,27 @@ public final class Appointment {
     }
   }
 
-  /** The member does nothing any more until it is given a role; returns at once. */
+  /**
+   * Makes this member give up its role and stay inactive until it is assigned a new one. Returns
+   * immediately.
+   */
   public static void resign(RaftServer.Division division) throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
-    var _ = leave(server, server.getState().getCurrentTerm());
+    var _ = stopRole(server, server.getState().getCurrentTerm());
   }
 
-  /** Ends what the member does in its role; it then does nothing. */
-  private static CompletableFuture<Void> leave(RaftServerImpl server, long term)
+  /**
+   * Stops the threads of the member's current role, and returns a future that completes when they
+   * have exited.
+   */
+  private static CompletableFuture<Void> stopRole(RaftServerImpl server, long term)
       throws IOException {
     synchronized (server) {
-      CompletableFuture<Void> ended =
+      CompletableFuture<Void> stopped =
           server.getInfo().isListener()
               ? CompletableFuture.completedFuture(null)
               : server.changeToFollowerAndPersistMetadata(term, false, "a new epoch");
-      return CompletableFuture.allOf(ended, server.getRole().shutdownFollowerState());
+      return CompletableFuture.allOf(stopped, server.getRole().shutdownFollowerState());
     }
   }
 

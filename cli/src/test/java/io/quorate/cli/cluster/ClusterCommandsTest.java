@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
-import io.quorate.cli.FakeCluster.Ran;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.cli.JsonDocument;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class ClusterVerbsTest {
+class ClusterCommandsTest {
   private final FakeCluster cluster = new FakeCluster();
 
   @AfterEach
@@ -19,15 +19,15 @@ class ClusterVerbsTest {
     cluster.close();
   }
 
-  private Ran done(String... args) {
-    var ran = cluster.run(args);
-    assertEquals(ExitCode.DONE, ran.code(), ran::toString);
-    return ran;
+  private CliResult runOk(String... args) {
+    var result = cluster.run(args);
+    assertEquals(ExitCode.OK, result.code(), result::toString);
+    return result;
   }
 
   @Test
   void statusDrawsTheTopology() {
-    var out = done("status").out();
+    var out = runOk("status").out();
     assertTrue(out.contains("term 3, leader n1"), out);
     assertTrue(out.contains("writable, 1 more voter may fail"), out);
     assertTrue(out.contains("\nn1     leader"), out);
@@ -37,8 +37,8 @@ class ClusterVerbsTest {
   }
 
   @Test
-  void statusHasItsPromisedFields() {
-    var status = JsonDocument.of(done("status", "-o", "json").out());
+  void statusJsonHasTheDocumentedFields() {
+    var status = JsonDocument.of(runOk("status", "-o", "json").out());
     var cluster = "cluster mode epoch term leader commit_index failure_tolerance writable nodes";
     for (var name : cluster.split(" ", -1)) status.get(name);
     var node =
@@ -48,7 +48,7 @@ class ClusterVerbsTest {
   }
 
   @Test
-  void notWritableIsExitCode3() {
+  void exitsWith3IfTheClusterIsNotWritable() {
     cluster.admin().loseQuorum();
     var table = cluster.run("status");
     assertEquals(ExitCode.UNHEALTHY, table.code(), table::toString);
@@ -61,46 +61,46 @@ class ClusterVerbsTest {
   }
 
   @Test
-  void leadershipMoves() {
-    assertEquals("n1, term 3\n", done("leader", "show").out());
+  void leaderCommandsChangeTheLeader() {
+    assertEquals("n1, term 3\n", runOk("leader", "show").out());
     assertEquals(
         "{\"leader\":\"n1\",\"previous\":\"n3\",\"term\":3,\"took_ms\":80}\n",
-        done("leader", "show", "-o", "json").out());
+        runOk("leader", "show", "-o", "json").out());
     assertEquals(
         "{\"leader\":\"n2\",\"previous\":\"n1\",\"term\":4,\"took_ms\":42}\n",
-        done("leader", "transfer", "n2", "--wait", "-o", "json").out());
-    done("leader", "step-down", "--wait");
-    assertEquals("n1, term 5\n", done("leader", "show").out());
-    assertTrue(done("leader", "elect", "n3").out().startsWith("n3 leads in term 6"));
-    assertTrue(done("leader", "elect", "n3", "-o", "json").out().contains("\"term\":6"));
+        runOk("leader", "transfer", "n2", "--wait", "-o", "json").out());
+    runOk("leader", "step-down", "--wait");
+    assertEquals("n1, term 5\n", runOk("leader", "show").out());
+    assertTrue(runOk("leader", "elect", "n3").out().startsWith("n3 is the leader in term 6"));
+    assertTrue(runOk("leader", "elect", "n3", "-o", "json").out().contains("\"term\":6"));
   }
 
   @Test
-  void anUnknownNodeIsExitCode1() {
-    var ran = cluster.run("leader", "transfer", "n9");
-    assertEquals(ExitCode.FAILED, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("n9"), ran::toString);
+  void exitsWith1ForAnUnknownNode() {
+    var result = cluster.run("leader", "transfer", "n9");
+    assertEquals(ExitCode.FAILED, result.code(), result::toString);
+    assertTrue(result.err().contains("n9"), result::toString);
   }
 
   @Test
-  void electionsTellTheirCauseAndCost() {
+  void electionListShowsCauseAndDowntime() {
     assertEquals(
         "[{\"time\":\"2025-06-15T15:06:40Z\",\"term\":3,\"from\":\"n3\",\"to\":\"n1\",\"trigger\":\"process_lost\",\"cause\":\"the"
             + " process of n3"
             + " ended\",\"detected_ms\":12,\"elected_ms\":80,\"unavailable_ms\":95,\"kind\":\"process_gone\",\"votes\":2,\"inherited_entries\":4,\"unknown_entries\":-1,\"reported\":false}]\n",
-        done("election", "list", "-o", "json").out());
-    var explained = done("election", "list", "--explain").out();
-    assertTrue(explained.contains("n1 took over from n3"), explained);
-    assertTrue(explained.contains("no write was possible for 95ms"), explained);
+        runOk("election", "list", "-o", "json").out());
+    var explained = runOk("election", "list", "--explain").out();
+    assertTrue(explained.contains("n1 became leader, replacing n3"), explained);
+    assertTrue(explained.contains("writes were unavailable for 95ms"), explained);
     assertTrue(explained.contains("Measured: process_gone. "), explained);
     assertTrue(explained.contains("elected after 80ms by 2 votes"), explained);
-    assertTrue(explained.contains("took over and committed 4 log entries"), explained);
-    assertTrue(explained.contains("has not said what it left unanswered"), explained);
+    assertTrue(explained.contains("inherited and committed 4 log entries"), explained);
+    assertTrue(explained.contains("has not reported its unacknowledged entries"), explained);
   }
 
   @Test
-  void okToStopIsExitCode0Or5() {
-    assertEquals(ExitCode.DONE, done("node", "ok-to-stop", "n3").code());
+  void okToStopExitsWith0Or5() {
+    assertEquals(ExitCode.OK, runOk("node", "ok-to-stop", "n3").code());
     var no = cluster.run("node", "ok-to-stop", "n1", "-o", "json");
     assertEquals(ExitCode.REFUSED, no.code(), no::toString);
     assertTrue(no.out().contains("\"ok\":false"), no::toString);
@@ -108,7 +108,7 @@ class ClusterVerbsTest {
   }
 
   @Test
-  void scrubWaitsAndNamesWhatDiffers() {
+  void scrubWaitsAndListsDifferences() {
     var found = cluster.run("scrub");
     assertEquals(ExitCode.FAILED, found.code(), found::toString);
     assertTrue(
@@ -119,13 +119,13 @@ class ClusterVerbsTest {
   }
 
   @Test
-  void membershipChanges() {
+  void addsAndRemovesNodes() {
     assertTrue(
-        done("node", "add", "h:7430", "--as", "learner").out().startsWith("learner at h:7430"));
-    var refused = cluster.run("node", "remove", "n2");
-    assertEquals(ExitCode.REFUSED, refused.code(), refused::toString);
-    assertTrue(refused.err().contains("leaves no quorum"), refused::toString);
-    done("node", "remove", "n2", "--force");
+        runOk("node", "add", "h:7430", "--as", "learner").out().startsWith("learner at h:7430"));
+    var rejected = cluster.run("node", "remove", "n2");
+    assertEquals(ExitCode.REFUSED, rejected.code(), rejected::toString);
+    assertTrue(rejected.err().contains("leaves no quorum"), rejected::toString);
+    runOk("node", "remove", "n2", "--force");
   }
 
   @Test
@@ -135,23 +135,24 @@ class ClusterVerbsTest {
         new String[] {
           "leader step-down", "leader show", "status", "election list", "election list --explain"
         }) {
-      var out = done(line.split(" ", -1)).out();
+      var out = runOk(line.split(" ", -1)).out();
       assertTrue(out.contains("epoch 2, term 1"), out);
       assertFalse(out.contains("1995200000001"), out);
     }
-    assertTrue(done("status", "-o", "json").out().contains("\"term\":1995200000001"));
+    assertTrue(runOk("status", "-o", "json").out().contains("\"term\":1995200000001"));
   }
 
   @Test
   void electingTheLeaderSaysThatNoElectionWasHeld() {
     assertEquals(
-        "n1 already leads in term 3; no election was held\n", done("leader", "elect", "n1").out());
+        "n1 is already the leader in term 3; no election was held\n",
+        runOk("leader", "elect", "n1").out());
   }
 
   @Test
   void anUnknownNumberOfWritesAtRiskIsNotShownAsZero() {
     cluster.admin().reportUnknownRisk();
-    var out = done("status").out();
+    var out = runOk("status").out();
     assertTrue(out.contains("at risk: no other node has confirmed"), out);
   }
 }

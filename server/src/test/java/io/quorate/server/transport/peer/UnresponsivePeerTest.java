@@ -32,21 +32,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
-/** A peer whose connection stays while nothing comes from it, as after a network cut. */
+/**
+ * Tests a peer whose connection stays open but delivers no responses, as after a network partition.
+ */
 @Timeout(60)
 @Tag("integration")
-class SilentPeerTest {
+class UnresponsivePeerTest {
   private static final LinkFrame TERM =
       LinkFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();
 
-  private final FakeGroup here = new FakeGroup("a", "a", "b").follows("b", 7);
+  private final FakeGroup local = new FakeGroup("a", "a", "b").becomeFollower("b", 7);
   private final Ticker ticker = new Ticker();
-  private final PeerConnectionManager links =
+  private final PeerConnectionManager connections =
       new PeerConnectionManager(
-          here, Dialer.plaintext(), ticker, LoggerFactory.getLogger(PeerConnectionManager.class));
+          local, Dialer.plaintext(), ticker, LoggerFactory.getLogger(PeerConnectionManager.class));
   private final AtomicInteger streams = new AtomicInteger();
   private final AtomicInteger hellos = new AtomicInteger();
-  private volatile int hellosAnswered = 1;
+  private volatile int maxHelloReplies = 1;
   private Server server;
 
   @BeforeEach
@@ -63,7 +65,7 @@ class SilentPeerTest {
                 })
             .build()
             .start();
-    here.membership =
+    local.membership =
         new Membership(
             Set.of("a", "b"),
             Set.of(),
@@ -73,7 +75,7 @@ class SilentPeerTest {
 
   @AfterEach
   void stop() {
-    links.close();
+    connections.close();
     ticker.close();
     server.shutdownNow();
   }
@@ -87,7 +89,7 @@ class SilentPeerTest {
 
     @Override
     public void onNext(LinkFrame frame) {
-      if (frame.hasHello() && frame.getId() == 0 && hellos.incrementAndGet() <= hellosAnswered) {
+      if (frame.hasHello() && frame.getId() == 0 && hellos.incrementAndGet() <= maxHelloReplies) {
         replies.onNext(
             LinkFrame.newBuilder().setHello(LinkHello.newBuilder().setFrom("b")).build());
       }
@@ -100,26 +102,26 @@ class SilentPeerTest {
     public void onCompleted() {}
   }
 
-  private PeerConnectionException ask(Duration patience) {
-    var answer = links.ask("b", TERM, Deadline.after(patience));
+  private PeerConnectionException sendAndExpectFailure(Duration timeout) {
+    var response = connections.request("b", TERM, Deadline.after(timeout));
     ExecutionException failure =
-        assertThrows(ExecutionException.class, () -> answer.get(30, TimeUnit.SECONDS));
+        assertThrows(ExecutionException.class, () -> response.get(30, TimeUnit.SECONDS));
     return assertInstanceOf(PeerConnectionException.class, failure.getCause());
   }
 
   @Test
-  void aLinkThatGivesNoSignOfLifeIsBroken() {
-    PeerConnectionException failure = ask(Duration.ofSeconds(30));
+  void closesAStreamThatDoesNotRespondToAProbe() {
+    PeerConnectionException failure = sendAndExpectFailure(Duration.ofSeconds(30));
     assertTrue(failure.sent());
-    assertFalse(failure.timedOut(), "broken before the deadline");
-    assertEquals(2, hellos.get(), "it was probed");
-    assertFalse(links.isBroken("b"), "a silent peer is not reported as disconnected");
+    assertFalse(failure.timedOut(), "the request should fail before its deadline");
+    assertEquals(2, hellos.get(), "the peer should have been probed once");
+    assertFalse(connections.isBroken("b"), "an unresponsive peer is not reported as disconnected");
   }
 
   @Test
-  void aPeerThatWorksLongAndStaysAliveIsNotGivenUp() {
-    hellosAnswered = Integer.MAX_VALUE;
-    PeerConnectionException failure = ask(Duration.ofSeconds(4));
+  void keepsTheStreamToASlowPeerThatRespondsToProbes() {
+    maxHelloReplies = Integer.MAX_VALUE;
+    PeerConnectionException failure = sendAndExpectFailure(Duration.ofSeconds(4));
     assertTrue(failure.timedOut());
     assertEquals(1, streams.get());
   }

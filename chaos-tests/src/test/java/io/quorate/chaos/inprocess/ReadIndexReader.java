@@ -1,0 +1,77 @@
+package io.quorate.chaos.inprocess;
+
+import io.quorate.chaos.Await;
+import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.ReadIndexRequest;
+import io.quorate.proto.internal.v1.TermReply;
+import io.quorate.proto.v1.Consistency;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.request.read.ReadIndex;
+import io.quorate.server.transport.peer.PeerTransport;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Performs linearizable reads on one server with Quorate's {@link ReadIndex}, over a simulated
+ * transport that is partitioned along with the server.
+ */
+final class ReadIndexReader implements AutoCloseable {
+  private final InJvmServer server;
+  private final ReadIndex readIndex;
+
+  ReadIndexReader(InJvmGroup group, InJvmServer server) {
+    this.server = server;
+    this.readIndex =
+        new ReadIndex(new InJvmConsensus(group, server), new PartitionableTransport(group, server));
+  }
+
+  /**
+   * Reads the register. The future fails if a majority does not confirm that this server is the
+   * leader.
+   */
+  CompletableFuture<String> read() {
+    return readIndex
+        .handle(ReadIndexRequest.newBuilder().setConsistency(Consistency.LINEARIZABLE).build())
+        .thenApplyAsync(
+            point -> {
+              Await.until(
+                  "index " + point.getIndex() + " is applied",
+                  Duration.ofSeconds(5),
+                  () -> server.applied() >= point.getIndex(),
+                  () -> "applied " + server.applied());
+              return server.localValue();
+            });
+  }
+
+  @Override
+  public void close() {
+    readIndex.close();
+  }
+
+  private record PartitionableTransport(InJvmGroup group, InJvmServer from)
+      implements PeerTransport {
+    @Override
+    public CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline) {
+      if (!request.hasTermRequest()) {
+        throw new IllegalArgumentException("only term requests are supported: " + request);
+      }
+      // During a partition the request is dropped and the caller times out, as on a real network.
+      var response = new CompletableFuture<LinkFrame>();
+      var _ =
+          CompletableFuture.runAsync(
+              () -> {
+                if (!group.isPartitioned(from.id(), peer)) {
+                  var term = TermReply.newBuilder().setTerm(group.server(peer).term());
+                  response.complete(LinkFrame.newBuilder().setTerm(term).build());
+                }
+              });
+      return response.orTimeout(InJvmServer.ELECTION_TIMEOUT_MIN_MS, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void sendNotification(String peer, LinkFrame notification) {
+      throw new UnsupportedOperationException();
+    }
+  }
+}

@@ -1,0 +1,398 @@
+package io.quorate.cli.data;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.FakeCluster;
+import io.quorate.cli.FakeCluster.CliResult;
+import io.quorate.cli.JsonDocument;
+import io.quorate.json.Json;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.Request;
+import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DataCommandsTest {
+  private final FakeCluster cluster = new FakeCluster();
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  private CliResult runOk(String... args) {
+    var result = cluster.run(args);
+    assertEquals(ExitCode.OK, result.code(), result::toString);
+    return result;
+  }
+
+  private static JsonDocument json(CliResult result) {
+    return JsonDocument.of(result.out());
+  }
+
+  @Test
+  void putReportsTheAcknowledgingNodes() {
+    var put = json(runOk("kv", "put", "user:1", "Ada", "-o", "json"));
+    assertEquals("user:1", put.get("key"));
+    assertEquals(1L, put.get("version"));
+    assertEquals("majority", put.get("concern"));
+    assertEquals(List.of("n1", "n2"), put.get("acknowledged_by"));
+    assertTrue(put.get("token") instanceof String, put::toString);
+    assertTrue(put.get("operation_id").toString().matches("\\d+-\\d+"), put::toString);
+  }
+
+  @Test
+  void getPrintsTheValueAndResponseHeader() {
+    runOk("kv", "put", "user:1", "Ada");
+    assertEquals("Ada\n", runOk("kv", "get", "user:1").out());
+    assertEquals("Ada", runOk("kv", "get", "user:1", "--raw").out());
+    var get = json(runOk("-o", "json", "kv", "get", "user:1"));
+    assertEquals("Ada", get.get("value"));
+    assertEquals("utf-8", get.get("encoding"));
+    assertEquals(1L, get.get("version"));
+    assertEquals(true, get.get("found"));
+    var headerFields = "node role epoch term applied_index read_index method staleness_ms";
+    for (var name : headerFields.split(" ", -1)) get.get("evidence." + name);
+  }
+
+  @Test
+  void exitsWith1ForAMissingKey() {
+    var table = cluster.run("kv", "get", "nobody");
+    assertEquals(ExitCode.FAILED, table.code());
+    assertEquals("", table.out());
+    var json = cluster.run("kv", "get", "nobody", "-o", "json");
+    assertEquals(ExitCode.FAILED, json.code());
+    assertEquals(false, json(json).get("found"));
+    assertEquals("", json.err());
+  }
+
+  @Test
+  void roundTripsBinaryKeysAndValues(@TempDir Path directory) throws Exception {
+    runOk("kv", "put", "k", "00ff", "--hex");
+    assertEquals("00ff\n", runOk("kv", "get", "k", "--hex").out());
+    assertEquals("AP8=\n", runOk("kv", "get", "k", "--base64").out());
+    var get = json(runOk("kv", "get", "k", "-o", "json"));
+    assertEquals("AP8=", get.get("value_base64"));
+    assertEquals("base64", get.get("encoding"));
+    var file = Files.write(directory.resolve("v"), new byte[] {1, -2, 3});
+    runOk("kv", "put", "f", "--value-file", file.toString());
+    assertEquals("01fe03\n", runOk("kv", "get", "f", "--hex").out());
+    assertEquals(ExitCode.OK, cluster.run(new byte[] {'x', '\n'}, "kv", "put", "s", "-").code());
+    assertEquals("x\n", runOk("kv", "get", "s", "--raw").out());
+    runOk("kv", "put", "--key-hex", "fffe", "v");
+    assertEquals(
+        "\"//4=\"",
+        Json.text(
+            json(runOk("kv", "get", "--key-base64", "//4=", "-o", "json")).get("key_base64")));
+  }
+
+  @Test
+  void exitsWith1IfAPreconditionFails() {
+    runOk("kv", "put", "k", "v");
+    var result = cluster.run("kv", "put", "k", "w", "--if-absent");
+    assertEquals(ExitCode.FAILED, result.code(), result::toString);
+    assertTrue(result.err().contains("version 1"), result::toString);
+    var json = cluster.run("kv", "put", "k", "w", "--if-version", "7", "-o", "json");
+    assertEquals(ExitCode.FAILED, json.code());
+    assertEquals("PRECONDITION_FAILED", JsonDocument.of(json.err()).get("error.code"));
+    assertEquals("NOT_APPLIED", JsonDocument.of(json.err()).get("error.outcome"));
+    assertEquals(1L, JsonDocument.of(json.err()).get("error.current_version"));
+    runOk("kv", "put", "k", "w", "--if-version", "1");
+  }
+
+  @Test
+  void deleteSucceedsWhetherOrNotTheKeyExists() {
+    runOk("kv", "put", "k", "v");
+    var delete = json(runOk("kv", "delete", "k", "--previous", "-o", "json"));
+    assertEquals(true, delete.get("deleted"));
+    assertEquals("v", delete.get("previous.value"));
+    assertEquals(false, json(runOk("kv", "delete", "k", "-o", "json")).get("deleted"));
+  }
+
+  @Test
+  void rangesAreDeleted() {
+    for (var i = 0; i < 9; i++) runOk("kv", "put", "k" + i, "v");
+    assertEquals(3L, json(runOk("kv", "delete-range", "k0", "k3", "-o", "json")).get("deleted"));
+    assertEquals(6L, json(runOk("kv", "delete", "--prefix", "k", "-o", "json")).get("deleted"));
+  }
+
+  @Test
+  void scansAPrefixInPages() {
+    for (var i = 10; i < 30; i++) runOk("kv", "put", "k" + i, "v" + i);
+    runOk("kv", "put", "other", "x");
+    assertEquals(20, runOk("kv", "scan", "k").out().lines().count());
+    assertEquals("k10\tv10", runOk("kv", "scan", "k").out().lines().findFirst().orElseThrow());
+    assertEquals("k10", runOk("kv", "scan", "--keys-only").out().lines().findFirst().orElseThrow());
+    var first = json(runOk("kv", "scan", "k", "--limit", "15", "-o", "json"));
+    assertEquals(15L, first.get("count"));
+    assertEquals(15, first.size("pairs"));
+    var token = first.get("next_page").toString();
+    var second = json(runOk("kv", "scan", "k", "--limit", "15", "--page", token, "-o", "json"));
+    assertEquals(5L, second.get("count"));
+    assertEquals("null", second.get("next_page"));
+    assertEquals(20L, json(runOk("kv", "scan", "k", "-o", "json")).get("count"));
+    assertEquals(0L, json(runOk("kv", "scan", "none", "-o", "json")).get("count"));
+  }
+
+  @Test
+  void grantsRenewsAndRevokesALease() {
+    var lease = json(runOk("lease", "grant", "30s", "-o", "json"));
+    assertEquals(30_000L, lease.get("ttl_ms"));
+    var id = lease.get("lease").toString();
+    runOk("kv", "put", "k", "v", "--lease", id);
+    assertTrue(runOk("lease", "list").out().contains(id));
+    assertEquals(
+        lease.get("lease"), json(runOk("lease", "keep-alive", id, "-o", "json")).get("lease"));
+    assertEquals(1L, json(runOk("lease", "revoke", id, "-o", "json")).get("keys_deleted"));
+    assertEquals(ExitCode.FAILED, cluster.run("lease", "keep-alive", id).code());
+    assertEquals("[]\n", runOk("lease", "list", "-o", "json").out());
+  }
+
+  @Test
+  void rejectsADuplicateLeaseId() {
+    runOk("lease", "grant", "30s", "--id", "5");
+    var rejected = cluster.run("lease", "grant", "30s", "--id", "5");
+    assertEquals(ExitCode.FAILED, rejected.code());
+    assertEquals("quorate: lease 5 exists already\n", rejected.err());
+  }
+
+  @Test
+  void transactionRunsExactlyOneBranch() {
+    runOk("kv", "put", "stock", "3");
+    var text =
+        """
+        {"compare":[{"key":"stock","value":"3"}],
+         "then":[{"put":{"key":"stock","value":"2"}}],
+         "else":[{"get":{"key":"stock"}}]}
+        """
+            .getBytes(StandardCharsets.UTF_8);
+    assertEquals(true, json(cluster.run(text, "txn", "-", "-o", "json")).get("succeeded"));
+    var second = json(cluster.run(text, "txn", "-", "-o", "json"));
+    assertEquals(false, second.get("succeeded"));
+    assertEquals(
+        "[{\"get\":{\"key\":\"stock\",\"value\":\"2\",\"encoding\":\"utf-8\",\"version\":2",
+        Json.text(second.get("results")).split(",\"create_index\"", -1)[0]);
+  }
+
+  @Test
+  void documentsAreWrittenFoundAndDeleted() {
+    runOk("collection", "create", "c", "--dimension", "2", "--index", "lang");
+    runOk("doc", "insert", "c", "a", "--vector", "[1,0]", "--metadata", "{\"lang\":\"en\"}");
+    assertEquals(
+        ExitCode.FAILED, cluster.run("doc", "insert", "c", "a", "--vector", "[1,0]").code());
+    var lines =
+        """
+        {"id":"b","vector":[0,1],"metadata":{"lang":"de","tags":["x",5,0.5,true,null]}}
+
+        {"id":"c","metadata":{"lang":"en"}}
+        """
+            .getBytes(StandardCharsets.UTF_8);
+    var imported = cluster.run(lines, "doc", "import", "c", "-", "-o", "json");
+    assertEquals(2L, json(imported).get("documents"), imported::toString);
+    var hits = json(runOk("doc", "search", "c", "--vector", "[1,1]", "-k", "1", "-o", "json"));
+    assertTrue(Json.text(hits.get("hits")).startsWith("[{\"id\":\"a\""), hits::toString);
+    var found = runOk("doc", "query", "c", "--filter", "{\"tags\":5}", "--vectors").out().strip();
+    assertEquals(
+        "{\"id\":\"b\",\"metadata\":{\"lang\":\"de\",\"tags\":[\"x\",5,0.5,true,null]},\"version\":1,\"vector\":[0.0,1.0]}",
+        found);
+    var text =
+        """
+        {"compare":[{"collection":"c","key":"a","exists":true}],
+         "then":[{"put_documents":{"collection":"c","documents":[{"id":"d"}]}},
+                 {"delete_documents":{"collection":"c","ids":["a"]}}]}
+        """
+            .getBytes(StandardCharsets.UTF_8);
+    assertEquals(true, json(cluster.run(text, "txn", "-", "-o", "json")).get("succeeded"));
+    assertEquals(ExitCode.FAILED, cluster.run("doc", "get", "c", "a").code());
+    assertEquals(
+        1L,
+        json(runOk("doc", "delete", "c", "--filter", "{\"lang\":\"de\"}", "-o", "json"))
+            .get("deleted"));
+    assertEquals(
+        2L, json(runOk("collection", "drop", "c", "--yes", "-o", "json")).get("documents"));
+    assertEquals("", runOk("collection", "list", "-o", "json").out().replaceAll("[\\[\\]\\s]", ""));
+  }
+
+  @Test
+  void importsVectorFilesAndRejectsTruncatedOnes() {
+    var fvecs = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
+    fvecs.putInt(2).putFloat(1).putFloat(2).putInt(2).putFloat(3).putFloat(200);
+    var idx =
+        ByteBuffer.allocate(16)
+            .putInt(0x802)
+            .putInt(2)
+            .putInt(2)
+            .put(new byte[] {1, 2, 3, (byte) 200});
+    Map.of("fvecs", fvecs.array(), "idx", idx.array())
+        .forEach(
+            (format, complete) -> {
+              runOk("collection", "create", format, "--dimension", "2");
+              var words = new String[] {"doc", "import", format, "-", "--format", format};
+              var truncated = cluster.run(Arrays.copyOf(complete, complete.length - 1), words);
+              assertEquals(ExitCode.USAGE, truncated.code(), truncated::toString);
+              assertTrue(truncated.err().contains("ends within a vector"), truncated::toString);
+              assertEquals(ExitCode.OK, cluster.run(complete, words).code());
+              var second = runOk("doc", "get", format, "1");
+              assertTrue(second.out().contains("\"vector\":[3.0,200.0]"), second::toString);
+            });
+  }
+
+  /** The files were written by pyarrow, compressed with Snappy and Zstandard. */
+  @Test
+  void importsParquetColumnsAsDocumentFields() throws Exception {
+    runOk("collection", "create", "c", "--dimension", "2");
+    runOk("doc", "import", "c", resource("documents.parquet"));
+    assertEquals(
+        """
+        {"id":"a","metadata":{"at":"2024-02-29T12:00:00.005000000Z","day":"2024-02-29","draft":true,"lang":"en",\
+        "score":0.5,"tags":["x","y"],"year":2024},"version":1,"vector":[1.0,0.5]}
+        {"id":"b","metadata":{"draft":false,"score":2.0,"tags":[],"year":-1},"version":1}
+        """,
+        runOk("doc", "query", "c", "--vectors").out());
+    runOk("doc", "import", "c", resource("vectors.parquet"));
+    var second = runOk("doc", "get", "c", "1");
+    assertTrue(second.out().contains("\"vector\":[3.0,4.0]"), second::toString);
+    var nested = cluster.run("doc", "import", "c", resource("nested.parquet"));
+    assertEquals(ExitCode.USAGE, nested.code(), nested::toString);
+    assertTrue(nested.err().contains("in column of.x"), nested::toString);
+    var piped = cluster.run(new byte[0], "doc", "import", "c", "-", "--format", "parquet");
+    assertEquals(ExitCode.USAGE, piped.code(), piped::toString);
+  }
+
+  @Test
+  void importsParquetLosslesslyOrRejectsIt() throws Exception {
+    runOk("collection", "create", "c");
+    runOk("doc", "import", "c", resource("numbers.parquet"));
+    assertEquals(
+        """
+        {"id":"1","metadata":{"at":"2024-02-29T12:00:00.000000000Z","small":1},"version":1}
+        {"id":"18446744073709551615","metadata":{"at":"2024-02-29T12:00:00.005000000Z",\
+        "local":"2024-02-29T12:00:00.000000000","small":4294967295},"version":1}
+        """,
+        runOk("doc", "query", "c").out());
+    var rejected =
+        Map.of(
+            "large", "has 9223372036854775808 in column n",
+            "map", "unsupported type in column m.key_value.key",
+            "twice", "has two columns with the name n",
+            "binary", "has binary data in column id",
+            "brotli", "compressed with BROTLI; write it with one of [UNCOMPRESSED, SNAPPY");
+    for (var entry : rejected.entrySet()) {
+      var result = cluster.run("doc", "import", "c", resource(entry.getKey() + ".parquet"));
+      assertEquals(ExitCode.USAGE, result.code(), result::toString);
+      assertTrue(result.err().contains(entry.getValue()), result::toString);
+    }
+  }
+
+  private static String resource(String name) throws URISyntaxException {
+    return Path.of(Objects.requireNonNull(DataCommandsTest.class.getResource(name)).toURI())
+        .toString();
+  }
+
+  @Test
+  void malformedInputStopsAnImportWithAResumeHint() {
+    runOk("collection", "create", "c");
+    var lines = "{\"id\":\"a\"}\n{\"id\":\"b\",\"metadata\":{\"x\":{\"y\":1}}}\n";
+    var result = cluster.run(lines.getBytes(StandardCharsets.UTF_8), "doc", "import", "c", "-");
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains("stdin:2:"), result::toString);
+    assertTrue(result.err().contains("--skip 1 "), result::toString);
+    runOk("doc", "get", "c", "a");
+  }
+
+  @Test
+  void unknownOutcomeExitsWith4AndCanBeResolved() {
+    cluster.failWith(DataCommandsTest::failPuts);
+    var result = cluster.run("kv", "put", "k", "v", "--timeout", "500ms", "-o", "json");
+    assertEquals(ExitCode.UNKNOWN, result.code(), result::toString);
+    assertEquals("UNKNOWN", JsonDocument.of(result.err()).get("error.outcome"));
+    var id = JsonDocument.of(result.err()).get("error.operation_id").toString();
+    cluster.failWith(request -> Optional.empty());
+    var resolved = json(runOk("resolve", id, "-o", "json"));
+    assertEquals(false, resolved.get("applied"));
+    assertEquals("NOT_APPLIED", resolved.get("outcome"));
+    cluster.failWith(
+        request -> {
+          var failure = failPuts(request);
+          if (failure.isPresent()) cluster.apply(request.getWrite());
+          return failure;
+        });
+    result = cluster.run("kv", "put", "k", "v", "--timeout", "500ms", "-o", "json");
+    id = JsonDocument.of(result.err()).get("error.operation_id").toString();
+    assertEquals(true, json(runOk("resolve", id, "-o", "json")).get("applied"));
+  }
+
+  private static Optional<Error> failPuts(Request request) {
+    if (!request.getWrite().getOperation().hasPut()) return Optional.empty();
+    return Optional.of(
+        Error.newBuilder()
+            .setCode(ErrorCode.LEADERSHIP_LOST)
+            .setOutcome(Outcome.UNKNOWN)
+            .setMessage("the leader changed")
+            .build());
+  }
+
+  @Test
+  void exitsWith5IfASafetyCheckFails() {
+    cluster.failWith(
+        request ->
+            Optional.of(
+                Error.newBuilder()
+                    .setCode(ErrorCode.REFUSED)
+                    .setOutcome(Outcome.NOT_APPLIED)
+                    .setMessage("too few members are in touch")
+                    .build()));
+    var result = cluster.run("kv", "get", "k");
+    assertEquals(ExitCode.REFUSED, result.code(), result::toString);
+    assertTrue(result.err().contains("too few members"), result::toString);
+  }
+
+  @Test
+  void controlCharactersDoNotReachATerminal() {
+    runOk("kv", "put", "\u001b[2J", "a\u009b1m\tb");
+    assertEquals("\\x1b[2J\ta\\xc2\\x9b1m\\tb\n", runOk("kv", "scan").out());
+    assertEquals("a\u009b1m\tb\n", runOk("kv", "get", "\u001b[2J").out());
+  }
+
+  @Test
+  void reportsADirectoryGivenAsAFile(@TempDir Path directory) {
+    var result = cluster.run("kv", "put", "k", "--value-file", directory.toString());
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.err().contains(directory + " is a directory"), result::toString);
+    var export = cluster.run("kv", "export", directory.toString());
+    assertFalse(export.err().contains("Exception"), export::toString);
+  }
+
+  @Test
+  void valuesAreWrittenByteForByte() {
+    var value = new byte[256];
+    for (var i = 0; i < 256; i++) value[i] = (byte) i;
+    assertEquals(ExitCode.OK, cluster.run(value, "kv", "put", "all", "-").code());
+    var hex = runOk("kv", "get", "all", "--hex", "--raw").out();
+    assertArrayEquals(value, java.util.HexFormat.of().parseHex(hex));
+  }
+
+  @Test
+  void delAndSetAreAliases() {
+    runOk("kv", "set", "a", "1");
+    runOk("kv", "del", "a");
+    assertEquals(ExitCode.FAILED, cluster.run("kv", "get", "a").code());
+  }
+}

@@ -1,0 +1,69 @@
+package io.quorate.server.raft;
+
+import static io.quorate.server.raft.ModelScenario.ONE;
+import static io.quorate.server.raft.ModelScenario.TWO;
+
+/**
+ * A deliberately injected bug that {@link ModelSearch} must find, with a scenario that exposes it.
+ * Each bug shows why a rule is needed, so add one whenever you change a rule.
+ */
+enum InjectedBug {
+  NONE(0, ModelScenario.of(2, 2, ONE, 0, 0, 0, 0, 0)),
+  /** Logs are compared by length alone. */
+  ORDER_BY_INDEX(3, ModelScenario.of(3, 2, TWO, 1, 0, 0, 0, 0)),
+  /** Logs are compared by epoch and index, ignoring the term. */
+  ORDER_WITHOUT_TERM(1, ModelScenario.of(3, 2, ONE, 2, 1, 0, 0, 0)),
+  /**
+   * A promotion only needs to intersect the write quorums, not a majority, and its epoch takes
+   * effect immediately.
+   */
+  NO_MAJORITY(2, ModelScenario.of(3, 3, TWO, 1, 0, 0, 1, 0)),
+  /** A promotion considers only the first configuration in the log. */
+  OLD_CONFIGURATION(2, ModelScenario.of(3, 2, ONE, 1, 0, 0, 1, 0)),
+  /** A node loses its seal when it restarts. */
+  SEAL_NOT_DURABLE(1, ModelScenario.of(3, 2, ONE, 1, 1, 0, 0, 0)),
+  /** A sealed member continues to accept appends. */
+  SEAL_REJECTS_NOTHING(3, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
+  /**
+   * A coordinator that gets no response asks a second node to start the epoch with the same ballot.
+   */
+  TWO_FIRST_PRIMARIES(3, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
+  /** A new primary does not wait for its configuration to take effect. */
+  OPEN_IMMEDIATELY(1, ModelScenario.of(3, 1, TWO, 1, 0, 0, 0, 0)),
+  /**
+   * The high watermark advances over older entries before the epoch's first entry reaches the write
+   * quorum.
+   */
+  WATERMARK_TOO_EARLY(2, ModelScenario.of(4, 2, TWO, 1, 0, 1, 1, 0)),
+  /** A rejoining member truncates its log and fetches the new epoch's entries in separate steps. */
+  NON_ATOMIC_REJOIN(1, ModelScenario.of(3, 2, TWO, 1, 0, 1, 0, 0)),
+  /** A replica applies its entire log, ignoring the high watermark. */
+  APPLY_ABOVE_WATERMARK(5, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
+  /** A replica receives the high watermark as an index without a term. */
+  WATERMARK_WITHOUT_TERM(5, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
+  /** The primary serves a linearizable read without confirmation from the replicas. */
+  UNCONFIRMED_READ(2, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
+  /** A restarted primary serves reads immediately. */
+  READ_AFTER_RESTART(2, ModelScenario.of(3, 2, ONE, 1, 1, 0, 0, 0)),
+  /** A promotion is reported as lossless based only on the number of sealed replicas. */
+  LOSSLESS_BY_COPY_COUNT(3, ModelScenario.of(3, 3, ONE, 1, 0, 1, 1, 0)),
+  /** The higher epoch always wins, even if the histories have diverged. */
+  NO_CONFLICT_CHECK(3, ModelScenario.of(3, 2, TWO, 1, 0, 1, 0, 0)),
+  /** A higher ballot cannot replace an existing seal. */
+  NO_PREEMPTION(4, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
+  /** A removed member does not receive the entry that removes it. */
+  FORGET_REMOVED(4, ModelScenario.of(2, 2, ONE, 1, 0, 0, 0, 1)),
+  /** A non-member that starts an epoch is not added to the members. */
+  FIRST_PRIMARY_NOT_ADDED(4, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 1));
+
+  /** The number of the invariant in {@link ModelInvariants} that this bug violates. */
+  final int invariant;
+
+  @SuppressWarnings("ImmutableEnumChecker") // its lists are immutable
+  final ModelScenario scenario;
+
+  InjectedBug(int invariant, ModelScenario scenario) {
+    this.invariant = invariant;
+    this.scenario = scenario;
+  }
+}
